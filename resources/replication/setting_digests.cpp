@@ -35,7 +35,8 @@ std::string stamp_of_settings_path(std::string const& path, int depth) {
 
 }  // namespace
 
-SettingDigests::SettingDigests(std::string const& kind, std::string const& resource) : path_(StateFile::usual_path(kind, resource)) {
+SettingDigests::SettingDigests(std::string const& kind, std::string const& resource)
+    : path_(StateFile::usual_path(kind, resource)) {
     auto const text = os::read_file(path_, longest_digest_file);
     known_ = static_cast<bool>(text);
     std::istringstream lines(text ? *text : "");

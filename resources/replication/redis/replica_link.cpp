@@ -33,7 +33,8 @@ void ReplicaLink::reset() {
 Result<Done> ReplicaLink::allow_login(bool allowed, Instant deadline) {
     if (!allowed) return instance_.client.run({"CONFIG", "SET", "masteruser", blocked_replication_user}, deadline);
     auto const& [user, password] = primary_login_;
-    return instance_.client.run({"CONFIG", "SET", "masteruser", user, "masterauth", password.empty() ? "none" : password}, deadline);
+    return instance_.client.run({"CONFIG", "SET", "masteruser", user, "masterauth", password.empty() ? "none" : password},
+                                deadline);
 }
 
 Result<Info> ReplicaLink::primary_info(Instant deadline) {

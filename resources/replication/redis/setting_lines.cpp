@@ -88,7 +88,8 @@ std::string without_settings(std::string const& text, SettingValues const& value
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
         bool const is_note = line.starts_with(saved_setting_note);
-        std::string const name = is_note ? line.substr(saved_setting_note.size()) : name_of_setting(redis_configuration_words(line));
+        std::string const name =
+            is_note ? line.substr(saved_setting_note.size()) : name_of_setting(redis_configuration_words(line));
         if (name.empty() || !values.contains(name)) kept += line + "\n";
     }
     return kept;

@@ -78,9 +78,9 @@ struct DutyContext {
     Standby& standby;
     KeyChange const& keys;
     Jobs& jobs;
-    std::function<Status()> status;  // As the API shows it. Its cost grows with the number of resources.
+    std::function<Status()> status;          // As the API shows it. Its cost grows with the number of resources.
     std::function<Readinesses()> readiness;  // As the API shows it.
-    std::function<void(Event)> order;        // Passes an operator's order to the core. Duty::before may be called before it returns.
+    std::function<void(Event)> order;  // Passes an operator's order to the core. Duty::before may be called before it returns.
 };
 
 class Duty {

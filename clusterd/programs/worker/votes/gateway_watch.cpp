@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/third_vote.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <set>
 
