@@ -5,7 +5,10 @@
 
 #include <errmsg.h>
 #include <mysqld_error.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -19,6 +22,17 @@ constexpr int cancellation_poll_ms = 50;
 // The server's global settings must not change the meaning of clusterd's statements.
 constexpr char const* session_settings =
     "SET sql_mode = '', autocommit = 1, max_statement_time = 0, sql_select_limit = DEFAULT, wait_timeout = 28800";
+
+// Some statements may take minutes, and only the kernel's probes tell them from a peer that has lost its power.
+void probe_while_waiting(int socket) {
+    int const on = 1;
+    int const seconds = 2;
+    int const probes = 5;
+    setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+    setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+    setsockopt(socket, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+}
 
 }  // namespace
 
@@ -80,6 +94,7 @@ Result<Done> Session::open_as(Login const& login, bool uses_tls) {
         close();
         return error;
     }
+    if (!local) probe_while_waiting(library->socket(connection_));
     auto prepared =
         run({session_settings, "SET SESSION TRANSACTION READ WRITE"}, boot_now() + std::chrono::seconds(silence_limit_seconds));
     if (!prepared) close();
