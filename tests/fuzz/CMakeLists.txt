@@ -15,7 +15,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/setup/join_cipher clusterd/programs/clusterctl/setup/messages
-      clusterd/programs/clusterctl/cutover/pacemaker_state clusterd/programs/clusterctl/cutover/record clusterd/programs/clusterctl/databases/adoption_plan
+      clusterd/programs/clusterctl/cutover/pacemaker_state clusterd/programs/clusterctl/cutover/record clusterd/programs/clusterctl/databases/database_type
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer

@@ -76,14 +76,6 @@ editing::Attributes unusual_attributes_of(PackagedDatabase const& server) {
 
 }  // namespace
 
-std::string database_type_of(std::string_view name) {
-    if (name.ends_with(".service")) name.remove_suffix(8);
-    name = name.substr(0, name.find('@'));
-    if (name == "postgres" || name == "postgresql") return "postgres";
-    if (name == "mariadb" || name == "mysql" || name == "mysqld") return "mariadb";
-    return name == "redis" || name == "redis-server" || name == "valkey" || name == "valkey-server" ? "redis" : "";
-}
-
 // clusterd could not even find out whether a server is empty without logging in.
 bool AdoptionPlan::sets_data_aside() const {
     return displaced && displaced->data == server.data &&

@@ -1,0 +1,14 @@
+// The names under which administrators know the database servers.
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+
+namespace clusterd::tool {
+
+std::string database_type_of(std::string_view name) {
+    if (name.ends_with(".service")) name.remove_suffix(8);
+    name = name.substr(0, name.find('@'));
+    if (name == "postgres" || name == "postgresql") return "postgres";
+    if (name == "mariadb" || name == "mysql" || name == "mysqld") return "mariadb";
+    return name == "redis" || name == "redis-server" || name == "valkey" || name == "valkey-server" ? "redis" : "";
+}
+
+}  // namespace clusterd::tool
