@@ -247,6 +247,7 @@ def upgrade(world):
     """A newer package on both nodes, while a client asks every 10 ms."""
     for node in world.nodes.values():
         world.put(node, 1)
+    wait_for("the last move's connections to finish", lambda: not all(node.pids("nginx") for node in world.nodes.values()), limit=90)
     before = {name: (node.main_pid(), node.pids("clusterd-worker"), node.pids("nginx")) for name, node in world.nodes.items()}
     probe = Probe(world, SERVICE)
     world.play("Upgrade")
