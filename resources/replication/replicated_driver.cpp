@@ -304,15 +304,21 @@ private:
     // Describes the foreign server, if there is one. After a boot, the unit of a server in production may not have started it yet.
     // A package upgrade stops that unit for a while, which does not hand the server over either.
     std::string find_rival() {
-        if (ForeignServer const server = engine_->foreign_server(); server.pid != 0)
+        bool const adopted = orders().adopted;
+        if (ForeignServer const server = engine_->foreign_server(); server.pid != 0) {
+            awaited_adoption_ = awaited_adoption_ || !adopted;
             return foreign_server_text(server) + " is running on the data";
-        std::string const unit = orders().adopted ? "" : units_.busy_service(awaited_adoption_, boot_now() + copy_look_timeout / 2);
-        return unit.empty() ? unit : "a server that clusterd did not start (" + unit + ") is enabled or starting";
+        }
+        if (adopted) return {};
+        auto const unit = units_.busy_service(awaited_adoption_, boot_now() + copy_look_timeout / 2);
+        if (!unit) return "systemd does not answer, so a server that clusterd did not start may be starting";
+        if (unit->empty()) return {};
+        awaited_adoption_ = true;
+        return "a server that clusterd did not start (" + *unit + ") is enabled or starting";
     }
 
     void guard_against_foreign_starts() {
         bool const stopped = state_.role == CopyRole::stopped;
-        if (state_.foreign_server && !orders().adopted) awaited_adoption_ = true;
         bool const blocking_is_due = boot_now() >= next_blocking_;
         if (!(stopped || blocking_is_due) || !orders().adopted) return;
         if (ForeignServer const server = stopped ? engine_->foreign_server() : ForeignServer{}; server.pid != 0)

@@ -39,9 +39,9 @@ bool unit_starts_server(SystemdManager& systemd, std::string const& unit, int pi
 }
 
 // Only systemd's answer shows that a unit is idle.
-bool unit_is_busy(SystemdManager& systemd, std::string const& unit, bool or_enabled = false) {
+bool unit_is_busy(SystemdManager& systemd, std::string const& unit) {
     auto const state = systemd.state(unit);
-    return !state || !state->ended() || state->job || (or_enabled && state->file.starts_with("enabled"));
+    return !state || !state->ended() || state->job;
 }
 
 }  // namespace
@@ -105,16 +105,20 @@ Result<Done> ServerUnits::block(Instant deadline) {
     return found ? install_conditions(**systemd) : found;
 }
 
-std::string ServerUnits::busy_service(bool or_enabled, Instant deadline) {
-    if (!may_manage_units()) return {};
+Result<std::string> ServerUnits::busy_service(bool or_enabled, Instant deadline) {
+    if (!may_manage_units()) return std::string();
     std::vector<PackagedUnit> units = packaged_units(resource_);
     std::erase_if(units, [](PackagedUnit const& unit) { return !unit.same_data; });
     auto const is_blocked = [this](PackagedUnit const& unit) { return condition_.is_installed(unit.service); };
-    if (units.empty() || std::ranges::any_of(units, is_blocked)) return {};
+    if (units.empty() || std::ranges::any_of(units, is_blocked)) return std::string();
     auto const systemd = SystemdManager::connect(deadline);
-    for (PackagedUnit const& unit : units)
-        if (!systemd || unit_is_busy(**systemd, unit.service, or_enabled)) return unit.service;
-    return {};
+    if (!systemd) return systemd.failure();
+    for (PackagedUnit const& unit : units) {
+        auto const state = (*systemd)->state(unit.service);
+        if (!state) return state.failure();
+        if (!state->ended() || state->job || (or_enabled && state->file.starts_with("enabled"))) return unit.service;
+    }
+    return std::string();
 }
 
 // A signal would not do: Restart=always starts the server again, and a late ExecStop= would stop the resource's own server.

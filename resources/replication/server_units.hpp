@@ -19,8 +19,8 @@ public:
     // Blocks the units, and stops their sockets. A running service continues.
     Result<Done> block(Instant deadline);
 
-    // An unblocked service on the resource's data that may be running or about to start, or an empty text.
-    std::string busy_service(bool or_enabled, Instant deadline);
+    // An unblocked service on the resource's data that is running or about to start, or an empty text.
+    Result<std::string> busy_service(bool or_enabled, Instant deadline);
 
     // Blocks the units, and stops the services on the resource's data. The unit that runs the process `server` is one of these,
     // even if an administrator has written that unit.

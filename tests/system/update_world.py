@@ -64,10 +64,7 @@ class UpdatePair(WebPair):
                                  "systemctl enable --now echo")
         self.publish()
         xml = re.sub(r"<group .*</group>", GROUPS, self.ctl("alpha", "show", "config").stdout, flags=re.S)
-        applied = self["alpha"].run(["clusterctl", "apply", "--yes", "-"], input=xml, timeout=400, check=False)
-        if applied.returncode:  # On a busy machine, clusterd may take Debian's stopped unit for a server in production.
-            expect("copy use" in applied.stderr, "the new configuration", applied.stderr)
-            self.type("alpha", "echo pg | clusterctl copy use pg --node alpha")
+        self["alpha"].run(["clusterctl", "apply", "--yes", "-"], input=xml, timeout=400)
         for node in self.nodes.values():
             node.write("/etc/nginx/sites-available/default", SITE)
             node.write("/var/www/html/download", "x" * 800_000)
