@@ -151,8 +151,8 @@ public:
         auto const ended = end_log(installation_, process_, !cluster_view().properties.contains(going_offline_key), deadline);
         if (!ended) return ended.failure();
         if (*ended == ShutdownEnd::checkpointing) {
-            lingering_ = Lingering{last_position_.offset, boot_now(), boot_now() + resource_.offline_timeout};
-            return last_position_.offset != 0 ? Result<LogPosition>(last_position_) : Error{"the server did not exit in time"};
+            lingering_ = Lingering{last_end_.lsn, boot_now(), boot_now() + resource_.offline_timeout};
+            return position_after_commits(installation_, context_, last_end_);
         }
         if (auto const stopped = *ended == ShutdownEnd::exited ? finish_stop() : Done{}; !stopped) return stopped.failure();
         auto control = Tools(installation_, context_).control_data(installation_.data, deadline);
@@ -295,7 +295,7 @@ private:
     }
 
     void prepare_for_role_change(ServerView const& view, CopyState& state, Instant deadline) {
-        last_position_ = state.position;
+        last_end_ = view.end;
         CopyView const cluster = cluster_view();
         CopyProperties const peer = cluster.peer ? cluster.peer->attributes : CopyProperties{};
         if (view.primary) move_preparation_.look(view, cluster, state, deadline);
@@ -365,6 +365,7 @@ private:
     Result<Done> launch(Instant deadline) {
         Tools tools(installation_, context_);
         Arguments const settings = std::exchange(skips_restore_, false) ? Arguments{"restore_command="} : Arguments{};
+        earlier_options_ = installation_.data.read("postmaster.opts");
         auto const log_size = launch_server(installation_, tools, process_, boot_now() < switchover_until_, settings, deadline);
         if (!log_size) return log_size.failure();
         log_start_ = *log_size;
@@ -390,9 +391,14 @@ private:
         (void)end_leftovers();
     }
 
+    // A replica's postmaster writes this file once it has its libraries, certificates, sockets and memory.
+    bool failed_before_reading_data() const {
+        return installation_.data.contains("standby.signal") && installation_.data.read("postmaster.opts") == earlier_options_;
+    }
+
     void describe_stopped(ServerProcess::Status const& status, CopyState& state) {
         // Data with which the server cannot start is replaced, but only if the core knows that the peer has a better copy.
-        if (launched_ && !answered_ && ++failed_starts_ >= failed_starts_before_rebuild)
+        if (launched_ && !answered_ && !failed_before_reading_data() && ++failed_starts_ >= failed_starts_before_rebuild)
             rebuild_wanted_until_ = boot_now() + rebuild_request_period;
         if (start_failure_.empty() && !status.end.empty() && !stopped_on_request_) {
             std::string const cause = logged_failure(installation_, log_start_);
@@ -508,7 +514,7 @@ private:
     MovePreparation move_preparation_{server_};
     ArchiveHandover archive_{installation_, server_, context_};
     std::optional<Lingering> lingering_;
-    LogPosition last_position_;
+    LogEnd last_end_;
     bool was_shutting_down_ = false;
     bool skips_restore_ = false;  // It applies to the next start.
     Instant stopping_since_ = forever;
@@ -521,6 +527,7 @@ private:
     Instant switchover_until_ = long_ago;
     bool stopped_on_request_ = false;
     std::size_t log_start_ = 0;
+    std::string earlier_options_;
     int failed_starts_ = 0;
     std::string start_failure_;
     std::string rebuild_failure_;

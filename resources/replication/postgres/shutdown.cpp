@@ -4,6 +4,9 @@
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/postgres/server_children.hpp"
+#include "resources/replication/postgres/tools.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <csignal>
@@ -88,6 +91,20 @@ Result<ShutdownEnd> end_log(Installation const& installation, ServerProcess& pro
         if (boot_now() >= archiving_until && !children_titled(status->pid, "archiver").empty()) return ShutdownEnd::archiving;
     }
     return ShutdownEnd::exited;
+}
+
+// Unless the replication is asynchronous, the replica has confirmed the later commits. pg_waldump always fails at the log's end.
+Result<LogPosition> position_after_commits(Installation const& installation, DriverContext const& context, LogEnd const& seen) {
+    if (seen.lsn == 0) return Error{"the server did not exit in time"};
+    if (installation.pair.mode != ReplicationMode::async) return LogPosition{seen.history(), seen.lsn};
+    auto const end = Tools(installation, context)
+                         .run({"sh", "-c", R"("$0" "$@" 2>&1 | sed -n 's/^WAL statistics between .* and \(.*\):$/\1/p')",
+                               installation.program("pg_waldump"), "--stats", "--rmgr=Transaction", "--path",
+                               installation.data.path(), fmt::format("--timeline={}", seen.timeline),
+                               fmt::format("--start={:X}/{:X}", seen.lsn >> 32U, seen.lsn & 0xFFFFFFFFU)},
+                              boot_now() + std::chrono::seconds(1));
+    if (!end) return Error{"the server did not exit in time, and the end of its log cannot be read: " + end.error()};
+    return LogPosition{seen.history(), std::max(seen.lsn, lsn_in(*end))};
 }
 
 }  // namespace clusterd::postgres

@@ -32,6 +32,9 @@ enum class ShutdownEnd : std::uint8_t { exited, archiving, checkpointing };
 // A server that is still busy with that checkpoint at the deadline can commit nothing more, and is left to finish.
 Result<ShutdownEnd> end_log(Installation const& installation, ServerProcess& process, bool hurries, Instant deadline);
 
+// For a server that is `checkpointing`: a replica at this position has every acknowledged commit. `seen` is from the last look.
+Result<LogPosition> position_after_commits(Installation const& installation, DriverContext const& context, LogEnd const& seen);
+
 // Disconnects subscribers and further replicas. One that does not confirm the end of the log would hold up a shutdown forever.
 void end_other_senders(Installation const& installation, int postmaster);
 

@@ -282,3 +282,17 @@ def postgres_slow_shutdown_and_recovery(run):
         pair.wait("the server to exit", lambda: not alive(server))
         shell(pair, alpha, "pg_controldata | grep 'shut down'")
         alpha.ctl("online", "data", check=True)
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_async_move_outlasts_timeout(run):
+    """A move loses no asynchronous commit, although the last checkpoint is unfinished."""
+    with Pair(run, Impatient("async"), write_interval_s=0.002) as pair:
+        alpha = run.alpha
+        pair.ask(pair.adapter.use_disk_space)
+        pair.settle("alpha")
+        with slow_checkpointer(pair, alpha):
+            move_away(alpha)
+        pair.settle("beta")
+        acknowledged = {ack.key for ack in pair.writer.acks()}
+        run.expect(acknowledged <= pair.stored_keys(), "the move has lost a write")

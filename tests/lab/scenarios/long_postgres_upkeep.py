@@ -10,9 +10,9 @@ import tempfile
 import config
 from replication import Pair
 from replication.postgres_adapter import PostgresAdapter, sql
-from replication.postgres_steps import await_copy, await_finding, findings, shell
+from replication.postgres_steps import await_copy, await_finding, findings, id_of, shell
 from runner import scenario
-from tools import Skip
+from tools import Skip, signal_process
 from tools import run as run_program
 
 LOGICAL_SLOTS = "SELECT string_agg(slot_name, ' ' ORDER BY slot_name) FROM pg_replication_slots WHERE database IS NOT NULL"
@@ -154,3 +154,21 @@ def postgres_failover_slots_survive(run):
     if int(PostgresAdapter().version) < 17:
         raise Skip("failover slots need PostgreSQL 17")
     play_subscription(run, "sync_replication_slots=on hot_standby_feedback=on", "WITH (failover)")
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_bad_setting_causes_no_rebuild(run):
+    """A replica that cannot load a library keeps its data, and returns when the setting is corrected on the primary."""
+    with Pair(run, PostgresAdapter(), write_interval_s=0.3) as pair:
+        primary = pair.settle()
+        replica = pair.other(primary)
+        before = id_of(pair, replica)
+        sql(primary, "ALTER SYSTEM SET shared_preload_libraries = 'mistyped'")
+        primary.ctl("reload", "db", check=True)
+        signal_process(pair.server(replica)[0], signal.SIGINT)
+        pair.wait("five failed starts",
+                  lambda: int(shell(pair, replica, "grep -c 'FATAL.*mistyped' $PGDATA.clusterd/server.log")) >= 5)
+        run.step(primary.ctl("status").stdout)
+        sql(primary, "ALTER SYSTEM RESET shared_preload_libraries")
+        pair.settle(primary.name)
+        run.expect(id_of(pair, replica) == before, "the replica was rebuilt")
