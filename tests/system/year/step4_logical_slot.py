@@ -1,4 +1,4 @@
-"""A logical slot that nobody reads during a move still delivers every later write."""
+"""A logical slot that nobody reads during a drain still delivers every later write."""
 import re
 
 from probe import expect
@@ -14,7 +14,10 @@ def play(db):
         db.query("SELECT pg_create_logical_replication_slot('audit', 'test_decoding')")
         earlier = set(db.writer.acknowledged)
     db.writer.await_write()
-    db.move()
+    old = db.primary()
+    db.ctl("pause", old.name, "--drain")
+    db.ctl("resume", old.name)
+    db.settle()
     db.writer.await_write()
     wanted = set(db.writer.acknowledged) - earlier
     changes = db.query("SELECT data FROM pg_logical_slot_get_changes('audit', NULL, NULL)")

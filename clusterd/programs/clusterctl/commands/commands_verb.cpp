@@ -183,6 +183,7 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
         chosen = [&options, command] {
             if (command->verb == Verb::move) confirm_risky_move(options, command->target, command->to);
             if (command->verb == Verb::move) await_database_handover(options, command->target);
+            if (command->drain) await_handover_from(options, command->target);
             return give_or_stop(options, *command);
         };
     });

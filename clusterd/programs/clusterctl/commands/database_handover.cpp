@@ -51,4 +51,15 @@ void await_database_handover(Options const& options, std::string const& group) {
                    fmt::format("refused: the replica lacks {}; see 'clusterctl status'. To move anyway, add --no-wait", uncopied)};
 }
 
+void await_handover_from(Options const& options, std::string const& node) {
+    if (options.no_wait) return;
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status) return;
+    for (auto const& [name, database] : status->replicated) {
+        auto const group = std::ranges::find(status->groups, database.group, &GroupStatus::name);
+        if (group != status->groups.end() && group->owner && status->nodes[at(*group->owner)].name == node)
+            await_database_handover(options, group->name);
+    }
+}
+
 }  // namespace clusterd::tool
