@@ -11,6 +11,8 @@ from probe import Probe, expect
 from tools import LabError, run, wait_for
 
 TOP = os.path.join(HERE, "../..")
+# Another root for the containers, such as a Debian 13 with systemd, D-Bus, sshd, the servers and the package's libraries.
+ROOT = os.environ.get("TEST_ROOT", "")
 QUORUM, ANOTHER = "/dev/disk/by-id/scsi-36001405a", "/dev/disk/by-id/scsi-36001405c"
 ROUTER, CLIENT, SERVICE = "10.0.0.1", "10.0.0.9", "10.0.0.100"
 ADDRESSES = {"alpha": "10.0.0.11", "beta": "10.0.0.12"}
@@ -85,7 +87,7 @@ class PackageWorld(World):
             self.furnish(node)
 
     def make_disk(self, node):
-        node.make_disk()
+        node.make_disk(ROOT or "/")
 
     def furnish(self, node):
         """What the page's table says that you need: eth0, ssh from alpha to beta, the package."""

@@ -1,20 +1,16 @@
 """Debian's nginx, HAProxy, Samba and PostgreSQL are set up by `setup` and `add` alone, and keep a changed configuration and a new
-certificate through a power cut. `clusterctl compare` reports what is not copied. Played by containers.py --same-machines.
-
-TEST_ROOT in the environment names another root for the containers, with systemd, D-Bus, sshd, the four servers and the libraries
-of the package (see tests/distributions/root)."""
+certificate through a power cut. `clusterctl compare` reports what is not copied. Played by containers.py --same-machines."""
 import json
 import os
 import shutil
 
-from package import CLIENT, QUORUM
+from package import CLIENT, QUORUM, ROOT
 from probe import expect
 from setup_world import BASIC, show
 from tools import run, wait_for
 from tutorial import TutorialWorld
 
 WEB, PROXY, SHARE, DATABASE = (f"10.0.0.{number}" for number in range(100, 104))
-ROOT = os.environ.get("TEST_ROOT", "")
 CLUSTER = os.listdir(ROOT + "/etc/postgresql")[0] + "/main"
 PG = "/etc/postgresql/" + CLUSTER
 SETUP = " ".join([*BASIC, "--yes --timing 6s --group web --quorum-disk", QUORUM])
@@ -37,9 +33,6 @@ install -o postgres -m 644 c /etc/ssl/db.crt; install -o postgres -m 600 k /etc/
 
 class SameWorld(TutorialWorld):
     revisions = (2,)
-
-    def make_disk(self, node):
-        node.make_disk(ROOT or "/")
 
     def shell(self, name, commands, code=0):
         print(f"   {name}# {commands}", flush=True)

@@ -13,12 +13,13 @@ import threading
 
 import psycopg2
 from containers import say
-from package import CLIENT, SERVICE, TOP
+from package import CLIENT, ROOT, SERVICE, TOP
 from probe import expect
 from tools import run, wait_for
 from web_pair import WebPair, fetch_page
 
 DATABASE = "10.0.0.101"
+POSTGRES = min(os.listdir(ROOT + "/etc/postgresql"))
 REBOOT = 133  # The exit code of systemd-nspawn.
 WEBSOCKET = os.path.join(TOP, "tests/bench/websocket_echo.py")
 GROUPS = f"""<group name="web" preferred="alpha" finish-connections="30s">
@@ -28,7 +29,7 @@ GROUPS = f"""<group name="web" preferred="alpha" finish-connections="30s">
   </service>
 </group>
 <group name="db" preferred="alpha">
-  <postgres name="pg" cluster="15/main" password-file="/etc/clusterd/secrets/pg"/>
+  <postgres name="pg" cluster="{POSTGRES}/main" password-file="/etc/clusterd/secrets/pg"/>
   <ip-address name="db-ip" address="{DATABASE}/24" interface="eth0" depends="pg"/>
 </group>"""
 # limit_req keeps wrk from using a whole core.
@@ -60,7 +61,7 @@ class UpdatePair(WebPair):
             node.write("/etc/systemd/system/echo.service",
                        "[Service]\nExecStart=/usr/bin/python3 /srv/echo.py serve 8081\n[Install]\nWantedBy=multi-user.target\n")
             self.type(node.name, "rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/* /var/lib/man-db/auto-update\n"
-                                 f"echo host postgres postgres {CLIENT}/32 trust >>/etc/postgresql/15/main/pg_hba.conf\n"
+                                 f"echo host postgres postgres {CLIENT}/32 trust >>/etc/postgresql/{POSTGRES}/main/pg_hba.conf\n"
                                  "systemctl enable --now echo")
         self.publish()
         xml = re.sub(r"<group .*</group>", GROUPS, self.ctl("alpha", "show", "config").stdout, flags=re.S)
@@ -88,7 +89,7 @@ class UpdatePair(WebPair):
             if name == "clusterd":
                 run(["dpkg-deb", "--raw-extract", self.packages[0], trees / name])
             else:
-                run(["env", "-C", trees, "dpkg-repack", "--generate", "--tag=none", name], timeout=600)
+                run(["env", "-C", trees, "dpkg-repack", "--generate", "--tag=none", f"--root={ROOT or '/'}", name], timeout=600)
         index = ""
         for tree in trees.iterdir():
             text = re.sub(r"(?m)^Version: .*", rf"\g<0>+update{release}", (tree / "DEBIAN/control").read_text().strip() + "\n")

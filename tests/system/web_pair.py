@@ -54,7 +54,7 @@ class WebPair(PackageWorld):
         """Each node's disk can be filled without harm to the other's."""
         os.mkdir(node.directory)
         run(["mount", "-t", "tmpfs", "-o", "mode=755,size=1g", node.machine, node.directory])
-        node.make_disk()
+        super().make_disk(node)
 
     def up(self):
         super().up()

@@ -4,6 +4,7 @@ import os
 import psycopg2
 import pymysql
 import redis
+from package import ROOT
 
 from year.database import Database
 
@@ -26,7 +27,7 @@ class Postgres(SqlDatabase):
 
     def __init__(self, world, options):
         super().__init__(world, options)
-        self.use_version(min(os.listdir("/etc/postgresql")))
+        self.use_version(min(os.listdir(ROOT + "/etc/postgresql")))
 
     def use_version(self, version):
         self.cluster, self.unit, self.package = f"{version}/main", f"postgresql@{version}-main", f"postgresql-{version}"
