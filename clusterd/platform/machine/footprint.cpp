@@ -102,6 +102,16 @@ void add_unit(Footprint& found, std::string const& unit) {
     if (KnownServer const* const server = known_server(unit)) add_known_server(found, *server, command);
 }
 
+// A program such as pgbackrest has a configuration of its own, which the next primary needs too.
+void add_archiver(Footprint& found, std::string const& settings_file) {
+    for (std::string const& line : effective_lines("", text_of_file(settings_file))) {
+        Words const words = words_between(line, " \t='");
+        if (words.size() < 2 || words[0] != "archive_command" || words[1].starts_with('#')) continue;
+        std::string const program = std::filesystem::path(words[1]).filename();
+        found.named.insert({"/etc/" + program, "/etc/" + program + ".conf"});
+    }
+}
+
 void add_postgres(Footprint& found, Attributes const& attributes) {
     std::string const cluster = attributes.text("cluster");
     std::string const directory = "/etc/postgresql/" + cluster;
@@ -113,6 +123,9 @@ void add_postgres(Footprint& found, Attributes const& attributes) {
     if (!version.empty()) found.named.insert(data + "/postgresql.auto.conf");
     if (!version.empty() && cluster.empty())
         found.named.insert({data + "/postgresql.conf", data + "/pg_hba.conf", data + "/pg_ident.conf"});
+    add_archiver(found, data + "/postgresql.auto.conf");
+    add_archiver(found, (cluster.empty() ? data : directory) + "/postgresql.conf");
+    for (std::string const& file : paths_matching(directory + "/conf.d/*.conf")) add_archiver(found, file);
     if (!cluster.empty()) version = cluster.substr(0, cluster.find('/'));
     found.is_complete = !version.empty();
     std::string const program = attributes.text("programs", "/usr/lib/postgresql/" + version + "/bin") + "/postgres";

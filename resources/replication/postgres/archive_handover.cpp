@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/postgres/archive_watch.hpp"
 #include "resources/replication/postgres/server_children.hpp"
 
 #include <fmt/format.h>
@@ -143,11 +144,9 @@ void ArchiveHandover::inherit(Timeline timeline, CopyProperties const& peer) {
         ActingAs const acting(data.owner());
         (void)os::sync_directory_of(data.path() + "/" + archive_status + "any");
     }
+    if (!missing.empty()) (void)installation_.work.write(std::string(archive_gap_prefix) + missing, "");
     store({progress_.archived, progress_.history, timeline});
     wake_archiver();
-    if (!missing.empty())
-        context_.report_stray("the WAL archive may have a gap from the segment " + missing +
-                              " on, which the old primary had not archived and this node does not have. Take a full backup");
 }
 
 void ArchiveHandover::hold_log(Lsn from, Instant deadline) {
@@ -158,7 +157,7 @@ void ArchiveHandover::hold_log(Lsn from, Instant deadline) {
 }
 
 void ArchiveHandover::postpone(std::string const& name) {
-    std::string const kept = installation_.work.path() + "/refused-" + name;
+    std::string const kept = fmt::format("{}/{}{}", installation_.work.path(), refused_segment_prefix, name);
     bool gives_up = refusals_[name] >= most_refusals;
     if (gives_up) {
         ActingAs const acting(installation_.data.owner());
@@ -169,11 +168,6 @@ void ArchiveHandover::postpone(std::string const& name) {
     set_status(name, "ready", gives_up ? "done" : "postponed");
     next_retry_ = boot_now() + std::chrono::minutes(1);
     wake_archiver();
-    if (gives_up)
-        context_.report_stray(fmt::format(
-            "archive_command refuses {} but accepts other files, probably because the old primary has archived it. Compare the "
-            "archived file with {}, and then remove that copy",
-            name, kept));
 }
 
 // A lost primary may have archived a file after its last report. Many commands refuse a file that the archive has, and the

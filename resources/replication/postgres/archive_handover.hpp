@@ -15,8 +15,7 @@ inline constexpr char const* archive_slot = "clusterd_ffffffffffffffff";
 
 class ArchiveHandover {
 public:
-    ArchiveHandover(Installation const& installation, LocalServer& server, DriverContext const& context)
-        : installation_(installation), server_(server), context_(context) {}
+    ArchiveHandover(Installation const& installation, LocalServer& server) : installation_(installation), server_(server) {}
 
     // For a server that answers. `peer` has the attributes of the other copy.
     void look(ServerView const& view, CopyProperties const& peer, Instant deadline);
@@ -47,7 +46,6 @@ private:
 
     Installation const& installation_;
     LocalServer& server_;
-    DriverContext const& context_;
     bool mode_is_known_ = false;
     std::uint64_t segment_size_ = 0;  // It is 0 unless archive_mode is on.
     Progress progress_;

@@ -66,6 +66,7 @@ Result<std::string> Checkup::run(Instant deadline) {
         if (!found && !server_.is_connected()) return warning_;
         *warning += found ? *found : "The server cannot read its configuration: " + found.error() + ". Check its files. ";
     }
+    *warning += archive_.check(installation_, server_, deadline);
     if (installation_.version() > newest_tested_version)
         *warning += fmt::format("PostgreSQL {} is newer than {}, the last version that clusterd was tested with. Test a failover. ",
                                 installation_.version(), newest_tested_version);

@@ -1,6 +1,7 @@
 // Looks for what a lasting connection does not notice: a server that admits nobody, and settings that would defeat a recovery.
 #pragma once
 
+#include "resources/replication/postgres/archive_watch.hpp"
 #include "resources/replication/postgres/local_server.hpp"
 #include "resources/replication/postgres/tools.hpp"
 
@@ -22,6 +23,7 @@ private:
     Installation const& installation_;
     LocalServer& server_;
     DriverContext const& context_;
+    ArchiveWatch archive_;
     Instant next_ = long_ago;
     std::string warning_;
     std::string harmless_settings_;  // The server cannot apply these now, but can start with them.

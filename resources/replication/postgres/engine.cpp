@@ -512,7 +512,7 @@ private:
     ServerActivity activity_;
     RestoreWatch restore_;
     MovePreparation move_preparation_{server_};
-    ArchiveHandover archive_{installation_, server_, context_};
+    ArchiveHandover archive_{installation_, server_};
     std::optional<Lingering> lingering_;
     LogEnd last_end_;
     bool was_shutting_down_ = false;

@@ -180,8 +180,11 @@ Result<Done> Rebuild::base_backup(Survey const& survey, bool same_system, std::s
 // Both tools bring the peer's configuration files. They stay only in a first replica.
 Result<Done> Rebuild::save_configuration(bool same_system) {
     Arguments files;
-    for (std::string const& name : installation_.data.list())
+    for (std::string const& name : installation_.data.list()) {
+        // The primary's settings would replace these anyway, but some only with another restart.
+        if (task_ == Task::base_backup && name == "postgresql.auto.conf") continue;
         if (same_system && is_configuration_file(name)) files.push_back(installation_.data.path() + "/" + name);
+    }
     if (files.empty()) return remove_all({saved_configuration_.path()});
     Arguments command{"sh", "-ec", R"(rm -rf "$0"; mkdir "$0"; cp -a -- "$@" "$0"; sync --file-system "$0")",
                       saved_configuration_.path()};

@@ -10,7 +10,9 @@ from replication.postgres_adapter import PostgresAdapter, sql
 from replication.postgres_client import Connection
 from replication.postgres_steps import (
     await_copy,
+    await_finding,
     expect_verified,
+    findings,
     id_of,
     move_away,
     outage_of,
@@ -186,8 +188,26 @@ def postgres_slow_archiver(run):
         archive.expect(names)
         pair.wait("the refused file to be reported", every=3,
                   condition=lambda: archive.close_segments(alpha, 1) and f"refuses {begun}" in alpha.ctl("events").stdout)
-        shell(pair, alpha, f"cp $PGDATA.clusterd/refused-{begun} {archive.path}/{begun}")
+        shell(pair, alpha, f"mv $PGDATA.clusterd/refused-{begun} {archive.path}/{begun}")
         archive.expect([begun, *archive.close_segments(alpha, 1)])
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_archive_gap_is_reported(run):
+    """A new replica starts with the primary's settings, but lacks segments that were unarchived. A failover reports that gap."""
+    with Pair(run, PostgresAdapter(), start=False) as pair:
+        archive = Archive(pair)
+        alpha, beta = start_with(pair, "archive_mode = on", "archive_command = 'false'")
+        archive.close_segments(alpha, 3)
+        sql(alpha, "ALTER SYSTEM SET max_files_per_process = 999")
+        rebuild(pair, beta)
+        run.expect(sql(beta, "SHOW max_files_per_process") == "999", "the new replica needs a restart")
+        await_finding(pair, beta, "server-warning", "WAL is not being archived")
+        alpha.power_cut()
+        await_finding(pair, beta, "server-warning", "may have a gap")
+        run.step(beta.ctl("status").stdout)
+        shell(pair, beta, "rm $PGDATA.clusterd/gap-*")
+        pair.wait("the warning to end", lambda: "may have a gap" not in findings(beta, "server-warning"))
 
 
 @contextlib.contextmanager

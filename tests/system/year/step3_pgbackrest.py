@@ -48,18 +48,34 @@ def fill_segments(db):
         db.query("SELECT pg_switch_wal()")
 
 
+def report_broken_backups(db):
+    def status():
+        return " ".join(db.primary().run(["clusterctl", "status"], check=False).stdout.split())
+    db.shell(db.replica(), "echo repo1-path=/elsewhere >>/etc/pgbackrest.conf")
+    db.ctl("compare", check=False)
+    fill_segments(db)
+    for text in ("/etc/pgbackrest.conf differs", "WAL is not being archived"):
+        wait_for(text, lambda text=text: text in status(), 120, 1)
+    db.ctl("status", check=False)
+    db.shell(db.replica(), "sed -i '$d' /etc/pgbackrest.conf")
+    db.shell(db.primary(), "runuser -u postgres -- sh -ec 'pgbackrest --stanza=main start; pgbackrest --stanza=main check'")
+    db.ctl("compare", check=False)
+    db.await_all_well()
+
+
 def restore(db, edit):
     db.shell(db.primary(), "runuser -u postgres -- pgbackrest --stanza=main check")
     wait_for("an empty queue", lambda: not db.query("SELECT 1 FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"), 120, 0.5)
-    db.play_page(PAGE, "Restoring", edit)
+    db.play_page(PAGE, "Restoring", lambda commands: edit(commands).replace("15 main", db.cluster.replace("/", " ")))
     db.settle()
 
 
 def play(db):
     with shared_repository(db):
-        db.play_page(PAGE, "PostgreSQL")
+        db.play_page(PAGE, "PostgreSQL", lambda commands: commands.replace("15/main", db.cluster))
         db.settle()
         db.play_page(PAGE, "Taking a backup")
+        report_broken_backups(db)
         for change_primary in (db.move, db.power_cut):
             fill_segments(db)
             change_primary()

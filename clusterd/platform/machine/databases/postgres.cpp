@@ -97,9 +97,9 @@ std::string release_postgres(PackagedDatabase const& server) {
     for (auto const& slot : unit_files::entries_of_directory(server.data + "/pg_replslot"))
         if (slot.filename().string().starts_with("clusterd_")) removal.push_back(slot);
     run_database_tool({removal, server.user});
-    edit_database_file(
-        server.data + "/postgresql.auto.conf",
-        "/^(primary_conninfo|primary_slot_name|synchronous_standby_names) /d; /^synchronized_standby_slots.*clusterd_/d");
+    edit_database_file(server.data + "/postgresql.auto.conf",
+                       "/^(primary_conninfo|primary_slot_name|synchronous_standby_names|recovery_target[a-z_]*) /d; "
+                       "/^synchronized_standby_slots.*clusterd_/d");
     edit_database_file(server.config + "/pg_hba.conf", "/# managed by clusterd$/d");
     set_postgres_start(server, "auto");
     start_database_unit(server.unit);
