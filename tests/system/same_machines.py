@@ -92,7 +92,10 @@ def failed_setup(world):
 
 
 def set_up(world):
-    has(world.shell("alpha", SETUP + " --no-test"), "removes these files on beta: /etc/nginx/sites-enabled/default.")
+    world["alpha"].write("/var/www/html/shop.html", "shop\n")
+    has(world.shell("alpha", SETUP + " --no-test"), "removes these files on beta: /etc/nginx/sites-enabled/default.",
+        "/var/www/html differs")
+    world["beta"].write("/var/www/html/shop.html", "shop\n")
     has(world.shell("alpha", f"clusterctl add service haproxy --yes --address {PROXY}"),
         'trial="yes"', "replaces these files on beta: /etc/haproxy/haproxy.cfg.", 'validate="/usr/sbin/haproxy -c -f')
     world.shell("alpha", f"clusterctl add share /srv/docs --protocol smb --set guest=yes --yes --address {SHARE}")

@@ -64,7 +64,7 @@ std::vector<std::string> describe_first_copy(FirstCopy const& copy, std::string 
     describe("replaces these files", copy.replaced);
     describe("removes these files", copy.removed);
     describe("adds these files", copy.added);
-    if (sentences.empty() && !copy.sets.empty()) sentences.emplace_back("The files are already equal on both nodes.");
+    if (sentences.empty() && !copy.sets.empty()) sentences.emplace_back("These files are already equal on both nodes.");
     return sentences;
 }
 

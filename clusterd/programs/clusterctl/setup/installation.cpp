@@ -4,6 +4,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
@@ -162,6 +163,12 @@ Status wait_until_ready(Session& session) {
     throw Stop{exit_timed_out, "the pair did not become ready; " + obstacle};
 }
 
+// By itself, the daemon would report a difference, such as a web site that the standby lacks, only after setup has ended.
+void compare_machines_now() {
+    Daemon daemon(Options{}.socket);
+    try_duty(daemon, "compare/now");
+}
+
 void test_failover(Session& session, Status const& status) {
     bool const takeover = tests_a_takeover(session.plan);
     begin_step(session, takeover ? "test a failover" : "test a move", takeover ? "Testing a failover" : "Testing a move");
@@ -247,6 +254,7 @@ void install(Session& session) {
     for (auto const& node : session.nodes) node->call({.action = Action::start_daemon});
     wait_until_ready(session);
     make_first_copy(session);
+    compare_machines_now();
     Status const status = wait_until_ready(session);
     // The warnings are taken before the test, because a node that was frozen warns about delays for a moment afterwards.
     note_final_warnings(session, status);

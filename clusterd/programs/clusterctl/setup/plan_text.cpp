@@ -69,9 +69,10 @@ std::vector<PlanRow> describe_plan(Plan const& plan) {
     rows.push_back({"Promise", promise_of(plan)});
     if (plan.finish_connections != Duration{0})
         rows.push_back(
-            {"Moves", fmt::format("Open connections get {} to finish after a planned move. Meanwhile, the service does run on "
-                                  "both nodes. To forbid that, add '--finish-connections 0s'.",
-                                  format_duration(plan.finish_connections))});
+            {"Moves",
+             fmt::format("Open connections get {} to finish after a planned move. That is the one exception: the old "
+                         "node's server runs until then, without the address. To forbid that, add '--finish-connections 0s'.",
+                         format_duration(plan.finish_connections))});
     return rows;
 }
 
