@@ -49,6 +49,7 @@ async function applyReviewed() {
 await step("one command sets up both nodes, and a failed attempt keeps the working settings", async () => {
   const refusal = (options) => sh("alpha", `! clusterctl console --enable ${options} 2>&1`);
   assert.match(await refusal("--admin ann"), /on alpha: there is no user 'ann'.*on beta/s);
+  assert.match(await refusal("--port 7780"), /links use port 7780/);
   await onBoth("useradd ann; echo ann:lab-password | chpasswd");
   const first = JSON.parse(await sh("alpha", "clusterctl --json console --enable --admin ann"));
   assert.ok(first.nodes[1].urls.includes("https://10.0.0.12:7781/"));
@@ -183,7 +184,7 @@ await step("root chooses a database's copy, which needs the typed name", async (
   await onBoth("umask 077; mkdir -p /etc/clusterd/secrets; echo lab-password >/etc/clusterd/secrets/redis");
   await sh("alpha", "systemctl start redis-server; redis-cli set order 42; redis-cli save");
   await addGroup(`<group name="store">
-    <redis name="cache" data="/var/lib/redis" password-file="/etc/clusterd/secrets/redis" max-loss="20s"/>
+    <redis name="cache" data="/var/lib/redis" password-file="/etc/clusterd/secrets/redis" max-loss="20s" accept-loss="no"/>
     <ip-address name="cache-ip" address="10.0.0.101/24" depends="cache"/></group>`);
   await visit(root, "");
   for (const [typed, result] of [
@@ -208,6 +209,26 @@ await step("root chooses a database's copy, which needs the typed name", async (
   await inspect(root, "group-database");
   await press(root, "Log (cache)");
   await see(dialog, "Ready to accept connections");
+});
+
+await step("root accepts the loss of a database's newer copy, and later discards that copy", async () => {
+  const confirm = async (label) => {
+    await root.getByRole("button", { name: label }).first().click();
+    await dialog.getByLabel("To continue, type cache").fill("cache");
+    await dialog.getByRole("button", { name: label }).click();
+    await see(dialog, /^Done$/);
+    await press(dialog, "Close");
+  };
+  await root.keyboard.press("Escape");
+  await visit(root, "");
+  await sh("alpha", "systemctl stop clusterd");
+  await sh("beta", "REDISCLI_AUTH=lab-password redis-cli set order 43; systemctl stop clusterd");
+  await sh("alpha", "systemctl start clusterd");
+  await confirm(/^Accept/);
+  await sh("beta", "systemctl start clusterd");
+  await confirm(/^Discard/);
+  await see(root, "Replica of cache on beta: up to date");
+  assert.equal(await sh("beta", "REDISCLI_AUTH=lab-password redis-cli get order"), "42\n");
 });
 
 await step("the permanent console is turned off on both nodes", async () => {

@@ -51,6 +51,8 @@ std::string console_reply_json(std::string const& node, std::vector<std::string>
 int switch_permanent_console(Options const& options, bool on, ConsoleSetup const& wanted) {
     Daemon daemon(options.socket);
     Status const status = setup::value_or_stop(parse_status(daemon.get("/v1/status")));
+    if (wanted.port == status.facts.port)
+        throw Stop{exit_usage, fmt::format("--port: the nodes' links use port {}. Choose another port", status.facts.port)};
     std::vector<std::string> results;
     std::vector<std::string> failures;
     for (NodeStatus const& node : status.nodes) {

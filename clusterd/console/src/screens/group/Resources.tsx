@@ -20,7 +20,7 @@ interface RowProps {
 
 function Checks({ resource, checks, remoteOwner }: RowProps & { checks: HealthCheck[] }) {
   if (checks.length === 0) {
-    return <p class="muted small">No health check</p>;
+    return <p class="muted small">{resource.replication ? "Checked by clusterd" : "No health check"}</p>;
   }
   if (resource.state !== "online") {
     return <p class="muted small">{someNames(checks.map((check) => check.agent))}: checked only while online</p>;
