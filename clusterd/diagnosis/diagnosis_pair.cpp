@@ -61,6 +61,10 @@ bool second_owner_is_possible(Findings const& found) {
     return by_gateway && !found.has(Cause::only_vote) && !found.has(Cause::quorum_forced) && !found.has(Cause::one_way_links);
 }
 
+bool is_being_updated(Status const& status) {
+    return std::ranges::count(status.typed_warnings, Cause::updating, &Warning::cause) > 0;
+}
+
 void report_silent_peer(Findings& found) {
     std::string const& peer = found.peer.name;
     StatusFacts const& facts = found.facts;
@@ -72,6 +76,10 @@ void report_silent_peer(Findings& found) {
             .summary = fmt::format("the heartbeats of {} are rejected", peer);
     } else if (facts.peer_writes_slot) {
         report_split(found);
+    } else if (facts.peer_stopped_wall_ms != 0 && found.peer.paused && is_being_updated(found.status)) {
+        std::string const what = fmt::format("{} is restarting for the update", peer);
+        found.add(Cause::peer_stopped, what + ". Until it is back, nothing can fail over.", "Wait for the update to continue.")
+            .summary = what;
     } else if (facts.peer_stopped_wall_ms != 0) {
         std::string const what = fmt::format("{} was stopped by an operator at {}", peer, found.time(facts.peer_stopped_wall_ms));
         found

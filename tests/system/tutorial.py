@@ -32,6 +32,12 @@ class TutorialWorld(package.PackageWorld):
         super().try_block(block)
 
 
+def pull_the_plug(world):
+    package.pull_the_plug(world)
+    history = world.type("beta", "clusterctl failovers")
+    expect("drill: alpha is gone" in history and "  alpha is gone" in history, "setup's test and the power cut to differ", history)
+
+
 def upgrade(world):
     def upgraded(node):
         return node.pids("clusterd-worker") not in ([], workers[node])
@@ -63,7 +69,7 @@ STEPS = [
     ("Two bare machines", package.bare),
     ("Install", lambda world: world.play("Install")),
     ("Set up the pair, and move the group", package.set_up),
-    ("Simulate a power cut", package.pull_the_plug),
+    ("Simulate a power cut", pull_the_plug),
     ("Upgrade", upgrade),
     ("Uninstall", uninstall),
     ("Every section was played", nothing_was_left_out),

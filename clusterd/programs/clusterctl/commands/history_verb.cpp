@@ -1,5 +1,6 @@
 // `clusterctl events` and `clusterctl failovers`: what happened, and how long each part of a failover took.
 #include "clusterd/programs/clusterctl/client/history.hpp"
+#include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>
@@ -129,6 +130,7 @@ int list_failovers(Daemon& daemon, Options const& options, Paint const& paint) {
                {"OUTCOME", Tone::faint},
                {"CLIENTS", Tone::faint},
                {"WHY", Tone::faint}});
+    auto const drills = failovers_of_drills(options);
     for (auto const& f : *list) {
         table.add({{f.id},
                    {local_date_time(f.start_wall_ms).substr(5, 14)},
@@ -136,7 +138,7 @@ int list_failovers(Daemon& daemon, Options const& options, Paint const& paint) {
                    {from_to(f)},
                    outcome_cell(f),
                    {f.client_ms < 0 ? "-" : for_people(f.client_ms)},
-                   {f.problem.empty() ? f.cause : f.cause + "; " + f.problem}});
+                   {(drills.contains(f.id) ? "drill: " : "") + f.cause + (f.problem.empty() ? "" : "; " + f.problem)}});
     }
     Paint wide = paint;
     if (!paint.terminal) wide.width = 1000;

@@ -48,6 +48,17 @@ int list_operations(Options const& options) {
 
 }  // namespace
 
+std::set<std::string> failovers_of_drills(Options const& options) {
+    Daemon daemon(options.socket);
+    std::set<std::string> ids;
+    auto const all = ops::read_operations(try_duty(daemon, "operations/list").body);
+    if (!all) return ids;  // An older daemon has no operations.
+    for (ops::Operation const& each : *all)
+        for (ops::Move const& move : each.moves)
+            if (each.kind == ops::Kind::drill) ids.insert(move.failover);
+    return ids;
+}
+
 int show_operation(Options const& options, ops::Operation const& begun, std::int64_t shown, bool abort_expected) {
     Daemon daemon(options.socket);
     // The usual timeout is too short for an update, whose steps have their own limits.

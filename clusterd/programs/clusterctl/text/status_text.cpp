@@ -90,7 +90,7 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     std::string const& name = s.nodes[at(node)].name;
     std::string const vote = disk_or_witness(s.quorum.disk);
     if (current) return fmt::format("the {} shows {} as {} (written {} ago)", vote, name, spell(slot.state), for_people(age));
-    return fmt::format("{} last wrote to the {} {} ago (the node was {} then)", name, vote, for_people(age), spell(slot.state));
+    return fmt::format("{} is not writing to the {} now (its last write was {} ago)", name, vote, for_people(age));
 }
 
 std::string promise_text(Status const& s, Paint const& paint, bool verbose) {
