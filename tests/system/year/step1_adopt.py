@@ -1,7 +1,11 @@
 """The recipe turns the server in production into a pair."""
+import pathlib
+import re
+
 from containers import say
-from package import ADDRESSES, QUORUM
+from package import ADDRESSES, QUORUM, TOP, lacks
 from probe import expect
+from tools import wait_for
 
 SHORT = True
 
@@ -11,6 +15,11 @@ def plan_as_service(db):
     plan = db.shell(db.alone_on, f"clusterctl setup --service {unit} --peer {ADDRESSES['beta']} --address {db.address} "
                                  f"--quorum-disk {QUORUM} --dry-run")
     expect(f"<{db.kind} " in plan and "<service" not in plan, "replication instead of two unrelated servers", plan)
+
+
+def compare_status_with_manual(db):
+    shown = re.search("```text\n(.*?)```", pathlib.Path(TOP, "docs/replication.md").read_text(), re.DOTALL)[1]
+    wait_for(shown, lambda: not lacks(shown, db.primary().run(["clusterctl", "status"]).stdout), 60, 0.3)
 
 
 def play(db):
@@ -30,3 +39,5 @@ def play(db):
     db.settle()
     query, value = db.setting
     expect(db.query(query, db.replica()) == value, "the primary's setting on the replica", db.query(query, db.replica()))
+    if db.kind == "postgres":
+        compare_status_with_manual(db)
