@@ -36,7 +36,7 @@ def kind_of(who):
 def blackouts(results):
     """A panel for each fault: on a logarithmic axis the median and the range of each manager; in words where two nodes had the address."""
     parts = [text(16, 28, "How long a client had no answer", "first", size=16),
-             text(16, 47, "Dot: median; line: least to most; logarithmic. In red: both nodes answered for the address at the same time, and for how long at most. *: machine too busy.", "quiet")]
+             text(16, 47, "Median and range on a logarithmic scale. Red: the longest time in which both nodes responded.", "quiet")]
     wide = PANEL - NAMES - VALUES
 
     def x_of(ms):
@@ -56,10 +56,10 @@ def blackouts(results):
             middle, least, most = figure.spread("blackout_ms")
             panel += [f'<g class="{kind_of(who)}"><line x1="{x_of(least):.1f}" x2="{x_of(most):.1f}" y1="{y:g}" y2="{y:g}" stroke-width="3" stroke-linecap="round" opacity="0.45"/>'
                       f'<circle cx="{x_of(middle):.1f}" cy="{y:g}" r="4.5" stroke="none"/></g>',
-                      text(NAMES + wide + 8, y + 4, duration(middle) + (" *" if figure.busy else ""))]
+                      text(NAMES + wide + 8, y + 4, duration(middle) + (" †" if figure.busy else ""))]
             two = figure.most("two_answered_ms")
             if two >= 0.5:
-                panel.append(text(PANEL - 4, y + 4, f"two {duration(two)}", "two", "end", 11))
+                panel.append(text(PANEL - 4, y + 4, f"both {duration(two)}", "two", "end", 11))
         parts.append(f'<g transform="translate({left},{top})">' + "\n".join(panel) + "</g>")
         tallest = max(bottom, tallest if at % 2 else 0)
         if at % 2 or at == len(results.faults) - 1:
@@ -69,7 +69,7 @@ def blackouts(results):
 
 def idle(results):
     """Bars: CPU time and memory."""
-    parts = [text(16, 28, "What it costs while nothing happens, both nodes together", "first", size=16), text(WIDTH - 16, 28, "*: machine too busy", "quiet", "end")]
+    parts = [text(16, 28, "Idle cost of both nodes together", "first", size=16)]
     costs = results.idle
     for at, (name, title, form) in enumerate((("cpu_s", f"CPU seconds in {next(iter(costs.values()))['seconds']:.0f} s", "{:.2f}"), ("pss_mib", "Memory, MiB", "{:.0f}"))):
         panel = [text(4, 14, title, "first", size=14)]
@@ -79,7 +79,7 @@ def idle(results):
             long = (PANEL - NAMES - 60) * cost[name] / most
             panel += [text(NAMES - 10, y + 13, " ".join(who), "first" if kind_of(who) == "ours" else "", "end"),
                       f'<rect x="{NAMES}" y="{y + 3}" width="{max(1, long):.1f}" height="{ROW - 6}" rx="2" class="{kind_of(who)}" stroke="none"/>',
-                      text(NAMES + long + 7, y + 13, form.format(cost[name]) + (" *" if cost["busy"] and name == "cpu_s" else ""))]
+                      text(NAMES + long + 7, y + 13, form.format(cost[name]) + (" †" if cost["busy"] and name == "cpu_s" else ""))]
         panel.append(f'<line x1="{NAMES}" x2="{NAMES}" y1="22" y2="{22 + ROW * len(costs)}" class="base"/>')
         parts.append(f'<g transform="translate({12 + at * (PANEL + 8)},46)">' + "\n".join(panel) + "</g>")
     return document(46 + 34 + ROW * len(costs), "CPU time and memory of clusterd, keepalived and Pacemaker while nothing happens", parts)

@@ -20,7 +20,7 @@ async def serve(port):
 async def talk(url, seconds):
     messages, failures, worst = 0, 0, 0.0
     try:
-        async with websockets.connect(url) as connection:
+        async with websockets.connect(url, close_timeout=0.1) as connection:
             end = time.monotonic() + float(seconds)
             while (began := time.monotonic()) < end:
                 await connection.send("hello")
