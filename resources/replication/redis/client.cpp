@@ -74,6 +74,15 @@ Result<Done> Client::log_in(Instant deadline) {
         Command const command = login.password.empty() ? Command{"ROLE"} : Command{"AUTH", login.user, login.password};
         auto const reply = exchange(request_for(command), deadline);
         if (!reply) return reply.failure();
+        if (!reply->error && login.user == own_account) {
+            auto const trial = exchange(request_for({"ROLE"}), deadline);
+            if (!trial) return trial.failure();
+            // Without a password, the next login would continue as this account.
+            if (trial->text.starts_with("NOPERM")) {
+                if (auto const reset = exchange(request_for({"RESET"}), deadline); !reset) return reset.failure();
+                continue;
+            }
+        }
         if (!reply->error) {
             login_ = login;
             return Done{};
@@ -83,12 +92,23 @@ Result<Done> Client::log_in(Instant deadline) {
         if (!reply->text.starts_with("NOAUTH") && !reply->text.starts_with("WRONGPASS") && !reply->text.starts_with("NOPERM"))
             return drop("does not accept a new client; the server may be busy with a script, or may have reached maxclients");
     }
+    return refused_login();
+}
+
+// clusterd's account has all rights, so a refusal means that somebody has changed the account.
+bool Client::has_lost_rights(std::string const& reply) const {
+    return login_.user == own_account && reply.starts_with("NOPERM");
+}
+
+Error Client::refused_login() {
     trouble_ = Trouble::login_refused;
     if (settings_.password_file.empty())
         return drop("refuses the user 'default'; add the attribute 'password-file', or use the same 'requirepass' on both nodes");
-    return drop("rejects the password in " + settings_.password_file +
-                "; the file must be the same on both nodes. With an 'aclfile', let the server's user write to its directory, and "
-                "run ACL LOAD");
+    return drop(
+        fmt::format("rejects the password in {0}, or limits clusterd's account; the file must be the same on both nodes. "
+                    "Run 'ACL SETUSER {1} on >PASSWORD ~* &* +@all'. With an 'aclfile', also let the server's user write "
+                    "to its directory",
+                    settings_.password_file, own_account));
 }
 
 Result<std::vector<std::string>> Client::list(Command const& command, Instant deadline) {
@@ -100,6 +120,7 @@ Result<std::vector<std::string>> Client::list(Command const& command, Instant de
     });
     auto reply = reader.read(longest_response);
     if (!reply || reply->text.starts_with("BUSY ")) return drop("did not respond to " + command.front());
+    if (has_lost_rights(reply->text)) return refused_login();
     std::vector<std::string> texts;
     for (Reply& item : reply->items) texts.push_back(std::move(item.text));
     return texts;
@@ -110,6 +131,7 @@ Result<RedisReply> Client::ask(Command const& command, Instant deadline) {
     for (;;) {
         if (auto const opened = open(deadline); !opened) return opened.failure();
         Result<RedisReply> reply = exchange(request_for(command), deadline);
+        if (reply && reply->error && has_lost_rights(reply->text)) reply = refused_login();
         bool const has_time = ms_left(deadline) > 0;
         if (!reply && has_time && std::exchange(may_be_stale, false)) continue;
         if (is_busy(reply) && ms_left(deadline) > 20) {

@@ -52,6 +52,8 @@ private:
     Result<Done> log_in(Instant deadline);
     Result<RedisReply> exchange(std::string const& request, Instant deadline);
     Result<RedisReply> receive(Instant deadline);
+    [[nodiscard]] bool has_lost_rights(std::string const& reply) const;
+    Error refused_login();
     Error drop(std::string const& problem);
 
     Settings const& settings_;

@@ -15,6 +15,8 @@ namespace clusterd {
 namespace redis {
 namespace {
 
+constexpr Duration last_save_timeout = std::chrono::seconds(5);
+
 class RedisEngine final : public Engine {
 public:
     RedisEngine(ResourceSpec const& resource, DriverContext const& context)
@@ -81,7 +83,10 @@ public:
     Result<Done> set_waiting(bool /*waiting*/, Instant /*deadline*/) override { return Done{}; }
 
     Result<LogPosition> demote(Instant deadline) override {
-        if (auto const ended = instance_.roles->end_writes(deadline); !ended) return ended.failure();
+        if (auto const ended = instance_.roles->end_writes(deadline); !ended) {
+            save_if_out_of_control(deadline);
+            return ended.failure();
+        }
         auto const info = instance_.client.info(deadline);
         if (!info) return info.failure();
         if (instance_.roles->demotion_needs_stop()) {
@@ -126,7 +131,16 @@ public:
 
     Result<DigestJob> digest_job() override { return make_digest_job(instance_.settings); }
 
+    void abandon() override { save_if_out_of_control(boot_now() + last_save_timeout); }
+
 private:
+    // A healthy server that does not admit clusterd is about to be killed, and its memory may be the only current copy.
+    void save_if_out_of_control(Instant deadline) {
+        Client::Trouble const trouble = instance_.client.trouble();
+        bool const refuses = trouble == Client::Trouble::login_refused || trouble == Client::Trouble::too_many_clients;
+        if (refuses && instance_.identity.phase() == Identity::Phase::steady) (void)instance_.process.end(SIGTERM, deadline);
+    }
+
     Result<Done> start_empty() {
         link_.reset();
         link_.expect_transfer();

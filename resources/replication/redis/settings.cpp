@@ -110,7 +110,7 @@ Result<RedisConfiguration> Settings::own_configuration() const {
 
 std::string server_configuration(Settings const& settings, RedisConfiguration const& own, std::string const& password,
                                  std::string const& role_lines) {
-    std::string text = std::string(configuration_heading) + "repl-backlog-size 16mb\n";
+    std::string text = std::string(configuration_heading) + "repl-backlog-size 16mb\nshutdown-on-sigterm save now\n";
     if (settings.config.empty() && settings.stays_without_configuration()) text += no_configuration_line;
     if (!own.path.empty()) text += "include " + config_argument(own.path) + "\n";
     if (settings.needs_tls(own)) {
