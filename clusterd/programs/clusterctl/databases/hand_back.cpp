@@ -81,14 +81,15 @@ int hand_back_database(Options const& options, std::string const& name, editing:
     std::string const& replica = before.spec.nodes[at(other(node))].name;
     DatabaseRequest const release = pair.release_request(node, packaged_server_of(pair, primary, resource), resource);
     std::string const& unit = release.server.unit;
-    bool const has_peer = pair.manages_packaged_servers(replica);
+    if (!pair.manages_packaged_servers(replica))
+        throw Stop{exit_refused,
+                   fmt::format("refused: {0} is down or has an older clusterd, so {1} cannot be disabled there, and could "
+                               "later serve old data. Start, upgrade or replace {0} first",
+                               replica, unit)};
 
     for (std::string const& note : edit.notes) pair.dialog.say(note, "Note: ");
     std::vector<std::string> const steps{
-        has_peer ? fmt::format("Disable {} on {}. Its copy of the data stays.", unit, replica)
-                 : fmt::format(
-                       "{} cannot be reached. When it returns, YOU must run 'systemctl mask {}' there, or it may serve old data.",
-                       replica, unit),
+        fmt::format("Disable {} on {}. Its copy of the data stays.", unit, replica),
         fmt::format("Stop these resources, and remove them from the cluster: {}.",
                     fmt::join(compare(before.spec, after.spec).dropped, ", ")),
         fmt::format("Enable and start {} on {}. The server will listen only where its own configuration says.", unit, primary)};
@@ -99,7 +100,7 @@ int hand_back_database(Options const& options, std::string const& name, editing:
     pair.confirm(steps);
     // An interruption would leave the database stopped.
     for (int const number : {SIGINT, SIGHUP, SIGPIPE}) std::signal(number, SIG_IGN);
-    if (has_peer) pair.perform(replica, {DatabaseStep::retire, release.server});
+    pair.perform(replica, {DatabaseStep::retire, release.server});
     stop_and_remove(pair, resource.name, node, before.xml, after.xml);
     try {
         pair.perform(primary, release);
