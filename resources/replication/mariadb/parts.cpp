@@ -15,6 +15,10 @@ constexpr char const* local_system_tables =
     "'^(gtid_slave_pos.*|(innodb_)?(table|index|column)_stats|(general|slow)_log|help_.*|transaction_registry|plugin|servers|user)$"
     "'";
 
+// Each server's installation or mariadb-upgrade creates these routines, with that server's version and collation.
+constexpr char const* without_shipped_routines =
+    " WHERE db <> 'sys' AND NOT (db = 'mysql' AND name IN ('AddGeometryColumn', 'DropGeometryColumn'))";
+
 bool is_one_of(std::string const& word, std::initializer_list<std::string_view> words) {
     return std::find(words.begin(), words.end(), word) != words.end();
 }
@@ -77,8 +81,10 @@ Result<std::string> query_for_rows(Session& session, Part const& part, bool vers
         if (std::string const value = exact_value(part, column); !value.empty()) values += ", IFNULL(SHA1(" + value + "), '-')";
     }
     if (hides_period) values += ", ROW_START, ROW_END";
-    return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT(SHA1(CONCAT({})), 16), 16, 10) AS UNSIGNED)) AS total FROM {}{}",
-                       values, part.sql_name(), versioned ? " FOR SYSTEM_TIME ALL" : "");
+    bool const has_routines = part.database == "mysql" && part.table == "proc";
+    return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT(SHA1(CONCAT({})), 16), 16, 10) AS UNSIGNED)) AS total FROM {}{}{}",
+                       values, part.sql_name(), versioned ? " FOR SYSTEM_TIME ALL" : "",
+                       has_routines ? without_shipped_routines : "");
 }
 
 Result<PartDefinition> define_by_query(Session& session, std::string const& query) {
