@@ -32,6 +32,9 @@ void probe_while_waiting(int socket) {
     setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
     setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
     setsockopt(socket, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+    // The kernel sends no probes while the statement itself is unacknowledged.
+    int const limit_ms = 1000 * seconds * (probes + 1);
+    setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
 }
 
 }  // namespace
