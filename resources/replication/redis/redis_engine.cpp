@@ -1,4 +1,5 @@
 // The engine and the readiness check of <redis>.
+#include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/platform/net/sealed_port.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/redis/checkup.hpp"
@@ -20,7 +21,7 @@ constexpr Duration last_save_timeout = std::chrono::seconds(5);
 class RedisEngine final : public Engine {
 public:
     RedisEngine(ResourceSpec const& resource, DriverContext const& context)
-        : instance_(resource, context), server_(instance_, context.guard), link_(instance_) {}
+        : instance_(resource, context), server_(instance_, context.guard), link_(instance_), view_(context.copy_view) {}
 
     Result<CopyState> look(Instant deadline) override {
         Result<CopyState> state = look_at_process(deadline);
@@ -102,16 +103,23 @@ public:
         return instance_.live.take(settings, last_seen_.has_value(), deadline);
     }
 
-    ForeignServer foreign_server() override { return {server_in_place_of(instance_.settings), SIGTERM}; }
+    ForeignServer foreign_server() override {
+        int const pid = server_in_place_of(instance_.settings);
+        if (pid != 0 && view_ && !DriverOrders::read(view_().properties).adopted) production_server_ = pid;
+        return {pid, SIGTERM};
+    }
 
     // With `save ""`, Redis would exit without saving.
     Result<Done> before_foreign_stop(Instant deadline) override {
-        Client server(instance_.settings, "127.0.0.1", net::sealed_port_mark);
+        Settings settings = instance_.settings;
+        settings.is_foreign = true;
+        int const pid = foreign_server().pid;
+        Client server(settings, "127.0.0.1", net::sealed_port_mark);
         auto const info = server.info(deadline);
-        bool const is_that_server = info && info->number("process_id") == static_cast<std::uint64_t>(foreign_server().pid);
+        bool const is_that_server = info && info->number("process_id") == static_cast<std::uint64_t>(pid);
         if (is_that_server && server.run({"CONFIG", "SET", "shutdown-on-sigterm", "save"}, deadline)) return Done{};
-        // A server on data that clusterd manages must be stopped in any case.
-        if (file_stamp(instance_.directory, configuration_file)) return Done{};
+        // A server on data that clusterd manages must be stopped in any case. The file also outlives a removed resource.
+        if (pid != production_server_ && file_stamp(instance_.directory, configuration_file)) return Done{};
         auto const own = instance_.read_configuration();
         if (own && !own->path.empty() && (own->is_on("appendonly") || !own->value("save", "default").empty())) return Done{};
         return Error{"Redis may exit without saving its data, and clusterd cannot tell it to save; stop it with SHUTDOWN SAVE"};
@@ -206,6 +214,8 @@ private:
     Instance instance_;
     Server server_;
     ReplicaLink link_;
+    std::function<CopyView()> const view_;
+    int production_server_ = 0;  // A foreign server that ran before the first choice of a copy.
     Checkup checkup_{instance_.settings, instance_.client};
     std::optional<CopyState> last_seen_;
 };

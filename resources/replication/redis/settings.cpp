@@ -72,7 +72,7 @@ bool Settings::needs_tls(RedisConfiguration const& configuration) const {
 }
 
 bool Settings::runs_with_tls() const {
-    if (auto const last = os::read_file(data + "/" + configuration_file, longest_configuration))
+    if (auto const last = os::read_file(data + "/" + configuration_file, longest_configuration); last && !is_foreign)
         return last->find(tls_port_line) != std::string::npos;
     auto const own = own_configuration();
     return own && needs_tls(*own);

@@ -59,6 +59,7 @@ struct Settings {
     std::string config;
     std::string password_file;
     bool password_is_private = false;
+    bool is_foreign = false;  // The server was started with its own configuration, and not by clusterd.
     std::string program;
     std::string user;  // It is empty if the server runs as clusterd's own user.
     ReplicationSettings replication;

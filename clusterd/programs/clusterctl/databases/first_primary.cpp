@@ -19,7 +19,7 @@ std::string copy_progress(Status const& status, NodeIndex node, CopyState const&
     std::string_view activity = state.role == CopyRole::unknown ? "not reporting" : spell(state.role);
     if (state.role == CopyRole::rebuilding) activity = "copying";
     if (state.role == CopyRole::replica) activity = state.streaming ? "catching up" : "read-only";
-    if (state.foreign_server) return status.nodes[at(node)].name + ": shutting down";
+    if (state.foreign_server) return status.nodes[at(node)].name + ": " + (state.cannot_start ? state.message : "shutting down");
     return fmt::format("{}: {}{}", status.nodes[at(node)].name, activity, state.message.empty() ? "" : " (" + state.message + ")");
 }
 
