@@ -1,4 +1,5 @@
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "config/parse.hpp"
 
@@ -50,6 +51,20 @@ TEST_F(DatabaseAdoptionPlan, TwoDatabasesNeedAChoice) {
     EXPECT_EQ(plan().refusal, "");
     EXPECT_EQ(plan().primary, "beta");
     EXPECT_TRUE(plan().sets_data_aside());
+}
+
+TEST_F(DatabaseAdoptionPlan, ARunningServerOfUnknownContentNeedsAChoice) {
+    add(0, DatabaseContent::data).running = false;
+    add(1, DatabaseContent::unknown);
+    EXPECT_TRUE(is_refused_with("--primary beta"));
+    wish_.primary = "alpha";
+    EXPECT_EQ(plan().refusal, "");
+}
+
+TEST(DatabaseAdoptionWish, ValkeyDoesNotMeanRedis) {
+    AdoptionWish const wish = adoption_wish("valkey", "", "");
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey-server.service"}, wish));
+    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis-server.service"}, wish));
 }
 
 TEST_F(DatabaseAdoptionPlan, SeveralServersNeedAChoice) {

@@ -30,6 +30,12 @@ std::string database_packages(PackagedDatabase const& server) {
 
 std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish, DatabaseReply const& on_replica) {
     PackagedDatabase const& server = plan.server;
+    // A running server that could not be queried may be the one in production.
+    bool const is_in_doubt = plan.displaced && plan.displaced->running && plan.displaced->content == DatabaseContent::unknown;
+    if (wish.primary.empty() && is_in_doubt)
+        return fmt::format(
+            "{0} runs on {2}, and may have data. Choose the node with the right data with '--primary {1}' or '--primary {2}'",
+            server.unit, plan.primary, plan.replica);
     if (wish.primary.empty() && plan.displaced && plan.displaced->content == DatabaseContent::data)
         return fmt::format(
             "both nodes have data in {}{}. Choose the right one with '--primary {}' or '--primary {}'. The other node's data is "

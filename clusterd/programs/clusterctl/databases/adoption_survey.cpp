@@ -11,6 +11,7 @@ namespace clusterd::tool {
 AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file) {
     AdoptionWish wish{.type = database_type_of(name), .primary = primary};
     if (name.find_first_of("@-") != std::string::npos) wish.unit = editing::unit_name(name);
+    if (name == "valkey" || name == "valkey.service") wish.unit = "valkey-server.service";
     if (root_password_file.empty()) return wish;
     auto const secret = read_secret_file(root_password_file);
     // The user may have typed the password itself, so the message must not repeat the name.
