@@ -66,10 +66,10 @@ std::string Info::version_warning() const {
     bool const is_valkey = fields_.contains("valkey_version");
     std::string const version = text(is_valkey ? "valkey_version" : "redis_version");
     std::uint64_t const major = number_or_zero(version);
-    if (is_valkey ? major == 9 : major == 7 || major == 8) return {};
+    if (is_valkey ? major == 8 || major == 9 : major == 7 || major == 8) return {};
     return (is_valkey ? "Valkey " : "Redis ") + version.substr(0, 20) +
-           " has not been tested with this version of clusterd. Use Redis 7 or 8 or Valkey 9, or test a failover before you rely "
-           "on it.";
+           " has not been tested with this version of clusterd. Use Redis 7 or 8 or Valkey 8 or 9, or test a failover before "
+           "you rely on it.";
 }
 
 bool Info::aof_is_busy() const {

@@ -60,6 +60,7 @@ TEST(RedisInfo, AnUnknownAnswerIsNotTakenForAValue) {
 
 TEST(RedisInfo, OnlyUntestedVersionsGetAWarning) {
     EXPECT_EQ(Info("redis_version:8.8.0\n").version_warning(), "");
+    EXPECT_EQ(Info("redis_version:7.2.4\nvalkey_version:8.1.1\n").version_warning(), "");
     EXPECT_EQ(Info("redis_version:7.2.4\nvalkey_version:9.1.0\n").version_warning(), "");
     EXPECT_TRUE(Info("redis_version:9.0.0\n").version_warning().starts_with("Redis 9.0.0 has not"));
     EXPECT_TRUE(Info("redis_version:7.2.4\nvalkey_version:10.0.0\n").version_warning().starts_with("Valkey 10.0.0 has not"));
