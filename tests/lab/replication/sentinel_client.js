@@ -10,7 +10,9 @@ async function connect() {
     const client = new Redis({ ...options, sentinelCommandTimeout: 1000 }).on("error", ignore);
     return (words) => client.call(...words);
   }
-  const client = require("redis").createSentinel({ name: "db", sentinelRootNodes: sentinels, nodeClientOptions: { password } });
+  const options = { name: "db", sentinelRootNodes: sentinels, nodeClientOptions: { password } };
+  const timeouts = { scanInterval: 1000, sentinelClientOptions: { socket: { connectTimeout: 500 } } };
+  const client = require("redis").createSentinel({ ...options, ...timeouts });
   await client.on("error", ignore).connect();
   return (words) => client.sendCommand(false, words);
 }

@@ -41,6 +41,7 @@ def await_writes(clients, logs, node):
     for log in logs:
         clients.wait(f"{log.stem} to write on {node.name}", lambda log=log: log.read_text().split()[-1:] == [ADDRESSES[node.name]])
         clients.pair.run.step(f"{log.stem} writes on {node.name} within {time.monotonic() - began:.1f} s")
+    clients.pair.run.expect(time.monotonic() - began < 30, "a client waited for TCP keepalive")
 
 
 @scenario(daemons=False, fresh=True)
