@@ -64,6 +64,19 @@ Result<Done> Client::open(Instant deadline) {
     return Error{"cannot connect to Redis at " + opened.message};
 }
 
+// An account of clusterd that has lost its rights counts as refused.
+Result<RedisReply> Client::try_login(Login const& login, Instant deadline) {
+    Command const command = login.password.empty() ? Command{"ROLE"} : Command{"AUTH", login.user, login.password};
+    auto reply = exchange(request_for(command), deadline);
+    if (!reply || reply->error || login.user != own_account) return reply;
+    auto trial = exchange(request_for({"ROLE"}), deadline);
+    if (!trial) return trial;
+    if (!trial->text.starts_with("NOPERM")) return reply;
+    // Without a password, the next login would continue as this account.
+    auto const reset = exchange(request_for({"RESET"}), deadline);
+    return reset ? trial : reset;
+}
+
 Result<Done> Client::log_in(Instant deadline) {
     auto const logins = settings_.logins();
     if (!logins) {
@@ -71,18 +84,8 @@ Result<Done> Client::log_in(Instant deadline) {
         return logins.failure();
     }
     for (Login const& login : *logins) {
-        Command const command = login.password.empty() ? Command{"ROLE"} : Command{"AUTH", login.user, login.password};
-        auto const reply = exchange(request_for(command), deadline);
+        auto const reply = try_login(login, deadline);
         if (!reply) return reply.failure();
-        if (!reply->error && login.user == own_account) {
-            auto const trial = exchange(request_for({"ROLE"}), deadline);
-            if (!trial) return trial.failure();
-            // Without a password, the next login would continue as this account.
-            if (trial->text.starts_with("NOPERM")) {
-                if (auto const reset = exchange(request_for({"RESET"}), deadline); !reset) return reset.failure();
-                continue;
-            }
-        }
         if (!reply->error) {
             login_ = login;
             return Done{};

@@ -50,6 +50,7 @@ public:
 private:
     Result<Done> open(Instant deadline);
     Result<Done> log_in(Instant deadline);
+    Result<RedisReply> try_login(Login const& login, Instant deadline);
     Result<RedisReply> exchange(std::string const& request, Instant deadline);
     Result<RedisReply> receive(Instant deadline);
     [[nodiscard]] bool has_lost_rights(std::string const& reply) const;
