@@ -31,7 +31,7 @@ def play(db):
     add = ["clusterctl", "add", "database", "redis", "--address", db.address, "--primary", db.alone_on.name]
     # If clusterd cannot make the server save, it must leave the server running.
     db.query("ACL SETUSER default -config")
-    fails(db, [*add, "--timeout", "10s"], 4, "SHUTDOWN SAVE")
+    fails(db, add, 5, "does not save its data")
     db.query("ACL SETUSER default +@all")
     db.ctl(*add[1:])
     db.point_clients_to(None)

@@ -36,6 +36,12 @@ std::string ask_packaged_redis(PackagedDatabase const& server, RedisConfiguratio
     if (host.starts_with('-')) host.erase(0, 1);
     ToolCall call{.argv = {server.user + "-cli", "-h", host.ends_with('*') ? "localhost" : host, "-p", server.port},
                   .input = std::move(command)};
+    if (own.value("port") == "0") {
+        // The server is on this machine, and its own certificate is the only one at hand that it may accept.
+        std::string const kind = own.value("tls-client-cert-file").empty() ? "tls-" : "tls-client-";
+        call.argv.insert(call.argv.end(),
+                         {"--tls", "--insecure", "--cert", own.value(kind + "cert-file"), "--key", own.value(kind + "key-file")});
+    }
     if (!own.value("requirepass").empty()) call.environment = {"REDISCLI_AUTH=" + own.value("requirepass")};
     return try_database_tool(call).output;
 }
@@ -57,7 +63,7 @@ std::string unsaved_redis_setting(PackagedDatabase const& server, RedisConfigura
 }
 
 void examine_running_redis(PackagedDatabase& server, RedisConfiguration const& own, bool has_users) {
-    std::string const info = own.value("port") == "0" ? "" : ask_packaged_redis(server, own, "INFO");
+    std::string const info = ask_packaged_redis(server, own, "INFO");
     std::string unsaved;
     if (info.find("# Keyspace") == std::string::npos) {
         server.content = std::max(server.content, DatabaseContent::unknown);
@@ -69,6 +75,10 @@ void examine_running_redis(PackagedDatabase& server, RedisConfiguration const& o
     if (!unsaved.empty())
         server.obstacle = fmt::format("{} is not saved in its files, so a restart would lose it. Run CONFIG REWRITE{}", unsaved,
                                       own.value("aclfile").empty() ? "" : " and ACL SAVE");
+    bool const saves = own.is_on("appendonly") || !own.value("save", "default").empty();
+    if (!saves && unsaved.empty() && !ask_packaged_redis(server, own, "CONFIG GET save").starts_with("save"))
+        server.obstacle =
+            "it does not save its data, and does not let clusterd run CONFIG. Stop its clients, run SAVE, and stop it first";
     if (info.find("role:slave") != std::string::npos) server.obstacle = "it is a replica. Adopt its primary, or promote it first";
 }
 

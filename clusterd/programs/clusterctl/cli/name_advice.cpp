@@ -99,7 +99,7 @@ std::string advice_for_name(TypedName const& typed, std::vector<ConfiguredName> 
     if (std::string_view const near = nearest_or_begun(typed.value, candidates); !near.empty())
         return fmt::format("Did you mean '{}' instead of '{}'?", near, typed.value);
     constexpr std::size_t most_listed = 12;
-    if (known.empty() || candidates.size() > most_listed || typed.placeholder == "NODE") return {};
+    if (known.empty() || candidates.empty() || candidates.size() > most_listed || typed.placeholder == "NODE") return {};
     return fmt::format("The possible names are: {}.", fmt::join(candidates, ", "));
 }
 

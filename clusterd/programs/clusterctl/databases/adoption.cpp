@@ -206,6 +206,8 @@ std::optional<int> adopt_database(Options const& options, AdoptionOrder& order) 
         resource = DatabaseAdoption(pair, order, *plan).add();
     }
     if (!resource) return exit_done;
+    // The units are blocked only while the resource exists. Without it, each node would boot with a server of its own.
+    for (std::string const& node : nodes) pair.perform(node, {DatabaseStep::retire, plan->server});
     if (!options.no_wait) await_first_replica(pair, resource->name);
     if (options.silent) return exit_done;
     std::string const& address = order.addition.address;

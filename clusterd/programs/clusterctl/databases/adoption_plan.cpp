@@ -154,7 +154,7 @@ std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::Fi
         steps.push_back(fmt::format("Keep the server's configuration equal on both nodes. {}",
                                     fmt::join(describe_first_copy(copy, plan.primary, plan.replica), " ")));
     steps.push_back(fmt::format(
-        "{} {} on {} as the primary, with the data in {}. It will listen on port {} of all addresses, and {} will be blocked.",
+        "{} {} on {} as the primary, with the data in {}. It will listen on port {} of all addresses, and {} will be disabled.",
         server.running ? "Restart" : "Start", database_title(server), plan.primary, server.data, server.port, server.unit));
     steps.push_back(fmt::format("Create the account clusterd_replication, and build the replica on {} while the primary serves.",
                                 plan.replica));
