@@ -189,8 +189,9 @@ class SetupWorld(PackageWorld):
         for block in blocks_of("setup.md", "Start again"):
             for place in block.places:
                 self.type(place, block.commands)
-        with open(os.path.join(self.base, os.path.basename(QUORUM)), "r+b") as image:
-            image.write(bytes(16 << 20))
+        for disk in self["alpha"].devices:
+            with open(os.path.join(self.base, os.path.basename(disk)), "r+b") as image:
+                image.write(bytes(16 << 20))
 
     @contextlib.contextmanager
     def switch_drops(self, *matches):
