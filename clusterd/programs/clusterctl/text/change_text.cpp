@@ -170,7 +170,7 @@ static std::vector<std::string> replication_notes(Spec const& was, Spec const& i
             ResourceSpec const* const next = find_by_name(is, old.name).resource;
             if (!next)
                 notes.push_back(fmt::format("Warning: the data of {} stays on both nodes, but clusterd forgets which copy is current. Note which node is the primary now. "
-                                            "If you add the resource again or rename it, it stays offline until you run 'clusterctl copy accept-loss' on that node.", old.name));
+                                            "If you add the resource again or rename it, it stays offline until you run 'clusterctl copy use' on that node.", old.name));
             else if (place_of_data(old) != place_of_data(*next))
                 notes.push_back(fmt::format("Warning: clusterd does not move the data of {}. If the new directory is empty, the database is empty.", old.name));
         }
