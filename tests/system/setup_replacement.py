@@ -217,7 +217,8 @@ def replace_with_data(world):
     def wait_until_ready():
         wait_for("the standby", lambda: alpha.run(["clusterctl", "check-standby"]), limit=120, every=2)
 
-    world.setup([*QUICK, "--quorum-disk", QUORUM, "--no-test"])
+    output = world.setup([*QUICK, "--quorum-disk", QUORUM, "--no-test"])
+    expect("--finish-connections 60s" in output, "a proposal, which must not keep other resources out of the group", output)
     alpha, secret = world["alpha"], "/etc/clusterd/secrets/pg"
     alpha.write(secret, "first-password\n", 0o600)
     alpha.write("/etc/clusterd/own", "NAME=alpha\n", 0o600)

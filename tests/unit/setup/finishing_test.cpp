@@ -13,6 +13,10 @@ TEST(SetupFinishing, IsProposedForWebServersThatAlreadyRunOnBothMachines) {
     Plan plan = sample_plan(facts);
     plan.finish_connections = time_to_finish_connections(answers, facts);
     EXPECT_EQ(parsed_plan(plan).groups.at(0).finish_connections, std::chrono::seconds(60));
+    Answers of_script = answers;
+    of_script.yes = true;
+    EXPECT_TRUE(proposes_finishing(of_script, facts));
+    EXPECT_EQ(time_to_finish_connections(of_script, facts), Duration{0});
     answers.shares_data = "yes";
     EXPECT_EQ(time_to_finish_connections(answers, facts), Duration{0});
     answers.shares_data = "no";

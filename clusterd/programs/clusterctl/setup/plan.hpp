@@ -42,6 +42,7 @@ struct Plan {
     int port = 0;             // The first unit is checked on this port. It is 0 if there is no health check.
     bool shares_data = false;
     Duration finish_connections{0};  // Unless it is 0, the units are warm.
+    bool could_finish_connections = false;
     Timing timing;
 
     ThirdVote vote = ThirdVote::none;
@@ -86,6 +87,7 @@ int proposed_port(PairFacts const& facts, Plan const& plan);
 std::vector<std::string> resource_units(PairFacts const& facts);
 
 Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts);
+bool proposes_finishing(Answers const& answers, PairFacts const& facts);
 
 std::string proposed_cluster_name(PairFacts const& facts);
 std::string proposed_group_name(Plan const& plan);

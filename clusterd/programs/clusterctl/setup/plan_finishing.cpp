@@ -16,13 +16,18 @@ bool is_running_web_server(UnitFacts const& unit) {
 
 }  // namespace
 
-Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts) {
-    if (auto const chosen = parse_duration(standard_duration(answers.finish_connections).value_or(answers.finish_connections)))
-        return *chosen;
+bool proposes_finishing(Answers const& answers, PairFacts const& facts) {
     auto const is_suitable = [](MachineFacts const& machine) {
         return !machine.units.empty() && std::ranges::all_of(machine.units, is_running_web_server);
     };
-    return std::chrono::seconds(answers.shares_data != "yes" && std::ranges::all_of(facts, is_suitable) ? 60 : 0);
+    return answers.finish_connections.empty() && answers.shares_data != "yes" && std::ranges::all_of(facts, is_suitable);
+}
+
+// Such a group refuses resources that a script for version 0.2.0 may add next, so a person must have accepted the proposal.
+Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts) {
+    if (auto const chosen = parse_duration(standard_duration(answers.finish_connections).value_or(answers.finish_connections)))
+        return *chosen;
+    return std::chrono::seconds(!answers.yes && !answers.dry_run && proposes_finishing(answers, facts) ? 60 : 0);
 }
 
 }  // namespace clusterd::tool::setup

@@ -109,7 +109,8 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
     verb.add_option("--finish-connections", answers->finish_connections,
-                    "How long open connections may finish after a move (default: 60s for web servers and proxies, or else 0s)")
+                    "How long open connections may finish after a move (default: 0s, but an interactive setup proposes 60s for web "
+                    "servers and proxies)")
         .type_name("DURATION")
         .excludes(from);
     verb.add_option("--name", answers->name, "The cluster's name (default: both host names)").type_name("TEXT");

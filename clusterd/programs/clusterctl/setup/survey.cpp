@@ -203,6 +203,7 @@ void survey(Session& session) {
     inspect_nodes(session, answers.units());
     inspect_accounts(session);
     plan.units = resource_units(session.facts);
+    plan.could_finish_connections = proposes_finishing(answers, session.facts);
     plan.finish_connections = time_to_finish_connections(answers, session.facts);
     value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
 
