@@ -227,6 +227,8 @@ def replace_with_data(world):
                  files + '<process name="idle" command="/bin/sleep infinity" environment-file="/etc/clusterd/own"/></group>')
     expect(read(world["beta"], "/etc/clusterd/own") == "NAME=alpha\n", "the environment file on beta", "another")
     world["beta"].write("/etc/clusterd/own", "NAME=beta\n", 0o600)
+    alpha.run(["clusterctl", "files", "push", "--all", "--from", "alpha", "--yes"])
+    expect(read(world["beta"], "/etc/clusterd/own") == "NAME=beta\n", "beta's own environment file", "that of alpha")
     cluster = os.listdir("/etc/postgresql")[0] + "/main"
     world.setup(["clusterctl", "add", "database", "postgres", "--cluster", cluster, "--password-file", secret, "--address",
                  "10.0.0.102", "--yes"])

@@ -123,7 +123,8 @@ private:
 
     std::string list() const {
         SetReports all;
-        for (SetSetup const& set : sets_) all.sets.push_back({.name = set.name, .path = set.path, .group = set.group});
+        for (SetSetup const& set : sets_)
+            if (!seeded_.contains(set.name)) all.sets.push_back({.name = set.name, .path = set.path, .group = set.group});
         return json_of(all);
     }
 
