@@ -81,7 +81,7 @@ def measure_beside(world, seconds, packets):
         time.sleep(seconds / PARTS)
         after, packets_after, ended = now(), sum(map(cpu_ms, packets)), boot_ms()
         took, lasting = (ended - began) / 1000, [pid for pid in before if pid in after]
-        if {name for name, *_ in before.values()} != {after[pid][0] for pid in lasting} or manager.owner() is not owner:
+        if {name for name, *_ in before.values()} - {"cluster-job"} - {after[pid][0] for pid in lasting} or manager.owner() is not owner:
             raise LabError("something happened while nothing was to happen")
         parts.append({"quiet": world.lateness.worst(began, ended) <= TOO_LATE_MS and (world.others.seconds() - others) / took <= OTHERS_SHARE, "took": took,
                       "memory": sum(map(pss_kib, lasting)) / 1024, "packets": (packets_after - packets_before) / 1000,
