@@ -232,7 +232,7 @@ def status_of_a_node_without_power(run):
     run.lab.cut()
     diagnosed(run, run.beta, "split", "the quorum disk shows alpha as alone")
     run.alpha.power_cut()
-    text = diagnosed(run, run.beta, "peer-down", "alpha last wrote", "permit from the quorum disk")
+    text = diagnosed(run, run.beta, "peer-down", "its last write was", "permit from the quorum disk")
     run.expect("alpha as alone" not in text, f"a node without power is shown as alone:\n{text}")
     run.lab.disk("beta", "eio")
     diagnosed(run, run.beta, "no-quorum", "powered off", offers=["quorum force"])
