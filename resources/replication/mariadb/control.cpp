@@ -75,7 +75,7 @@ Result<ServerStatus> Control::status(Instant deadline) {
     auto row = session_.first_row(
         "SELECT @@read_only AS read_only, @@global.server_id AS server_id, @@version AS version, @@event_scheduler AS events, "
         "@@sync_binlog = 1 AND @@innodb_flush_log_at_trx_commit IN (1, 3) AND @@global.binlog_format <> 'STATEMENT' AS durable, "
-        "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied",
+        "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied, @@binlog_commit_wait_count AS group_size",
         deadline);
     if (!row) return row.failure();
     auto const read_only = parse_read_only((*row)["read_only"]);
@@ -88,6 +88,7 @@ Result<ServerStatus> Control::status(Instant deadline) {
     status.version = (*row)["version"];
     status.runs_events = (*row)["events"] == "ON";
     status.durable = (*row)["durable"] == "1";
+    status.awaited_group_size = number_in(*row, "group_size");
     auto read = read_gtids(*row, "logged", status.logged);
     if (read) read = read_gtids(*row, "applied", status.applied);
     if (read) read = status.read_only ? read_replica_status(status, deadline) : read_primary_status(status, deadline);

@@ -10,8 +10,9 @@ struct ServerStatus {
     bool read_only = true;
     std::uint32_t server_id = 0;
     std::string version;
-    bool durable = true;  // The settings that flush and log each commit still have the values from the start.
-    GtidList logged;      // The end of the binary log, including commits that still wait for the replica.
+    bool durable = true;                   // The settings that flush and log each commit still have the values from the start.
+    GtidList logged;                       // The end of the binary log, including commits that still wait for the replica.
+    std::uint64_t awaited_group_size = 0;  // binlog_commit_wait_count.
 
     // Only for a primary.
     bool waiting = false;  // Commits wait for the replica.

@@ -7,6 +7,7 @@
 #include "resources/replication/file_activity.hpp"
 #include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
+#include "resources/replication/mariadb/catch_up.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
 #include "resources/replication/mariadb/digest.hpp"
@@ -499,6 +500,7 @@ private:
         } else {
             describe_stopped(state, {});
         }
+        if (run_.answered) catch_up_.look(*status, run_.replay, context_.copy_view(), state, deadline);
         return Done{};
     }
 
@@ -717,6 +719,7 @@ private:
     Provenance const provenance_;
     ServerProcess process_;
     Control control_;
+    CatchUp catch_up_{control_};
     ReplicaWatch replica_;
     FileActivity activity_;
     LiveOptions live_{settings_};

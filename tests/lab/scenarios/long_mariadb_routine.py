@@ -1,4 +1,7 @@
 """A MariaDB pair's routine: settings, scheduled events, reports on the replica, slow starts, and the return after a failover."""
+import os
+import signal
+
 from replication import Pair
 from replication.adapter import DATA
 from replication.mariadb_adapter import MariadbAdapter
@@ -119,6 +122,32 @@ def mariadb_report_delays_no_failover(run):
             server = pair.server(replica)
             change(pair)
             run.expect(alive(server), "the replica was restarted")
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_serves_while_replica_catches_up(run):
+    """A move waits for the backlog while commits continue with a delay. That delay ends, even if the agent host was replaced."""
+    brake = "SELECT @@binlog_commit_wait_count > 0, @@binlog_commit_wait_usec"
+    with Pair(run, MariadbAdapter()) as pair:
+        for replaces_host in (False, True):
+            primary = pair.settle()
+            replica = pair.other(primary)
+            # The lock of a prepared transaction outlives its connection, so only this test can end the backlog.
+            pair.adapter.sql(primary, "CREATE OR REPLACE TABLE shop.gate (n INT PRIMARY KEY) SELECT 1 AS n")
+            await_answer(pair, replica, "SELECT n FROM shop.gate", "1")
+            pair.adapter.sql(replica, "SET sql_log_bin = 0; XA START 'x'; DELETE FROM shop.gate; XA END 'x'; XA PREPARE 'x'")
+            pair.adapter.sql(primary, "UPDATE shop.gate SET n = 2")
+            pair.wait("the lag in the status", lambda node=replica: pair.copy(node, pair.other(node)).get("replay_ms"))
+            primary.ctl("move", "data", "--no-wait", check=True)
+            await_answer(pair, primary, brake, "1\t50000")
+            pair.wait_for_write()
+            for process in primary.processes("cluster-agent") if replaces_host else ():
+                os.kill(process.pid, signal.SIGKILL)
+            # clusterd disconnects the replica's clients meanwhile, so the statement may have to be repeated.
+            pair.wait("the lock to end", lambda node=replica: not pair.adapter.sql(node, "XA RECOVER") or
+                      pair.adapter.sql(node, "SET sql_log_bin = 0; XA ROLLBACK 'x'"))
+            pair.settle(None if replaces_host else replica.name)  # A new agent host may cancel the move.
+            await_answer(pair, primary, brake, "0\t100000")
 
 
 @scenario(daemons=False, fresh=True)
