@@ -12,15 +12,27 @@
 
 namespace clusterd {
 
-void for_each_socket_of(int pid, std::function<void(int)> const& use) {
+bool for_each_socket_of(int pid, std::function<void(int)> const& use) {
     UniqueFd const process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
-    if (!process) return;
+    if (!process) return false;
+    bool complete = true;
     for (auto const& entry : unit_files::entries_of_directory("/proc/" + std::to_string(pid) + "/fd")) {
         std::error_code error;
         if (!std::filesystem::read_symlink(entry, error).string().starts_with("socket:")) continue;
         UniqueFd const copy(static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), std::stoi(entry.filename()), 0)));
         if (copy) use(copy.get());
+        complete = complete && copy;
     }
+    return complete;
+}
+
+bool shut_down_sockets_of(int pid) {
+    bool found_any = false;
+    bool const complete = for_each_socket_of(pid, [&found_any](int descriptor) {
+        found_any = true;
+        shutdown(descriptor, SHUT_RDWR);
+    });
+    return complete && found_any;
 }
 
 void abort_connection_attempts(int pid, int port) {

@@ -1,9 +1,11 @@
 // The engine and the readiness check of <redis>.
 #include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/net/sealed_port.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/redis/checkup.hpp"
 #include "resources/replication/redis/copy_comparison.hpp"
+#include "resources/replication/redis/last_save.hpp"
 #include "resources/replication/redis/preflight.hpp"
 #include "resources/replication/redis/replica_link.hpp"
 #include "resources/replication/replicated_driver.hpp"
@@ -21,7 +23,11 @@ constexpr Duration last_save_timeout = std::chrono::seconds(5);
 class RedisEngine final : public Engine {
 public:
     RedisEngine(ResourceSpec const& resource, DriverContext const& context)
-        : instance_(resource, context), server_(instance_, context.guard), link_(instance_), view_(context.copy_view) {}
+        : instance_(resource, context),
+          server_(instance_, context.guard),
+          link_(instance_),
+          guard_(context.guard),
+          view_(context.copy_view) {}
 
     Result<CopyState> look(Instant deadline) override {
         Result<CopyState> state = look_at_process(deadline);
@@ -35,6 +41,7 @@ public:
     }
 
     Result<Done> stop(Instant deadline) override {
+        if (last_save_.is_detached()) return last_save_.await(deadline);
         if (server_.is_stopping()) return server_.stop_cleanly(deadline);
         auto const status = instance_.process.status();
         if (!status) return status.failure();
@@ -85,7 +92,9 @@ public:
 
     Result<LogPosition> demote(Instant deadline) override {
         if (auto const ended = instance_.roles->end_writes(deadline); !ended) {
-            save_if_out_of_control(deadline);
+            last_save_.request(deadline);
+            // The position is old, so it serves only if the core has been told that the replica may be behind.
+            if (last_seen_ && !last_seen_->acknowledged && last_save_.detach()) return last_seen_->position;
             return ended.failure();
         }
         auto const info = instance_.client.info(deadline);
@@ -139,14 +148,20 @@ public:
 
     Result<DigestJob> digest_job() override { return make_digest_job(instance_.settings); }
 
-    void abandon() override { save_if_out_of_control(boot_now() + last_save_timeout); }
+    void abandon() override {
+        last_save_.request(boot_now() + last_save_timeout);
+        last_save_.forget();
+    }
 
 private:
-    // A healthy server that does not admit clusterd is about to be killed, and its memory may be the only current copy.
-    void save_if_out_of_control(Instant deadline) {
-        Client::Trouble const trouble = instance_.client.trouble();
-        bool const refuses = trouble == Client::Trouble::login_refused || trouble == Client::Trouble::too_many_clients;
-        if (refuses && instance_.identity.phase() == Identity::Phase::steady) (void)instance_.process.end(SIGTERM, deadline);
+    // A new agent host that cannot log in knows the primary only from the guard.
+    void recognise_locked_primary() {
+        if (last_seen_ || instance_.client.trouble() != Client::Trouble::login_refused) return;
+        auto const armed = guard_.is_armed(instance_.settings.name);
+        if (!armed || !*armed) return;
+        last_seen_.emplace().role = CopyRole::primary;
+        last_seen_->id = instance_.identity.id();
+        last_seen_->has_data = true;
     }
 
     Result<Done> start_empty() {
@@ -156,6 +171,7 @@ private:
     }
 
     Result<CopyState> look_at_process(Instant deadline) {
+        if (last_save_.is_detached()) return last_save_.look(deadline);
         auto const status = instance_.process.status();
         if (!status) return status.failure();
         if (server_.is_stopping()) return server_.look_while_stopping(*status);
@@ -177,6 +193,7 @@ private:
 
     Result<CopyState> look_while_running(Instant deadline) {
         auto const info = instance_.client.info(deadline);
+        if (!info) recognise_locked_primary();
         // A replica is restarted instead, which restores the account.
         bool const is_locked_out =
             last_seen_ && last_seen_->role == CopyRole::primary && instance_.client.trouble() == Client::Trouble::login_refused;
@@ -214,6 +231,8 @@ private:
     Instance instance_;
     Server server_;
     ReplicaLink link_;
+    LastSave last_save_{instance_};
+    GuardClient& guard_;
     std::function<CopyView()> const view_;
     int production_server_ = 0;  // A foreign server that ran before the first choice of a copy.
     Checkup checkup_{instance_.settings, instance_.client};
