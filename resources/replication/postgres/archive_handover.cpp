@@ -144,9 +144,16 @@ void ArchiveHandover::inherit(Timeline timeline, CopyProperties const& peer) {
         ActingAs const acting(data.owner());
         (void)os::sync_directory_of(data.path() + "/" + archive_status + "any");
     }
-    if (!missing.empty()) (void)installation_.work.write(std::string(archive_gap_prefix) + missing, "");
+    if (!missing.empty()) unrecorded_gap_ = missing;
+    record_gap();
     store({progress_.archived, progress_.history, timeline});
     wake_archiver();
+}
+
+// The disk may be full.
+void ArchiveHandover::record_gap() {
+    if (!unrecorded_gap_.empty() && installation_.work.write(std::string(archive_gap_prefix) + unrecorded_gap_, ""))
+        unrecorded_gap_.clear();
 }
 
 void ArchiveHandover::hold_log(Lsn from, Instant deadline) {
@@ -200,6 +207,7 @@ void ArchiveHandover::look(ServerView const& view, CopyProperties const& peer, I
     if (view.streaming) store({progress_.archived, progress_.history, 0});
     if (boot_now() < next_look_) return;
     next_look_ = boot_now() + archive_look_interval;
+    record_gap();
     if (view.primary && progress_.timeline != view.end.timeline && !peer.contains(archiver_key)) inherit(view.end.timeline, peer);
     if (view.primary && progress_.timeline == view.end.timeline) {
         note_progress(view.end.lsn);

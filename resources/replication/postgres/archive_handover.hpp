@@ -38,6 +38,7 @@ private:
     void store(Progress const& progress);
     void follow(CopyProperties const& peer);
     void inherit(Timeline timeline, CopyProperties const& peer);
+    void record_gap();
     void hold_log(Lsn from, Instant deadline);
     void pass_refused_files(Instant deadline);
     void postpone(std::string const& name);
@@ -49,6 +50,7 @@ private:
     bool mode_is_known_ = false;
     std::uint64_t segment_size_ = 0;  // It is 0 unless archive_mode is on.
     Progress progress_;
+    std::string unrecorded_gap_;  // The first missing segment.
     Lsn held_ = 0;
     Instant next_look_ = long_ago;
     Instant unreported_since_ = forever;
