@@ -93,17 +93,21 @@ Result<ShutdownEnd> end_log(Installation const& installation, ServerProcess& pro
     return ShutdownEnd::exited;
 }
 
-// Unless the replication is asynchronous, the replica has confirmed the later commits. pg_waldump always fails at the log's end.
+// Unless the replication is asynchronous, the replica has confirmed the later commits. pg_waldump always fails at the log's end,
+// and prints no position if no transaction has ended. Only its message then shows that it has read that far.
 Result<LogPosition> position_after_commits(Installation const& installation, DriverContext const& context, LogEnd const& seen) {
     if (seen.lsn == 0) return Error{"the server did not exit in time"};
     if (installation.pair.mode != ReplicationMode::async) return LogPosition{seen.history(), seen.lsn};
+    constexpr char const* last_position = R"("$0" "$@" 2>&1 | sed -nE 's/^WAL statistics between .* and (.*):$/\1/p
+        s/.*(error in WAL record at|could not find a valid record after).*/-/p' | sort | tail -n 1)";
     auto const end = Tools(installation, context)
-                         .run({"sh", "-c", R"("$0" "$@" 2>&1 | sed -n 's/^WAL statistics between .* and \(.*\):$/\1/p')",
-                               installation.program("pg_waldump"), "--stats", "--rmgr=Transaction", "--path",
-                               installation.data.path(), fmt::format("--timeline={}", seen.timeline),
+                         .run({"sh", "-c", last_position, installation.program("pg_waldump"), "--stats", "--rmgr=Transaction",
+                               "--path", installation.data.path(), fmt::format("--timeline={}", seen.timeline),
                                fmt::format("--start={:X}/{:X}", seen.lsn >> 32U, seen.lsn & 0xFFFFFFFFU)},
                               boot_now() + std::chrono::seconds(1));
-    if (!end) return Error{"the server did not exit in time, and the end of its log cannot be read: " + end.error()};
+    if (!end || end->empty())
+        return Error{"the server did not exit in time, and the end of its log cannot be read: " +
+                     (end ? "pg_waldump did not reach it" : end.error())};
     return LogPosition{seen.history(), std::max(seen.lsn, lsn_in(*end))};
 }
 
