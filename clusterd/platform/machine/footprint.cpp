@@ -108,7 +108,9 @@ void add_archiver(Footprint& found, std::string const& settings_file) {
         Words const words = words_between(line, " \t='");
         if (words.size() < 2 || words[0] != "archive_command" || words[1].starts_with('#')) continue;
         std::string const program = std::filesystem::path(words[1]).filename();
-        found.named.insert({"/etc/" + program, "/etc/" + program + ".conf"});
+        // A wrapper may hide the real archiver.
+        for (std::string const& name : {program, std::string("pgbackrest")})
+            found.named.insert({"/etc/" + name, "/etc/" + name + ".conf"});
     }
 }
 
