@@ -7,7 +7,8 @@ from tools import wait_for
 def play(db):
     primary = db.primary()
     with db.writer.paused():
-        db.ctl("remove", db.group, "--yes")
+        done = primary.run(["clusterctl", "remove", db.group, "--yes"], timeout=400)
+        expect("--hand-back" in done.stdout + done.stderr, "a note about the two copies", done.stdout + done.stderr)
         for node in db.nodes:
             node.power_off()
             node.boot()

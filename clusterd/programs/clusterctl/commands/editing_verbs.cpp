@@ -178,8 +178,10 @@ int remove_name(Options const& options, EditRequest const& request) {
     auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
     if (request.with_dependents) dependents = editing::Dependents::remove;
     if (request.hand_back) return hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
-    return edit_configuration(options, request, [&](std::string const& xml, Spec const& /*spec*/) {
-        return editing::with_removal(xml, request.removed, dependents);
+    return edit_configuration(options, request, [&](std::string const& xml, Spec const& spec) {
+        Result<editing::Edit> edit = editing::with_removal(xml, request.removed, dependents);
+        if (edit) warn_of_released_databases(spec, *edit);
+        return edit;
     });
 }
 

@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "clusterd/programs/clusterctl/databases/database_pair.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -16,10 +17,14 @@
 namespace clusterd::tool {
 namespace {
 
+bool is_removed_database(ResourceSpec const& resource, Spec const& after) {
+    return !database_type_of(resource.type).empty() && find_by_name(after, resource.name).resource == nullptr;
+}
+
 ResourceSpec removed_database(Spec const& before, Spec const& after, std::string const& name) {
     for (GroupSpec const& group : before.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (!database_type_of(resource.type).empty() && find_by_name(after, resource.name).resource == nullptr) return resource;
+            if (is_removed_database(resource, after)) return resource;
     throw Stop{exit_refused, fmt::format("refused: {} has no replicated database. Omit --hand-back", name)};
 }
 
@@ -64,6 +69,18 @@ void stop_and_remove(DatabasePair const& pair, std::string const& resource, Node
 }
 
 }  // namespace
+
+void warn_of_released_databases(Spec const& before, editing::Edit& removal) {
+    ParseResult const after = parse_config(removal.xml, "");
+    if (!after.spec) return;
+    for (GroupSpec const& group : before.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (is_removed_database(resource, *after.spec))
+                removal.notes.push_back(fmt::format(
+                    "Both nodes keep a copy of {}. If the server's own unit is enabled, each node serves its copy after "
+                    "the next boot, without replication. Disable that unit, or keep one server with --hand-back.",
+                    resource.name));
+}
 
 int hand_back_database(Options const& options, std::string const& name, editing::Dependents dependents, ApplyChoices const& choices,
                        bool dry_run) {
