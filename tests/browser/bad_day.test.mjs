@@ -46,6 +46,15 @@ async function applyReviewed() {
   await root.getByText("is not confirmed").waitFor({ state: "detached" });
 }
 
+async function confirm(label, typed) {
+  await root.getByRole("button", { name: label }).first().click();
+  await dialog.getByLabel(new RegExp(`type .*${typed}`, "i")).fill(typed);
+  await inspect(root, `confirm-${typed}`);
+  await dialog.getByRole("button", { name: label }).click();
+  await see(dialog, /^Done$/);
+  await press(dialog, "Close");
+}
+
 await step("one command sets up both nodes, and a failed attempt keeps the working settings", async () => {
   const refusal = (options) => sh("alpha", `! clusterctl console --enable ${options} 2>&1`);
   assert.match(await refusal("--admin ann"), /on alpha: there is no user 'ann'.*on beta/s);
@@ -212,21 +221,14 @@ await step("root chooses a database's copy, which needs the typed name", async (
 });
 
 await step("root accepts the loss of a database's newer copy, and later discards that copy", async () => {
-  const confirm = async (label) => {
-    await root.getByRole("button", { name: label }).first().click();
-    await dialog.getByLabel("To continue, type cache").fill("cache");
-    await dialog.getByRole("button", { name: label }).click();
-    await see(dialog, /^Done$/);
-    await press(dialog, "Close");
-  };
   await root.keyboard.press("Escape");
   await visit(root, "");
   await sh("alpha", "systemctl stop clusterd");
   await sh("beta", "REDISCLI_AUTH=lab-password redis-cli set order 43; systemctl stop clusterd");
   await sh("alpha", "systemctl start clusterd");
-  await confirm(/^Accept/);
+  await confirm(/^Accept/, "cache");
   await sh("beta", "systemctl start clusterd");
-  await confirm(/^Discard/);
+  await confirm(/^Discard/, "cache");
   await see(root, "Replica of cache on beta: up to date");
   assert.equal(await sh("beta", "REDISCLI_AUTH=lab-password redis-cli get order"), "42\n");
 });
@@ -234,6 +236,30 @@ await step("root accepts the loss of a database's newer copy, and later discards
 await step("the permanent console is turned off on both nodes", async () => {
   await sh("alpha", "clusterctl console --disable");
   await onBoth("! systemctl is-active clusterd-remote clusterd-login.socket && ! systemctl is-enabled clusterd-remote");
+});
+
+await step("root confirms that a node is off after its fence device has failed", async () => {
+  const fence = (node) => `<fence name="power-${node}" node="${node}" agent="fence_dummy" timeout="3s">
+    <param name="type" value="fail"/></fence>`;
+  await addGroup(`${fence("alpha")}${fence("beta")}<group name="vault" preferred="beta">
+    <disk name="vault-disk" device="/dev/disk/by-id/scsi-36001405c" protection="fence"/></group>`);
+  await see(region(root, "On beta"), "vault");
+  await sh("beta", "clusterctl online vault");
+  await lab("power_cut", "beta");
+  await root.getByRole("button", { name: "Confirm that beta is off" }).first().waitFor();
+  await inspect(root, "fencing-failed");
+  await confirm("Confirm that beta is off", "beta");
+  await see(region(root, "On alpha"), "vault");
+});
+
+await step("root forces quorum after the quorum disk is lost too", async () => {
+  const disk = "/dev/disk/by-id/scsi-36001405a";
+  await sh("alpha", `systemctl stop clusterd; umount ${disk}; rm ${disk}; systemctl start clusterd`);
+  await root.getByRole("button", { name: "Force quorum" }).first().waitFor();
+  await inspect(root, "no-quorum");
+  await sh("alpha", "! systemctl is-active nginx");
+  await confirm("Force quorum", "alpha");
+  await until("the web server", async () => (await sh("alpha", "systemctl is-active nginx || true")) === "active\n");
 });
 
 await finish();
