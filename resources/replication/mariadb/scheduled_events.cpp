@@ -85,6 +85,10 @@ Result<Done> ScheduledEvents::activate(Session& server, Instant deadline) const 
     auto events = list_events(server, deadline);
     if (!events) return events.failure();
     std::vector<std::string> statements;
+    // The old primary may have run an event for the first time in this very second, and last_executed is not replicated.
+    if (!events->empty())
+        statements.push_back(std::string(without_waiting) +
+                             "UPDATE mysql.event SET created = created, last_executed = starts WHERE starts = UTC_TIMESTAMP()");
     for (Row& event : *events) {
         std::string const status = wanted_status(event);
         // A single execution that the old primary has done may still be in this server's queue.

@@ -56,6 +56,22 @@ def mariadb_events_follow_the_primary(run):
 
 
 @scenario(daemons=False, fresh=True)
+def mariadb_move_repeats_no_event(run):
+    """A move within the second of a daily event's first or later execution does not run it again."""
+    with Pair(run, MariadbAdapter()) as pair:
+        pair.adapter.sql(pair.settle(), "SET GLOBAL event_scheduler = ON; CREATE TABLE shop.ticks (name TEXT)")
+        for number in range(1, 4):
+            primary = pair.settle()
+            events = (f"CREATE EVENT shop.e{number}_{days} ON SCHEDULE EVERY 1 DAY STARTS @due - INTERVAL {days} DAY "
+                      f"DO INSERT INTO ticks VALUES ('{number}_{days}');" for days in (0, 1))
+            pair.adapter.sql(primary, "SET @due = NOW() + INTERVAL 3 SECOND;" + "".join(events))
+            await_answer(pair, primary, "SELECT COUNT(DISTINCT name) FROM shop.ticks", str(2 * number))
+            primary.ctl("move", "data", check=True)
+        repeated = pair.adapter.sql(pair.settle(), "DO SLEEP(1); SELECT name FROM shop.ticks GROUP BY name HAVING COUNT(*) > 1")
+        run.expect(not repeated, f"these events ran twice: {repeated.split()}")
+
+
+@scenario(daemons=False, fresh=True)
 def mariadb_settings_are_reloaded(run):
     """A reload applies what can change, names what needs a restart or is wrong, and leaves clusterd's own settings alone."""
     query = "SELECT @@max_connections, @@global.sort_buffer_size, @@global.long_query_time, @@sync_binlog, @@server_id = 7"
