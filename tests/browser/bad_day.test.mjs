@@ -258,6 +258,9 @@ await step("root forces quorum after the quorum disk is lost too", async () => {
   await root.getByRole("button", { name: "Force quorum" }).first().waitFor();
   await inspect(root, "no-quorum");
   await sh("alpha", "! systemctl is-active nginx");
+  await root.getByRole("button", { name: "Force quorum" }).first().click();
+  assert.match(await dialog.getByText("Newest decision").innerText(), /^If you force quorum/m);
+  await press(dialog, "Cancel");
   await confirm("Force quorum", "alpha");
   await until("the web server", async () => (await sh("alpha", "systemctl is-active nginx || true")) === "active\n");
 });

@@ -25,11 +25,11 @@ std::string sign_of_life(Status const& s) {
 std::string describe_forced_quorum(Node const& node, Status const& s) {
     Spec const& spec = node.spec();
     std::string const& peer = spec.nodes[at(other(s.self))].name;
-    std::string text = "Newest decision known to " + spec.nodes[at(s.self)].name + " (this node): " + term_and_index(node.stored_id()) + "\n";
-    text += "Newest decision known to " + peer + ", at its last heartbeat: " + term_and_index(node.peer_newest()) + "\n";
+    std::string text = "Newest decision known to " + spec.nodes[at(s.self)].name + " (this node): " + term_and_index(node.stored_id()) + ".\n";
+    text += "Newest decision known to " + peer + ", at its last heartbeat: " + term_and_index(node.peer_newest()) + ".\n";
     for (auto n : {NodeIndex::a, NodeIndex::b}) {
         auto const& slot = s.quorum.slots[at(n)];
-        if (slot) text += "Newest decision of " + spec.nodes[at(n)].name + " on the " + disk_or_witness(s.quorum.disk) + ", as last read: " + term_and_index(slot->newest) + "\n";
+        if (slot) text += "Newest decision of " + spec.nodes[at(n)].name + " on the " + disk_or_witness(s.quorum.disk) + ", as last read: " + term_and_index(slot->newest) + ".\n";
     }
     text += "If you force quorum, every cluster state update that this node has not received is lost. Such updates include moves, pauses, other commands and configuration changes.\n";
     bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.traits.mirrored; }); });
