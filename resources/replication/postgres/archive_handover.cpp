@@ -57,6 +57,7 @@ void ArchiveHandover::read_mode(Instant deadline) {
     if (!row) return;
     mode_is_known_ = true;
     segment_size_ = row->is_true(0) ? number_in(row->text(1)) : 0;
+    former_timeline_ = 0;
     held_ = archived_count_ = failed_count_ = 0;
     next_slot_check_ = long_ago;
     if (segment_size_ == 0) {
@@ -75,6 +76,7 @@ void ArchiveHandover::read_mode(Instant deadline) {
 void ArchiveHandover::store(Progress const& progress) {
     Progress const before = std::exchange(progress_, progress);
     if (before == progress) return;
+    former_timeline_ = 0;
     next_slot_check_ = long_ago;
     std::string const text =
         fmt::format("archived: {:20}\nhistory: {:10}\ntimeline: {:10}\n", progress.archived, progress.history, progress.timeline);
@@ -204,7 +206,10 @@ void ArchiveHandover::look(ServerView const& view, CopyProperties const& peer, I
     if (segment_size_ == 0) return;
     if (view.streaming && copy_number(peer, archive_timeline_key) >= view.end.timeline) follow(peer);
     // From here on the WAL receiver writes the status files.
-    if (view.streaming) store({progress_.archived, progress_.history, 0});
+    if (Timeline const own = progress_.timeline; view.streaming && own != 0) {
+        store({progress_.archived, progress_.history, 0});
+        former_timeline_ = own;
+    }
     if (boot_now() < next_look_) return;
     next_look_ = boot_now() + archive_look_interval;
     record_gap();
@@ -230,7 +235,7 @@ void ArchiveHandover::publish(bool archiver_runs, CopyState& state) const {
     if (archiver_runs) state.attributes[archiver_key] = "1";
     state.attributes[archived_key] = std::to_string(progress_.archived);
     state.attributes[archive_history_key] = std::to_string(progress_.history);
-    state.attributes[archive_timeline_key] = std::to_string(progress_.timeline);
+    state.attributes[archive_timeline_key] = std::to_string(std::max(progress_.timeline, former_timeline_));
     state.attributes[archive_held_key] = std::to_string(held_);
 }
 

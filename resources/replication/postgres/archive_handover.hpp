@@ -50,7 +50,8 @@ private:
     bool mode_is_known_ = false;
     std::uint64_t segment_size_ = 0;  // It is 0 unless archive_mode is on.
     Progress progress_;
-    std::string unrecorded_gap_;  // The first missing segment.
+    Timeline former_timeline_ = 0;  // A replica's progress is still from there, and the new primary may not have read it.
+    std::string unrecorded_gap_;    // The first missing segment.
     Lsn held_ = 0;
     Instant next_look_ = long_ago;
     Instant unreported_since_ = forever;

@@ -160,6 +160,20 @@ class Archive:
         self.pair.wait("a complete archive", look, limit=90)
 
 
+@contextlib.contextmanager
+def late_driver(node):
+    """The node's driver sees only the result of what happens meanwhile."""
+    hosts = node.processes("cluster-agent")
+    for host in hosts:
+        signal_process(host.pid, signal.SIGSTOP)
+    try:
+        yield
+        time.sleep(0.5)
+    finally:
+        for host in hosts:
+            signal_process(host.pid, signal.SIGCONT)
+
+
 @scenario(daemons=False, fresh=True)
 def postgres_slow_archiver(run):
     """A move does not wait for the archiver. No segment is missing after it, nor after a failover whose old primary stays away."""
@@ -171,6 +185,8 @@ def postgres_slow_archiver(run):
         alpha.run(["touch", "/run/lab/slow"])
         names = archive.close_segments(alpha, 5)
         run.expect(outage_of(pair, "move", lambda: move_away(alpha)) < 15000, "the move has waited for the archiver")
+        with late_driver(beta):
+            pair.wait("the new replica", lambda: sql(beta, "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"))
         archive.expect(names + archive.close_segments(beta, 1))
         pair.settle("beta")
         run.expect(id_of(pair, alpha) == before, "the old primary was rebuilt")
