@@ -36,7 +36,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libblkid1, libcurl4t64 | libcurl4, libmount1, libpq5, nftables, procps, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "mariadb-backup")
+# apt would remove MySQL in order to install a recommended mariadb-backup. A suggestion only keeps it from being autoremoved.
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "mariadb-backup")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
     ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm)

@@ -17,7 +17,8 @@ set(CPACK_RPM_PACKAGE_LICENSE "Apache-2.0 AND MIT AND BSD-3-Clause")  # The libr
 set(CPACK_RPM_PACKAGE_GROUP Unspecified)
 set(CPACK_RPM_PACKAGE_DESCRIPTION "${CPACK_PACKAGE_DESCRIPTION}")
 set(CPACK_PACKAGE_RELOCATABLE OFF)  # The units name the programs by their full paths.
-set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none\nRecommends: mariadb-backup")  # CMake 3.25 has no variable for that tag.
+set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none")
+set(CPACK_RPM_PACKAGE_SUGGESTS mariadb-backup)  # It conflicts with MySQL, so it must not be installed by default.
 
 # rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and the libraries that are loaded
 # on demand.

@@ -25,4 +25,5 @@
   ansible.builtin.apt:
     name: clusterd
     update_cache: true
+    fail_on_autoremove: true
   when: not ansible_check_mode and ' ok installed' not in clusterd_package.stdout
