@@ -8,12 +8,15 @@
 namespace clusterd {
 namespace diagnosing {
 
-StatusFinding& Findings::add(Cause cause, std::string message, std::string next) {
+Finding& Findings::add(Cause cause, std::string message, std::string next) {
     CauseInfo const& info = cause_info(cause);
     ++counts_[cause];
     if (next.empty()) next = info.next;
-    return all.emplace_back(
-        StatusFinding{cause, info.severity, std::string(info.summary), std::move(message), std::move(next), {}, {}, {}});
+    return all.emplace_back(Finding{.cause = cause,
+                                    .message = std::move(message),
+                                    .next = std::move(next),
+                                    .severity = info.severity,
+                                    .summary = std::string(info.summary)});
 }
 
 std::string age_text(std::int64_t ms) {
@@ -33,7 +36,7 @@ void add_warnings(Findings& found) {
     Status const& status = found.status;
     for (auto const& warning : status.typed_warnings) found.add(warning.cause, warning.message, warning.next).group = warning.group;
     for (auto const& line : status.warnings) {
-        auto const is_typed = [&line](Warning const& warning) { return warning.line() == line; };
+        auto const is_typed = [&line](Finding const& warning) { return warning.line() == line; };
         if (std::ranges::none_of(status.typed_warnings, is_typed)) found.add(Cause::other, line);
     }
 }
@@ -58,13 +61,13 @@ Impact impact_of(Findings const& found) {
     bool const cannot_decide =
         found.has(Cause::sync_blocked) || found.has(Cause::mtu_mismatch) || found.has(Cause::peer_not_storing);
     if (std::ranges::any_of(groups, is_changing) && !cannot_decide) return Impact::changing;
-    if (std::ranges::any_of(found.all, prevents_failover, &StatusFinding::cause)) return Impact::no_failover;
-    auto const matters = [](StatusFinding const& finding) { return finding.severity != Severity::info; };
+    if (std::ranges::any_of(found.all, prevents_failover, &Finding::cause)) return Impact::no_failover;
+    auto const matters = [](Finding const& finding) { return finding.severity != Severity::info; };
     return std::ranges::any_of(found.all, matters) ? Impact::at_risk : Impact::none;
 }
 
 // Whether the finding explains why a group is offline. A lost peer or disk does not explain a resource that failed on this node.
-bool explains_offline_group(Findings const& found, StatusFinding const& finding) {
+bool explains_offline_group(Findings const& found, Finding const& finding) {
     auto const& groups = found.status.groups;
     if (finding.cause >= Cause::resource_waiting && finding.cause <= Cause::group_offline) {
         return std::ranges::any_of(groups,
@@ -81,7 +84,7 @@ bool explains_offline_group(Findings const& found, StatusFinding const& finding)
     return !about_peer || (std::ranges::any_of(groups, owned_by_peer) && !lacks_data);
 }
 
-bool explains(Findings const& found, Impact impact, StatusFinding const& finding) {
+bool explains(Findings const& found, Impact impact, Finding const& finding) {
     switch (impact) {
         case Impact::no_permit:
             return finding.cause != Cause::peer_down && finding.cause != Cause::peer_stopped && finding.cause <= Cause::joining;
@@ -103,14 +106,14 @@ void prefer_fault_of_link(Findings& found) {
     bool const peer_runs = (root >= Cause::one_way_links && root <= Cause::sync_blocked) || root == Cause::split ||
                            root == Cause::joining || root == Cause::peer_seeking;
     bool const only_link_is_silent = (root == Cause::no_quorum || root == Cause::peer_down) && found.self.links.size() == 1;
-    auto const fault = std::ranges::find_if(found.all, [&](StatusFinding const& finding) {
+    auto const fault = std::ranges::find_if(found.all, [&](Finding const& finding) {
         bool const of_address = finding.cause == Cause::node_address_conflict || finding.cause == Cause::link_address_missing;
         return of_address ? peer_runs || only_link_is_silent : peer_runs && finding.cause == Cause::link_flapping;
     });
     if (fault != found.all.end()) std::rotate(found.all.begin(), fault, fault + 1);
 }
 
-std::string headline_without_permit(Findings const& found, StatusFinding const& root) {
+std::string headline_without_permit(Findings const& found, Finding const& root) {
     if (root.cause == Cause::node_stopping || root.cause == Cause::joining) return "no permit: " + root.summary;
     auto const& slot = found.status.quorum.slots[at(other(found.status.self))];
     bool const peer_alive = found.facts.peer_writes_slot || found.has(Cause::one_way_links);
@@ -131,7 +134,7 @@ std::string orders_text(Findings const& found) {
 }
 
 // The group is online, but the last request to one of its services has failed.
-bool shows_failed_request(StatusFinding const& finding) {
+bool shows_failed_request(Finding const& finding) {
     auto const says = [&finding](char const* words) { return finding.message.find(words) != std::string::npos; };
     if (finding.cause == Cause::http_status_changed) return says("HTTP status 4") || says("HTTP status 5") || says("empty page");
     if (finding.cause == Cause::resource_unhealthy) return says("health is failed") || says("has not passed yet");
@@ -154,7 +157,7 @@ std::string headline_of(Findings const& found, Impact impact) {
     if (impact == Impact::changing) return "changes are in progress";
     if (impact == Impact::starting) return "starting";
     if (found.all.empty()) return "NO QUORUM: this node may run nothing";
-    StatusFinding const& root = found.all.front();
+    Finding const& root = found.all.front();
     switch (impact) {
         case Impact::no_permit:
             return headline_without_permit(found, root);
@@ -203,11 +206,11 @@ Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t 
     examine_quorum(found);
     examine_pair(found);
     examine_groups(found);
-    std::ranges::stable_sort(found.all, {}, &StatusFinding::cause);
+    std::ranges::stable_sort(found.all, {}, &Finding::cause);
 
     Diagnosis result;
     result.impact = impact_of(found);
-    auto const root = std::ranges::find_if(found.all, [&](StatusFinding const& f) { return explains(found, result.impact, f); });
+    auto const root = std::ranges::find_if(found.all, [&](Finding const& f) { return explains(found, result.impact, f); });
     if (root != found.all.end()) std::rotate(found.all.begin(), root, root + 1);
     prefer_fault_of_link(found);
     result.headline = headline_of(found, result.impact);

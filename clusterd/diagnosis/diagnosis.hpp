@@ -5,6 +5,7 @@
 #pragma once
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/status.hpp"
 
 #include <cstdint>
@@ -13,15 +14,6 @@
 #include <vector>
 
 namespace clusterd {
-
-struct StatusFinding {
-    Cause cause = Cause::other;
-    Severity severity = Severity::warning;
-    std::string summary;  // A few words for the headline.
-    std::string message;
-    std::string next;                   // The next step. Only a finding of severity `info` may have none.
-    std::string node, group, resource;  // What it is about, as far as that is known.
-};
 
 // What the findings mean for the service, worst first.
 enum class Impact : std::uint8_t { starting, no_permit, groups_offline, waiting, changing, no_failover, at_risk, none };
@@ -32,7 +24,7 @@ struct Diagnosis {
     std::string headline;
     std::string_view code;  // The code of the root cause, or "ok", or "changing".
     // The root cause comes first, and the other findings follow in the order of their causes.
-    std::vector<StatusFinding> findings;
+    std::vector<Finding> findings;
 };
 
 using TimeText = std::function<std::string(std::int64_t wall_ms)>;

@@ -45,8 +45,8 @@ public:
 private:
     std::string const& name(NodeIndex node) const { return found_.status.nodes[at(node)].name; }
 
-    StatusFinding& add(Cause cause, std::string summary, std::string message, std::string next) {
-        StatusFinding& finding = found_.add(cause, std::move(message), std::move(next));
+    Finding& add(Cause cause, std::string summary, std::string message, std::string next) {
+        Finding& finding = found_.add(cause, std::move(message), std::move(next));
         finding.summary = std::move(summary);
         finding.group = replication_.group;
         finding.resource = resource_;
@@ -78,8 +78,8 @@ private:
     void add_about_replica(Cause cause, NodeIndex node, std::string const& summary, std::string message, std::string next) {
         bool const blocks = primary_of(replication_) && blocks_commits(node);
         if (blocks) message += " Commits wait until the replica is connected, because of replication=\"strict\".";
-        StatusFinding& finding = add(cause, blocks ? "the commits of " + resource_ + " wait for its replica" : summary,
-                                     std::move(message), std::move(next));
+        Finding& finding = add(cause, blocks ? "the commits of " + resource_ + " wait for its replica" : summary,
+                               std::move(message), std::move(next));
         finding.node = name(node);
         if (blocks) finding.severity = Severity::error;
     }

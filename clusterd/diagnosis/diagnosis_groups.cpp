@@ -47,7 +47,7 @@ private:
     void add(Cause cause, std::string const& what, std::string const& rest, std::string next = {},
              ResourceStatus const* resource = nullptr) {
         if (!found_.has_room_for(cause)) return;
-        StatusFinding& finding = found_.add(cause, what + rest, std::move(next));
+        Finding& finding = found_.add(cause, what + rest, std::move(next));
         finding.summary = what;
         finding.group = group_.name;
         if (resource != nullptr) finding.resource = resource->name;
@@ -89,7 +89,7 @@ private:
                 "When your maintenance work is done: clusterctl maintenance off " + name);
         }
         if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
-            StatusFinding& finding = found_.add(Cause::group_held, group_.note);
+            Finding& finding = found_.add(Cause::group_held, group_.note);
             finding.summary = name + " stays on its node for now";
             finding.group = name;
         }
@@ -186,7 +186,7 @@ void examine_replicas(Findings& found) {
         std::string const& node = found.status.nodes[at(old.node)].name;
         NodeStatus const& newer = found.status.nodes[at(other(old.node))];
         bool const gone = newer.state == NodeState::down || newer.state == NodeState::unknown;
-        StatusFinding& finding = found.add(
+        Finding& finding = found.add(
             Cause::outdated_replica,
             fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so the group that "
                         "uses the replica cannot run on {}.",

@@ -1,6 +1,6 @@
 #include "clusterd/diagnosis/diagnosis_json.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/api.hpp"

@@ -62,7 +62,7 @@ bool second_owner_is_possible(Findings const& found) {
 }
 
 bool is_being_updated(Status const& status) {
-    return std::ranges::count(status.typed_warnings, Cause::updating, &Warning::cause) > 0;
+    return std::ranges::count(status.typed_warnings, Cause::updating, &Finding::cause) > 0;
 }
 
 void report_silent_peer(Findings& found) {
@@ -164,7 +164,7 @@ void explain_waiting_alone(Findings& found) {
 }
 
 bool any_cause_up_to(Findings const& found, Cause last) {
-    return std::ranges::any_of(found.all, [last](StatusFinding const& finding) { return finding.cause <= last; });
+    return std::ranges::any_of(found.all, [last](Finding const& finding) { return finding.cause <= last; });
 }
 
 void examine_contact(Findings& found) {
@@ -182,7 +182,7 @@ void examine_contact(Findings& found) {
         found.add(Cause::joining, fmt::format("Heartbeats arrive from {}, but the nodes have not joined yet.", peer), ask_peer);
     } else if (permitted && found.peer.state == NodeState::seeking && !found.has(Cause::peer_released_permit) &&
                !any_cause_up_to(found, Cause::sync_blocked)) {
-        StatusFinding& finding = found.add(
+        Finding& finding = found.add(
             Cause::peer_seeking,
             peer + " is trying to get quorum (seeking). That node has no permit to run resources and runs nothing yet.", ask_peer);
         finding.summary = peer + " is seeking";
@@ -192,14 +192,14 @@ void examine_contact(Findings& found) {
 
 void examine_node(Findings& found, NodeStatus const& node) {
     auto const add = [&](Cause cause, std::string const& what, char const* rest, std::string next) {
-        StatusFinding& finding = found.add(cause, node.name + what + rest, std::move(next));
+        Finding& finding = found.add(cause, node.name + what + rest, std::move(next));
         finding.summary = node.name + what;
         finding.node = node.name;
     };
     if (node.leaving)
         add(Cause::node_stopping, " is being stopped", ": the node's groups move to the other node or go offline.", {});
     // An update's own finding says what to do about its pause.
-    bool const in_update = std::ranges::any_of(found.status.typed_warnings, [](Warning const& warning) {
+    bool const in_update = std::ranges::any_of(found.status.typed_warnings, [](Finding const& warning) {
         return warning.cause == Cause::updating || warning.cause == Cause::update_stopped;
     });
     if ((node.paused || node.state == NodeState::paused) && !in_update) {

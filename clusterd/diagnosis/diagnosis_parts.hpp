@@ -1,8 +1,8 @@
 // The parts of diagnose(). Only the files diagnosis*.cpp include this.
 #pragma once
 
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/core/model/third_vote.hpp"
-#include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
 
 #include <map>
@@ -21,7 +21,7 @@ public:
           most_per_cause_(most_per_cause) {}
 
     // The severity and the summary, and `next` if it is empty, come from the catalogue. The result is valid until the next call.
-    StatusFinding& add(Cause cause, std::string message, std::string next = {});
+    Finding& add(Cause cause, std::string message, std::string next = {});
     bool has(Cause cause) const { return counts_.contains(cause); }
     bool has_room_for(Cause cause) const { return !has(cause) || counts_.at(cause) < most_per_cause_; }
     bool peer_heard() const { return peer.state != NodeState::down && peer.state != NodeState::unknown; }
@@ -32,7 +32,7 @@ public:
     NodeStatus const& self;
     NodeStatus const& peer;
     TimeText const& time;
-    std::vector<StatusFinding> all;
+    std::vector<Finding> all;
 
 private:
     std::size_t most_per_cause_;

@@ -95,7 +95,7 @@ void report_failed_disk(Findings& found) {
     std::string const risk = found.status.role == Role::joined
                                  ? " Until the problem is fixed, the loss of a node or of all links stops all groups."
                                  : "";
-    for (StatusFinding& finding : found.all) {
+    for (Finding& finding : found.all) {
         if (finding.cause != Cause::quorum_unusable) continue;
         // The daemon has named the cause and the next step in a warning.
         finding.message += risk;

@@ -1,8 +1,8 @@
 // See glossary.hpp.
 #include "clusterd/diagnosis/glossary.hpp"
 
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/core/model/reason.hpp"
-#include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 
 #include <cctype>

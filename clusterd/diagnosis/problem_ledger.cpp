@@ -1,7 +1,7 @@
 // See problem_ledger.hpp.
 #include "clusterd/diagnosis/problem_ledger.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 
 #include <algorithm>
 
@@ -13,11 +13,11 @@ constexpr Duration planned_stop_allowance = std::chrono::minutes(15), rejoin_all
 // A new worker needs this long to repeat its slowest checks.
 constexpr Duration resumed_problem_allowance = std::chrono::seconds(90);
 
-bool is_planned_stop(StatusFinding const& finding) {
+bool is_planned_stop(Finding const& finding) {
     return finding.cause == Cause::node_stopping || finding.cause == Cause::peer_stopped;
 }
 
-Severity severity_by_impact(Diagnosis const& diagnosis, StatusFinding const& finding, bool planned) {
+Severity severity_by_impact(Diagnosis const& diagnosis, Finding const& finding, bool planned) {
     bool const is_root = &finding == &diagnosis.findings.front();
     if (is_root && diagnosis.severity == Severity::error && finding.cause != Cause::node_stopping) return Severity::error;
     if (finding.cause >= Cause::node_paused && finding.cause <= Cause::config_unconfirmed) return Severity::info;
@@ -25,7 +25,7 @@ Severity severity_by_impact(Diagnosis const& diagnosis, StatusFinding const& fin
     return planned && finding.severity == Severity::warning ? Severity::info : finding.severity;
 }
 
-std::string problem_text(StatusFinding const& finding) {
+std::string problem_text(Finding const& finding) {
     if (finding.next.empty()) return finding.message;
     return finding.message + (finding.message.ends_with('.') ? " " : ". ") + finding.next;
 }
@@ -51,7 +51,7 @@ std::map<ProblemKey, ProblemLedger::Sighting> ProblemLedger::sightings_in(Instan
     }
     bool const planned = planned_stop_began_ != forever && now - planned_stop_began_ < planned_stop_allowance;
     std::map<ProblemKey, Sighting> sightings;
-    for (StatusFinding const& finding : diagnosis.findings) {
+    for (Finding const& finding : diagnosis.findings) {
         if (finding.severity == Severity::info) continue;
         Sighting& sighting = sightings[{std::string(cause_info(finding.cause).code), finding.group, finding.resource}];
         sighting.severity = std::max(sighting.severity, severity_by_impact(diagnosis, finding, planned));

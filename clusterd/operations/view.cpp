@@ -138,15 +138,16 @@ std::string sparing_obstacle(View const& view, std::string const& node) {
     for (auto const& [name, each] : view.status.replicated)
         if (each.spec.mode == ReplicationMode::strict && is_wanted(view, each.group, name))
             return fmt::format("{} has strict replication, so its commits would block while {} is down", name, node);
-    for (Warning const& warning : view.status.typed_warnings)
+    for (Finding const& warning : view.status.typed_warnings)
         if (warning.cause == Cause::next_start_at_risk) return with_detail("clusterd might not start again", warning.message);
     return services_obstacle(view);
 }
 
 std::string readiness_obstacle(Readiness const& readiness) {
-    for (auto const& [resource, lack] : readiness.lacks)
-        if (lack.todo != advice_to_resume(readiness.node))
-            return fmt::format("{} could not take over{}: {}", readiness.node, resource.empty() ? "" : " " + resource, lack.what);
+    for (Finding const& lack : readiness.lacks)
+        if (lack.next != advice_to_resume(readiness.node))
+            return fmt::format("{} could not take over{}: {}", readiness.node, lack.resource.empty() ? "" : " " + lack.resource,
+                               lack.message);
     return {};
 }
 

@@ -6,7 +6,6 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(DutyKind, hello, findings, message, request, answer, error)
-BOOST_DESCRIBE_STRUCT(SharedFinding, (), (code, message, next, group, resource, hinders))
 BOOST_DESCRIBE_STRUCT(DutyHeader, (), (kind, duty, id, verb, user, findings))
 
 std::string duty_message(DutyHeader const& header, std::string_view body) {

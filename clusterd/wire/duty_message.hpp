@@ -1,6 +1,7 @@
 // What the duties of the two workers exchange: a header as one line of JSON, followed by a body of any bytes.
 #pragma once
 
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
 #include <cstddef>
@@ -16,18 +17,13 @@ inline constexpr std::size_t largest_duty_body = 7U << 20U;
 
 enum class DutyKind : std::uint8_t { hello, findings, message, request, answer, error };
 
-struct SharedFinding {
-    std::string code, message, next, group, resource;
-    std::optional<int> hinders = {};  // A node's index.
-};
-
 struct DutyHeader {
     DutyKind kind = DutyKind::hello;
     std::string duty = {};
     std::int64_t id = 0;  // Connects an answer or error with its request.
     std::string verb = {};
     std::string user = {};
-    std::vector<SharedFinding> findings = {};
+    std::vector<Finding> findings = {};
 };
 
 struct DutyMessage {

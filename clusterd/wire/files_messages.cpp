@@ -2,6 +2,11 @@
 
 #include "clusterd/wire/json_struct.hpp"
 
+namespace clusterd::json_fields {
+template <>
+inline constexpr FindingForm finding_form<files::JobNote> = FindingForm::file_set;
+}  // namespace clusterd::json_fields
+
 namespace clusterd::files {
 
 BOOST_DESCRIBE_STRUCT(SetSetup, (), (name, path, group, validate, exclude, reloads, reload_unit))
@@ -9,7 +14,6 @@ BOOST_DESCRIBE_STRUCT(JobSetup, (), (state_directory, is_first_node, nodes, sets
 BOOST_DESCRIBE_STRUCT(JobRoles, (), (session, owned))
 BOOST_DESCRIBE_STRUCT(Order, (), (name, from, paths, version, force, confirm))
 BOOST_DESCRIBE_STRUCT(JobRequest, (), (id, verb, user, order))
-BOOST_DESCRIBE_STRUCT(SetFinding, (), (code, message, next, hinders))
 BOOST_DESCRIBE_ENUM(NoteKind, findings, writing, whole, event, reload, answer)
 BOOST_DESCRIBE_STRUCT(JobNote, (), (kind, name, id, text, findings))
 BOOST_DESCRIBE_STRUCT(ShownDifference, (), (path, reason, diff))

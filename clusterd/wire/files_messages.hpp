@@ -1,6 +1,7 @@
 // What clusterctl, the worker and the job that copies files tell each other, as JSON.
 #pragma once
 
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
@@ -53,12 +54,6 @@ struct JobRequest {
     Order order = {};
 };
 
-struct SetFinding {
-    std::string code = {}, message = {}, next = {};
-    std::optional<int> hinders = {};
-    bool operator==(SetFinding const&) const = default;
-};
-
 enum class NoteKind : std::uint8_t { findings, writing, whole, event, reload, answer };
 
 struct JobNote {
@@ -66,7 +61,7 @@ struct JobNote {
     std::string name = {};
     std::int64_t id = 0;
     std::string text = {};
-    std::vector<SetFinding> findings = {};
+    std::vector<Finding> findings = {};
 };
 
 struct ShownDifference {

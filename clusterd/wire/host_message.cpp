@@ -129,10 +129,10 @@ void body(Writer& w, Look const& m) {
     w.count(entries.size());
     for (auto const& entry : entries) w.string(entry);
 }
-void put(Writer& w, std::vector<Lack> const& lacks) {
+void put(Writer& w, std::vector<Finding> const& lacks) {
     std::size_t const n = std::min(lacks.size(), max_lacks);
     w.count(n);
-    for (std::size_t i = 0; i < n; ++i) w.string(std::string_view(lacks[i].what).substr(0, max_text)), w.string(std::string_view(lacks[i].todo).substr(0, max_text));
+    for (std::size_t i = 0; i < n; ++i) w.string(std::string_view(lacks[i].message).substr(0, max_text)), w.string(std::string_view(lacks[i].next).substr(0, max_text));
 }
 void body(Writer& w, Looked const& m) {
     w.string(m.resource);
@@ -261,11 +261,11 @@ void read(Reader& r, Look& m) {
     m.resource = r.string(max_name);
     for (std::size_t n = r.count(wire::max_resources, 4); n > 0 && r.ok(); --n) take_look_entry(m.request, r.string(max_text));
 }
-void read(Reader& r, std::vector<Lack>& lacks) {
+void read(Reader& r, std::vector<Finding>& lacks) {
     for (std::size_t n = r.count(max_lacks, 8); n > 0 && r.ok(); --n) {
-        Lack lack;
-        lack.what = r.string(max_text);
-        lack.todo = r.string(max_text);
+        Finding lack;
+        lack.message = r.string(max_text);
+        lack.next = r.string(max_text);
         lacks.push_back(std::move(lack));
     }
 }

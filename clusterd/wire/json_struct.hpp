@@ -4,6 +4,7 @@
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/wire/finding_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
 
 #include <boost/describe.hpp>
@@ -17,6 +18,10 @@ namespace clusterd::json_fields {
 // The names of the struct's strings that are written as null when they are empty, each between spaces.
 template <class Struct>
 inline constexpr std::string_view null_when_empty;
+
+// The form of the struct's lists of findings.
+template <class Struct>
+inline constexpr FindingForm finding_form = FindingForm::duty;
 
 template <class Struct>
 using Members = boost::describe::describe_members<Struct, boost::describe::mod_public>;
@@ -65,6 +70,8 @@ json::object object_of(Struct const& value) {
         std::string const name = json_name<Value>(member.name);
         if constexpr (std::is_same_v<Value, std::string>)
             object[name] = may_be_null<Struct>(name) ? text_or_null(field) : json::value(field);
+        else if constexpr (std::is_same_v<Value, std::vector<Finding>>)
+            object[name] = findings_json(field, finding_form<Struct>);
         else
             object[name] = value_of(field);
     });
@@ -116,8 +123,12 @@ Struct read_struct(Fields const& in) {
     boost::mp11::mp_for_each<Members<Struct>>([&](auto member) {
         auto& field = value.*member.pointer;
         std::string const name = json_name<std::remove_cvref_t<decltype(field)>>(member.name);
-        bool const optional = may_be_null<Struct>(name) || requires { field.has_value(); };
-        if (!optional || in.has(name)) read_value(in.at(name), in.path(name), field);
+        if constexpr (std::is_same_v<decltype(field), std::vector<Finding>&>) {
+            field = read_findings(in, name, finding_form<Struct>);
+        } else {
+            bool const optional = may_be_null<Struct>(name) || requires { field.has_value(); };
+            if (!optional || in.has(name)) read_value(in.at(name), in.path(name), field);
+        }
     });
     return value;
 }

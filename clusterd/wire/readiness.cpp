@@ -1,7 +1,7 @@
 #include "clusterd/wire/readiness.hpp"
 
 #include "clusterd/wire/bytes.hpp"
-#include "clusterd/wire/json_fields.hpp"
+#include "clusterd/wire/finding_json.hpp"
 
 #include <set>
 
@@ -12,10 +12,10 @@ using namespace json_fields;
 
 constexpr std::size_t most = wire::max_resources, most_told = 1000;  // of the names, or lacks, that are read; of the lacks that are written
 
-json::array readiness_items(std::vector<Readiness::Item> const& items) {
+json::array readiness_items(std::vector<Finding> const& items) {
     json::array all;
     for (auto const& i : items)
-        if (all.size() < most_told) all.push_back(json::object{{"resource", text_or_null(i.resource)}, {"what", i.lack.what}, {"todo", text_or_null(i.lack.todo)}});
+        if (all.size() < most_told) all.push_back(finding_json(i, FindingForm::readiness));
     return all;
 }
 
@@ -28,13 +28,9 @@ json::object object(Readiness const& r) {
             {"remarks", readiness_items(r.remarks)}, {"settings", std::move(settings)}};
 }
 
-std::vector<Readiness::Item> read_readiness_items(Fields const& in, char const* name) {
-    std::vector<Readiness::Item> items;
-    in.each(name, [&](Fields const& l) {
-        if (items.size() >= most) throw Bad(in.path(name) + ": at most " + std::to_string(most) + " are expected");
-        items.push_back({l.text_or_null("resource"), {l.text("what"), l.text_or_null("todo")}});
-    });
-    return items;
+std::vector<Finding> read_readiness_items(Fields const& in, char const* name) {
+    if (in.array(name).size() > most) throw Bad(in.path(name) + ": at most " + std::to_string(most) + " are expected");
+    return read_findings(in, name, FindingForm::readiness);
 }
 
 Readiness read_one(Fields const& in) {

@@ -1,6 +1,7 @@
 // What keeps a node from running what it stands by for, as it says so itself: told to the other node and to clusterctl check-standby.
 #pragma once
 
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
@@ -10,12 +11,6 @@
 #include <vector>
 
 namespace clusterd {
-
-struct Lack {
-    std::string what;  // /usr/sbin/nginx isn't there
-    std::string todo;  // install it on this node; may be empty
-    bool operator==(Lack const&) const = default;
-};
 
 // Something that must be the same on both nodes. Each node reports its own value, and the worker compares them.
 struct Setting {
@@ -38,18 +33,13 @@ struct InspectionRequest {
 };
 
 struct Inspection {
-    std::vector<Lack> lacks = {};
-    std::vector<Lack> remarks = {};  // worth knowing, but no reason to expect that a takeover fails
+    std::vector<Finding> lacks = {};
+    std::vector<Finding> remarks = {};  // worth knowing, but no reason to expect that a takeover fails
     std::vector<Setting> settings = {};
     bool operator==(Inspection const&) const = default;
 };
 
 struct Readiness {
-    struct Item {
-        std::string resource;  // empty: the node as a whole
-        Lack lack;
-        bool operator==(Item const&) const = default;
-    };
     struct ResourceSetting {
         std::string resource;
         Setting setting;
@@ -59,8 +49,8 @@ struct Readiness {
     std::uint64_t round = 0;   // rises with each look of this process
     std::int64_t wall_ms = 0;  // the node's clock when it told this
     std::vector<std::string> looked_at;  // resources; the others run here, or may not
-    std::vector<Item> lacks;
-    std::vector<Item> remarks = {};
+    std::vector<Finding> lacks;
+    std::vector<Finding> remarks = {};
     std::vector<ResourceSetting> settings = {};  // also of the resources that run here
     bool operator==(Readiness const&) const = default;
 };

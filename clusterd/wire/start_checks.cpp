@@ -3,9 +3,15 @@
 
 #include "clusterd/wire/json_struct.hpp"
 
+namespace clusterd::json_fields {
+template <>
+inline constexpr FindingForm finding_form<PreflightOfNode> = FindingForm::start_check;
+template <>
+inline constexpr FindingForm finding_form<SelfCheckResult> = FindingForm::start_check;
+}  // namespace clusterd::json_fields
+
 namespace clusterd {
 
-BOOST_DESCRIBE_STRUCT(StartProblem, (), (resource, what, todo))
 BOOST_DESCRIBE_STRUCT(FailedStart, (), (resource, cause, definition, by_check))
 BOOST_DESCRIBE_STRUCT(FailedStarts, (), (starts))
 BOOST_DESCRIBE_STRUCT(PassedStart, (), (resource))

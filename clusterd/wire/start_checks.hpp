@@ -2,6 +2,7 @@
 // Each is one line of JSON, of at most 8 MiB.
 #pragma once
 
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
 #include <string>
@@ -9,13 +10,6 @@
 #include <vector>
 
 namespace clusterd {
-
-struct StartProblem {
-    std::string resource = {};  // It is empty if the problem is clusterd's own.
-    std::string what = {};
-    std::string todo = {};
-    bool operator==(StartProblem const&) const = default;
-};
 
 // ---- Failed starts. The state directory stores the list.
 
@@ -49,7 +43,7 @@ struct PreflightOfNode {
     std::string node = {};
     std::string error = {};  // Why the answer is missing or incomplete.
     std::vector<std::string> checked = {};
-    std::vector<StartProblem> problems = {};
+    std::vector<Finding> problems = {};
     std::vector<std::string> absent_secrets = {};  // The cluster copies these files if the other node has them.
 };
 struct Preflight {
@@ -84,8 +78,8 @@ struct SelfCheckRequest {
     std::vector<ServerPort> peer_ports = {};
 };
 struct SelfCheckResult {
-    std::vector<StartProblem> needs = {};
-    std::vector<StartProblem> replaced = {};  // `what` is the program. `todo` is empty unless clusterd cannot restart it.
+    std::vector<Finding> needs = {};
+    std::vector<Finding> replaced = {};  // `message` is the program. `next` is empty unless clusterd cannot restart it.
     std::vector<ServerPort> ports = {}, taken = {};
     std::string programs_stamp = {};
     bool installing = false;  // A package manager is at work.

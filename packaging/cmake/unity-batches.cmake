@@ -44,7 +44,7 @@ unity_batch(clusterd/wire heartbeat)
 unity_batch(clusterd/adapters/link session)
 
 # The diagnosis needs no Boost.JSON, so a change to its texts recompiles little.
-unity_batch(clusterd/diagnosis causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
+unity_batch(clusterd/diagnosis diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
 
 # These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
 unity_batch(clusterd/platform/os unit_journal)

@@ -33,7 +33,7 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
     if (unit_is_enabled(*state))
         check.fail(fmt::format("unit {} is enabled: systemd starts the unit at boot, outside the cluster's control", unit),
                    how_to_disable_unit(*state));
-    for (Lack& problem : unit_problems(manager, *state)) check.found.lacks.push_back(std::move(problem));
+    for (Finding& problem : unit_problems(manager, *state)) check.found.lacks.push_back(std::move(problem));
     for (std::string const& account : collect_unit_accounts(manager, unit, check.found))
         check.fail(fmt::format("unit {} runs as {}, which does not exist", unit, account),
                    "create the account with the same UID or GID as on the other node");

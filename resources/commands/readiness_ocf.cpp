@@ -74,13 +74,14 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     std::string const type = agent.substr(colon + 1);
     std::string const path = fmt::format("{}/resource.d/{}/{}", root, provider, type);
     if (access(path.c_str(), X_OK) != 0)
-        return found.lacks.push_back({path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " does not exist"),
-                                      "install the package resource-agents as on the other node"});
+        return found.lacks.push_back({.message = path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " does not exist"),
+                                      .next = "install the package resource-agents as on the other node"});
     if (ocf_is_promotable(resource)) return;  // The agent runs on the standby anyway, and its probe would change its score.
     auto const environment = ocf_probe_environment(resource, root, provider, type);
     if (!environment) {
         auto& list = ocf_needs_group_files(resource, request, environment.error()) ? found.remarks : found.lacks;
-        return list.push_back({environment.error(), "the file must exist on both nodes, be owned by root and have mode 0600"});
+        return list.push_back(
+            {.message = environment.error(), .next = "the file must exist on both nodes, be owned by root and have mode 0600"});
     }
     InspectionOutput const probe = run_for_inspection({path, "monitor"}, *environment);
     std::string_view const problem = ocf_probe_problem(probe.exit_code);
@@ -88,11 +89,12 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     std::string const what =
         fmt::format("the agent {} reports that {}{}{}", agent, problem, probe.output.empty() ? "" : ": ", probe.last_line());
     if (ocf_needs_group_files(resource, request, probe.output))
-        found.remarks.push_back({what,
-                                 "the only cause may be that the group's filesystem is mounted on the other node. Run 'clusterctl "
-                                 "drill' to test a start on this node"});
+        found.remarks.push_back(
+            {.message = what,
+             .next = "the only cause may be that the group's filesystem is mounted on the other node. Run 'clusterctl "
+                     "drill' to test a start on this node"});
     else
-        found.lacks.push_back({what, "install and configure the resource's software as on the other node"});
+        found.lacks.push_back({.message = what, .next = "install and configure the resource's software as on the other node"});
 }
 
 }  // namespace clusterd

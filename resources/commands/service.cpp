@@ -205,7 +205,7 @@ private:
     DriverOutcome online(SystemdManager& bus, UnitState const& state) const {
         std::string warnings;
         auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
-        for (Lack const& problem : unit_problems(bus, state)) add(problem.what + "; " + problem.todo);
+        for (Finding const& problem : unit_problems(bus, state)) add(problem.message + "; " + problem.next);
         if (unit_is_enabled(state)) add(say("the unit is enabled, so systemd tries to start the unit at boot; run on both nodes: " + how_to_disable_unit(state)));
         return {ResourceState::online, warnings, true};
     }

@@ -28,13 +28,15 @@ std::vector<std::string> services_under_umbrella(UnitRelations const& relations)
     return {};
 }
 
-std::vector<Lack> problems_of_trigger(SystemdManager& systemd, std::string const& trigger) {
+std::vector<Finding> problems_of_trigger(SystemdManager& systemd, std::string const& trigger) {
     auto const triggered = find_triggered_unit(systemd, trigger);
     if (!triggered && !systemd.state(trigger)) return {};  // systemd is not responding, which says nothing about the unit
-    if (!triggered) return {{fmt::format("unit {}: {}", trigger, triggered.error()), "systemctl cat " + trigger}};
+    if (!triggered)
+        return {{.message = fmt::format("unit {}: {}", trigger, triggered.error()), .next = "systemctl cat " + trigger}};
     if (triggered->enabled.empty()) return {};
-    return {{fmt::format("{} is enabled, so systemd tries to start the service at boot without {}", triggered->id, trigger),
-             "run on both nodes: " + triggered->enabled}};
+    return {
+        {.message = fmt::format("{} is enabled, so systemd tries to start the service at boot without {}", triggered->id, trigger),
+         .next = "run on both nodes: " + triggered->enabled}};
 }
 
 }  // namespace
@@ -55,20 +57,22 @@ std::string how_to_disable_unit(UnitState const& state) {
     return "systemctl disable --runtime " + state.id;
 }
 
-std::vector<Lack> unit_problems(SystemdManager& systemd, UnitState const& state) {
+std::vector<Finding> unit_problems(SystemdManager& systemd, UnitState const& state) {
     if (is_trigger_unit(state.id)) return problems_of_trigger(systemd, state.id);
-    std::vector<Lack> problems;
+    std::vector<Finding> problems;
     UnitRelations const relations = systemd.relations(state.id);
     if (auto const services = services_under_umbrella(relations); !services.empty())
-        problems.push_back({fmt::format("unit {} only starts other units, so clusterd cannot detect a crash of the service "
-                                        "and cannot kill the service",
-                                        state.id),
-                            fmt::format("use unit=\"{}\" instead", fmt::join(services, "\" or unit=\""))});
+        problems.push_back(
+            {.message = fmt::format("unit {} only starts other units, so clusterd cannot detect a crash of the service "
+                                    "and cannot kill the service",
+                                    state.id),
+             .next = fmt::format("use unit=\"{}\" instead", fmt::join(services, "\" or unit=\""))});
     for (std::string const& name : relations.triggered_by) {
         auto const trigger = systemd.state(name);
         if (!trigger || !unit_is_enabled(*trigger)) continue;
-        problems.push_back({fmt::format("{} is enabled, and tries to start {} outside the cluster", name, state.id),
-                            fmt::format("run on both nodes: {0}; systemctl stop {1}", how_to_disable_unit(*trigger), name)});
+        problems.push_back(
+            {.message = fmt::format("{} is enabled, and tries to start {} outside the cluster", name, state.id),
+             .next = fmt::format("run on both nodes: {0}; systemctl stop {1}", how_to_disable_unit(*trigger), name)});
     }
     return problems;
 }

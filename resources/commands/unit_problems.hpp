@@ -16,6 +16,6 @@ std::string how_to_disable_unit(UnitState const& state);
 
 // Reports an umbrella unit, which only starts other units, and each enabled socket, path or timer unit that starts this unit.
 // For a timer or socket, reports what is wrong with the service that it starts.
-std::vector<Lack> unit_problems(SystemdManager& systemd, UnitState const& state);
+std::vector<Finding> unit_problems(SystemdManager& systemd, UnitState const& state);
 
 }  // namespace clusterd

@@ -17,6 +17,6 @@ struct DriverContext;
 Inspection inspect_resource(ResourceSpec const& resource, InspectionRequest const& request, DriverContext const* context = nullptr);
 
 // `elsewhere`: mount points of its group, whose files come with it: what is below them isn't looked for.
-inline std::vector<Lack> lacks_of(ResourceSpec const& resource, std::vector<std::string> const& elsewhere) { return inspect_resource(resource, {.elsewhere = elsewhere}).lacks; }
+inline std::vector<Finding> lacks_of(ResourceSpec const& resource, std::vector<std::string> const& elsewhere) { return inspect_resource(resource, {.elsewhere = elsewhere}).lacks; }
 
 }  // namespace clusterd

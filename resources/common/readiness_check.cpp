@@ -15,7 +15,7 @@ std::string ReadinessCheck::attribute(std::string const& name) const {
 }
 
 void ReadinessCheck::fail(std::string problem, std::string next_step) {
-    found.lacks.push_back({std::move(problem), std::move(next_step)});
+    found.lacks.push_back({.message = std::move(problem), .next = std::move(next_step)});
 }
 
 void ReadinessCheck::require_program(std::string const& program, std::string const& package) {

@@ -41,8 +41,8 @@ void report_listeners(NeededPorts& ports, Inspection& found) {
         bool const is_wildcard = address.find_first_not_of('0') == std::string::npos;
         bool const is_loopback = address == "0100007F" || address == "00000000000000000000000001000000";
         if (!is_wildcard && !(is_loopback && needed->second)) continue;
-        found.lacks.push_back({fmt::format("another program is listening on port {} on this node", needed->first),
-                               fmt::format("ss -ltnp sport = :{}", needed->first)});
+        found.lacks.push_back({.message = fmt::format("another program is listening on port {} on this node", needed->first),
+                               .next = fmt::format("ss -ltnp sport = :{}", needed->first)});
         ports.erase(needed);
     }
 }

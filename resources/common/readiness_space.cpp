@@ -21,7 +21,8 @@ void report_immutable_logs(std::string const& directory, Inspection& found) {
         if (log.extension() != ".log" || log.stem().string().find_first_of("0123456789") != std::string::npos) continue;
         struct statx status{};
         if (statx(AT_FDCWD, log.c_str(), 0, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_IMMUTABLE) != 0)
-            return found.lacks.push_back({log.string() + " is immutable", "remove the attribute with chattr -i"});
+            return found.lacks.push_back(
+                {.message = log.string() + " is immutable", .next = "remove the attribute with chattr -i"});
     }
 }
 
@@ -49,10 +50,12 @@ void inspect_space(ResourceSpec const& resource, InspectionRequest const& reques
         bool const full = no_inodes || (space.f_blocks != 0 && space.f_bavail * space.f_frsize < least_bytes);
         if (!(read_only || full) || !seen.insert(status.st_dev).second) continue;
         if (read_only)
-            found.lacks.push_back({directory + " is on a read-only filesystem", "see dmesg, and repair the filesystem"});
+            found.lacks.push_back(
+                {.message = directory + " is on a read-only filesystem", .next = "see dmesg, and repair the filesystem"});
         else
-            found.lacks.push_back({"the filesystem of " + directory + (no_inodes ? " is full (it has no free inodes)" : " is full"),
-                                   fmt::format("free some space; see df -h {0} and df -i {0}", directory)});
+            found.lacks.push_back(
+                {.message = "the filesystem of " + directory + (no_inodes ? " is full (it has no free inodes)" : " is full"),
+                 .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory)});
     }
 }
 

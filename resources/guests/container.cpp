@@ -30,32 +30,36 @@ Result<std::string> read_container_id(ToolRunner const& tool, std::string const&
 
 // With a restart policy, the engine would start the container at boot, or again after the guard has killed it. If podman's monitor
 // was killed, podman 4.3 never records the exit, and no command repairs that state.
-std::optional<Lack> existing_container_problem(ToolRunner const& tool, std::string const& engine, std::string const& name) {
+std::optional<Finding> existing_container_problem(ToolRunner const& tool, std::string const& engine, std::string const& name) {
     auto const output = tool({engine, "container", "inspect", "--format",
                               "settings|{{.HostConfig.RestartPolicy.Name}}|{{.HostConfig.AutoRemove}}|{{.State.Status}}", name});
-    if (!output) return Lack{output.error(), "see " + engine + " container inspect " + name};
+    if (!output) return Finding{.message = output.error(), .next = "see " + engine + " container inspect " + name};
     auto const rows = tool_records(*output, '|', "settings", 4);
-    if (rows.empty()) return Lack{engine + " did not report the container's restart policy", "see " + engine + " inspect " + name};
+    if (rows.empty())
+        return Finding{.message = engine + " did not report the container's restart policy",
+                       .next = "see " + engine + " inspect " + name};
     std::string const& policy = rows.front()[1];
     if (!policy.empty() && policy != "no" && policy != "never")
-        return Lack{fmt::format("the container {} has the restart policy {}, so {} would start the container outside the cluster",
-                                name, policy, engine),
-                    engine == "docker" ? "on both nodes, run: docker update --restart=no " + name
+        return Finding{
+            .message =
+                fmt::format("the container {} has the restart policy {}, so {} would start the container outside the cluster", name,
+                            policy, engine),
+            .next = engine == "docker" ? "on both nodes, run: docker update --restart=no " + name
                                        : "on both nodes, rename the container, and create the container again without --restart"};
     if (rows.front()[2] == "true")
-        return Lack{"the container " + name + " would be deleted when it stops",
-                    "copy its data out while it still runs, then create the container again without --rm"};
+        return Finding{.message = "the container " + name + " would be deleted when it stops",
+                       .next = "copy its data out while it still runs, then create the container again without --rm"};
     if (rows.front()[3] == "stopping")
-        return Lack{"podman cannot start the container " + name +
-                        ", which remains in the state 'stopping', probably because its monitor (conmon) was killed",
-                    "reboot the node, or save the container's files with podman export, then run podman rm --force " + name +
-                        " and create the container again"};
+        return Finding{.message = "podman cannot start the container " + name +
+                                  ", which remains in the state 'stopping', probably because its monitor (conmon) was killed",
+                       .next = "reboot the node, or save the container's files with podman export, then run podman rm --force " +
+                               name + " and create the container again"};
     return std::nullopt;
 }
 
-Lack missing_container(std::string const& engine, std::string const& name) {
-    return {fmt::format("{} has no container {} on this node", engine, name),
-            fmt::format("create the container on both nodes with {} create --name {}", engine, name)};
+Finding missing_container(std::string const& engine, std::string const& name) {
+    return {.message = fmt::format("{} has no container {} on this node", engine, name),
+            .next = fmt::format("create the container on both nodes with {} create --name {}", engine, name)};
 }
 
 class ContainerDriver final : public GuestDriver {
@@ -86,7 +90,7 @@ private:
         if (attributes().text("image").empty()) {
             auto const problem = id->empty() ? missing_container(engine_, name_)
                                              : existing_container_problem(status_tools(deadline), engine_, name_);
-            return problem ? Error{problem->what + "; " + problem->todo} : id;
+            return problem ? Error{problem->message + "; " + problem->next} : id;
         }
         if (!id->empty())
             if (auto removed = run("start", {engine_, "rm", "--force", "--volumes", *id}, deadline); !removed) return removed;

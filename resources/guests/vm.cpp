@@ -29,30 +29,32 @@ Result<bool> libvirt_lists(ToolRunner const& tool, std::string const& domain, ch
 }
 
 // The guard finds the machine by its name, so a file must not start a machine of another name.
-std::optional<Lack> domain_file_problem(std::string const& path, std::string const& domain) {
+std::optional<Finding> domain_file_problem(std::string const& path, std::string const& domain) {
     auto const text = read_inspected_file(path);
-    if (!text) return Lack{path + " can't be read", "let a <files> element copy the file"};
+    if (!text) return Finding{.message = path + " can't be read", .next = "let a <files> element copy the file"};
     tinyxml2::XMLDocument document;
     document.Parse(text->data(), text->size());
     auto const* const name = tinyxml2::XMLConstHandle(document).FirstChildElement("domain").FirstChildElement("name").ToElement();
     if (name == nullptr || name->GetText() == nullptr)
-        return Lack{path + " is not the XML of a libvirt domain", "write the file with virsh dumpxml --inactive " + domain};
+        return Finding{.message = path + " is not the XML of a libvirt domain",
+                       .next = "write the file with virsh dumpxml --inactive " + domain};
     if (name->GetText() == domain) return std::nullopt;
-    return Lack{fmt::format("{} describes the domain {:.100}, not {}", path, name->GetText(), domain),
-                "correct the attribute 'domain'"};
+    return Finding{.message = fmt::format("{} describes the domain {:.100}, not {}", path, name->GetText(), domain),
+                   .next = "correct the attribute 'domain'"};
 }
 
-std::optional<Lack> domain_problem(ToolRunner const& tool, std::string const& domain, bool must_be_defined) {
+std::optional<Finding> domain_problem(ToolRunner const& tool, std::string const& domain, bool must_be_defined) {
     auto const automatic = libvirt_lists(tool, domain, "--autostart");
-    if (!automatic) return Lack{automatic.error(), "check that libvirtd is running"};
+    if (!automatic) return Finding{.message = automatic.error(), .next = "check that libvirtd is running"};
     if (*automatic)
-        return Lack{"libvirt starts the domain " + domain + " at boot, outside the cluster",
-                    "on both nodes, run: virsh autostart --disable " + domain};
+        return Finding{.message = "libvirt starts the domain " + domain + " at boot, outside the cluster",
+                       .next = "on both nodes, run: virsh autostart --disable " + domain};
     if (!must_be_defined) return std::nullopt;
     auto const defined = libvirt_lists(tool, domain, "--persistent");
-    if (!defined) return Lack{defined.error(), "check that libvirtd is running"};
+    if (!defined) return Finding{.message = defined.error(), .next = "check that libvirtd is running"};
     if (*defined) return std::nullopt;
-    return Lack{"the domain " + domain + " is not defined on this node", "define the domain on both nodes with virsh define"};
+    return Finding{.message = "the domain " + domain + " is not defined on this node",
+                   .next = "define the domain on both nodes with virsh define"};
 }
 
 class VmDriver final : public GuestDriver {
@@ -82,7 +84,7 @@ private:
     Result<std::string> create(Instant deadline) override {
         auto problem = config_.empty() ? std::nullopt : domain_file_problem(config_, domain_);
         if (!problem) problem = domain_problem(status_tools(deadline), domain_, config_.empty());
-        return problem ? Error{problem->what + "; " + problem->todo} : identify(deadline);
+        return problem ? Error{problem->message + "; " + problem->next} : identify(deadline);
     }
 
     // A saved memory image is discarded, because the other node may have changed the disks since the image was saved.

@@ -43,9 +43,9 @@ std::string foreign_server_text(ForeignServer const& server) {
 
 std::string first_lack_of_server(ResourceSpec resource) {
     resource.health.clear();
-    std::vector<Lack> const lacks = lacks_of(resource, {});
+    std::vector<Finding> const lacks = lacks_of(resource, {});
     if (lacks.empty()) return {};
-    return lacks.front().what + (lacks.front().todo.empty() ? "" : "; " + lacks.front().todo);
+    return lacks.front().message + (lacks.front().next.empty() ? "" : "; " + lacks.front().next);
 }
 
 class ReplicatedDriver final : public Driver {
@@ -334,9 +334,9 @@ private:
         }
         state.cannot_start = !adoption_lacks_.empty();
         if (!state.cannot_start) return;
-        auto const& [problem, remedy] = adoption_lacks_.front();
-        state.message = "a server that clusterd did not start is running, and cannot be adopted yet: " + problem +
-                        (remedy.empty() ? "" : "; " + remedy);
+        Finding const& lack = adoption_lacks_.front();
+        state.message = "a server that clusterd did not start is running, and cannot be adopted yet: " + lack.message +
+                        (lack.next.empty() ? "" : "; " + lack.next);
     }
 
     void explain_stop(CopyState& state) {
@@ -462,7 +462,7 @@ private:
     std::unique_ptr<Engine> const engine_;
     ServerUnits units_;
     bool awaited_adoption_ = false;
-    std::vector<Lack> adoption_lacks_;
+    std::vector<Finding> adoption_lacks_;
     Instant next_adoption_check_ = long_ago;
     std::string blocking_failure_;
     Instant next_blocking_ = long_ago;

@@ -23,14 +23,15 @@ void check_cups_names(CupsSettings const& settings, std::string const& file, Ins
     for (std::string name : request.dns_names) {
         name = smb_folded(name.ends_with('.') ? name.substr(0, name.size() - 1) : name);
         if (!cups_list_covers(settings.names, name) && !name.ends_with(".local"))
-            found.lacks.push_back({fmt::format("CUPS would respond \"400 Bad Request\" to clients that use the name {}", name),
-                                   fmt::format("add \"ServerAlias {}\" to {}, then run: systemctl restart cups", name, file)});
+            found.lacks.push_back(
+                {.message = fmt::format("CUPS would respond \"400 Bad Request\" to clients that use the name {}", name),
+                 .next = fmt::format("add \"ServerAlias {}\" to {}, then run: systemctl restart cups", name, file)});
     }
     if (request.dns_names.empty() && settings.names.empty())
         found.remarks.push_back(
-            {"CUPS has no ServerAlias, so CUPS responds \"400 Bad Request\" to clients that use a DNS name for the "
-             "group's address",
-             fmt::format("if clients use a DNS name, add \"ServerAlias NAME\" to {} on both nodes", file)});
+            {.message = "CUPS has no ServerAlias, so CUPS responds \"400 Bad Request\" to clients that use a DNS name for the "
+                        "group's address",
+             .next = fmt::format("if clients use a DNS name, add \"ServerAlias NAME\" to {} on both nodes", file)});
 }
 
 void check_cups_access(std::string const& file, InspectionRequest const& request, Inspection& found) {
@@ -40,11 +41,11 @@ void check_cups_access(std::string const& file, InspectionRequest const& request
     for (std::string const& address : request.addresses)
         if (!cups_list_covers(settings.listen_hosts, address))
             found.lacks.push_back(
-                {"CUPS would not listen on " + address,
-                 fmt::format("replace \"Listen localhost:631\" with \"Port 631\" in {}, then restart cups", file)});
+                {.message = "CUPS would not listen on " + address,
+                 .next = fmt::format("replace \"Listen localhost:631\" with \"Port 631\" in {}, then restart cups", file)});
     if (settings.denies_remote_clients)
-        found.lacks.push_back({"CUPS does not allow access from other machines",
-                               fmt::format("add \"Allow @LOCAL\" to <Location /> in {}, then restart cups", file)});
+        found.lacks.push_back({.message = "CUPS does not allow access from other machines",
+                               .next = fmt::format("add \"Allow @LOCAL\" to <Location /> in {}, then restart cups", file)});
     check_cups_names(settings, file, request, found);
 }
 
@@ -54,13 +55,15 @@ void inspect_print_server(ResourceSpec const& resource, InspectionRequest const&
     Attributes const attributes(resource.attributes);
     for (char const* program : {"lpadmin", "lpstat", "cupsenable", "cupsaccept"})
         if (find_program(program).empty())
-            return found.lacks.push_back({std::string(program) + " isn't installed", "install the package cups"});
+            return found.lacks.push_back(
+                {.message = std::string(program) + " isn't installed", .next = "install the package cups"});
     std::string const socket = attributes.text("cups-socket", usual_cups_socket);
     if (!request.provided && !cups_is_listening(socket))
-        found.lacks.push_back({"CUPS is not running: nothing listens on " + socket, "systemctl enable --now cups"});
+        found.lacks.push_back(
+            {.message = "CUPS is not running: nothing listens on " + socket, .next = "systemctl enable --now cups"});
     if (std::string const ppd = attributes.text("ppd");
         !ppd.empty() && !comes_with_group(ppd, request) && access(ppd.c_str(), R_OK) != 0)
-        found.lacks.push_back({ppd + " cannot be read", "let a <files> element copy the file"});
+        found.lacks.push_back({.message = ppd + " cannot be read", .next = "let a <files> element copy the file"});
     // A cupsd with another socket has its configuration in an unknown place.
     std::string const file = path_for_tests_or("CLUSTERD_CUPSD_CONF", socket == usual_cups_socket ? "/etc/cups/cupsd.conf" : "");
     if (attributes.yes("shared", true) && !(request.addresses.empty() && request.dns_names.empty()))

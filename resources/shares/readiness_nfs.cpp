@@ -43,49 +43,54 @@ bool ganesha_may_have_vfs() {
 
 void check_running_ganesha(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
     auto const bus = GaneshaBus::connect(boot_now() + ganesha_inspection_timeout);
-    if (!bus) return found.lacks.push_back({bus.error(), "systemctl status dbus"});
+    if (!bus) return found.lacks.push_back({.message = bus.error(), .next = "systemctl status dbus"});
     if (auto const runs = (*bus)->runs(); !runs || !*runs) {
-        if (!request.provided) found.lacks.push_back({"nfs-ganesha is not running", "systemctl enable --now nfs-ganesha"});
+        if (!request.provided)
+            found.lacks.push_back({.message = "nfs-ganesha is not running", .next = "systemctl enable --now nfs-ganesha"});
         return;
     }
     auto const exports = (*bus)->exports();
-    if (!exports) return found.lacks.push_back({exports.error(), "see journalctl -u nfs-ganesha"});
+    if (!exports) return found.lacks.push_back({.message = exports.error(), .next = "see journalctl -u nfs-ganesha"});
     int const id = export_id(resource.attributes, resource.name);
     if (std::none_of(exports->begin(), exports->end(), [id](GaneshaExport const& e) { return e.id == id; })) return;
     if (auto const path = (*bus)->path_of(id); path && *path != Attributes(resource.attributes).text("path"))
-        found.lacks.push_back({fmt::format("nfs-ganesha already has a different export with ID {} on this node ({})", id, *path),
-                               "remove that export from ganesha.conf, or change the attribute 'export-id'"});
+        found.lacks.push_back(
+            {.message = fmt::format("nfs-ganesha already has a different export with ID {} on this node ({})", id, *path),
+             .next = "remove that export from ganesha.conf, or change the attribute 'export-id'"});
 }
 
 }  // namespace
 
 void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
     if (find_program("ganesha.nfsd").empty())
-        return found.lacks.push_back({"nfs-ganesha isn't installed", "install the packages nfs-ganesha and nfs-ganesha-vfs"});
+        return found.lacks.push_back(
+            {.message = "nfs-ganesha isn't installed", .next = "install the packages nfs-ganesha and nfs-ganesha-vfs"});
     std::string const configuration = path_for_tests_or("CLUSTERD_GANESHA_CONF", "/etc/ganesha/ganesha.conf");
     std::string const scope = ganesha_server_scope(configuration);
     if (!scope.empty() || request.runs_here) found.settings.push_back({Setting::server, "nfs-ganesha's Server_Scope", scope});
     if (request.runs_here) return;
     if (!ganesha_may_have_vfs())
-        found.lacks.push_back({"nfs-ganesha's VFS backend isn't installed", "install the package nfs-ganesha-vfs"});
+        found.lacks.push_back(
+            {.message = "nfs-ganesha's VFS backend isn't installed", .next = "install the package nfs-ganesha-vfs"});
     check_running_ganesha(resource, request, found);
     if (!scope.empty()) return;
     // Without a grace period no lock is reclaimed anyway.
     auto& list = Attributes(resource.attributes).yes("grace") ? found.lacks : found.remarks;
     list.push_back(
-        {"nfs-ganesha has no Server_Scope, so NFSv4.1 clients treat the two nodes as different servers and do not reclaim "
-         "their locks after a move",
-         fmt::format("on both nodes, add the same NFSv4 {{ Server_Scope = \"NAME\"; }} to {}, and restart nfs-ganesha",
-                     configuration)});
+        {.message =
+             "nfs-ganesha has no Server_Scope, so NFSv4.1 clients treat the two nodes as different servers and do not reclaim "
+             "their locks after a move",
+         .next = fmt::format("on both nodes, add the same NFSv4 {{ Server_Scope = \"NAME\"; }} to {}, and restart nfs-ganesha",
+                             configuration)});
 }
 
 void inspect_kernel_nfs(ResourceSpec const& /*resource*/, InspectionRequest const& request, Inspection& found) {
     if (request.runs_here) return;
     if (find_program("exportfs").empty())
-        return found.lacks.push_back({"exportfs isn't installed", "install the package nfs-kernel-server"});
+        return found.lacks.push_back({.message = "exportfs isn't installed", .next = "install the package nfs-kernel-server"});
     std::string const threads = read_inspected_file(path_for_tests_or("CLUSTERD_NFSD", "/proc/fs/nfsd") + "/threads").value_or("");
     if (std::strtol(threads.c_str(), nullptr, 10) == 0 && !request.provided)
-        found.lacks.push_back({"the kernel's NFS server is not running", "systemctl enable --now nfs-server"});
+        found.lacks.push_back({.message = "the kernel's NFS server is not running", .next = "systemctl enable --now nfs-server"});
 }
 
 }  // namespace clusterd

@@ -105,12 +105,13 @@ void check_samba_idmap(SambaFacts const& facts, Inspection& found) {
     if (backend.empty()) backend = facts.parameter("idmapconfig*:backend");
     if (!backend.empty() && backend != "tdb" && backend != "autorid") return;
     auto& list = backend == "autorid" ? found.remarks : found.lacks;
-    list.push_back({fmt::format("Samba maps domain accounts with the idmap backend {}, which assigns IDs separately on each node. "
+    list.push_back(
+        {.message = fmt::format("Samba maps domain accounts with the idmap backend {}, which assigns IDs separately on each node. "
                                 "The owner of a file can therefore change when the group moves",
                                 backend.empty() ? "tdb" : backend),
-                    fmt::format("on both nodes, set \"idmap config {} : backend\" to rid or ad, with the same range; existing "
-                                "files must then be changed to the new IDs",
-                                domain)});
+         .next = fmt::format("on both nodes, set \"idmap config {} : backend\" to rid or ad, with the same range; existing "
+                             "files must then be changed to the new IDs",
+                             domain)});
 }
 
 void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& request, Inspection& found) {
@@ -118,14 +119,17 @@ void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& re
     for (std::string const& address : request.addresses)
         if (facts.parameter("interfaces").find(address) == std::string::npos)
             return found.lacks.push_back(
-                {fmt::format("smbd would not listen on {}, because \"bind interfaces only\" is set", address),
-                 "remove the line \"bind interfaces only\" from " + facts.configuration + ", then run: systemctl restart smbd"});
+                {.message = fmt::format("smbd would not listen on {}, because \"bind interfaces only\" is set", address),
+                 .next = "remove the line \"bind interfaces only\" from " + facts.configuration +
+                         ", then run: systemctl restart smbd"});
 }
 
 }  // namespace
 
 void inspect_samba(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
-    auto const lack = [&found](std::string what, std::string todo) { found.lacks.push_back({std::move(what), std::move(todo)}); };
+    auto const lack = [&found](std::string what, std::string todo) {
+        found.lacks.push_back({.message = std::move(what), .next = std::move(todo)});
+    };
     for (char const* program : {"smbd", "smbcontrol", "testparm", "smbstatus"})
         if (find_program(program).empty()) return lack(std::string(program) + " isn't installed", "install the package samba");
     SambaFacts const facts = current_samba_facts();

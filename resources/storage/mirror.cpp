@@ -59,7 +59,7 @@ public:
         if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
         auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
-        if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().what + ": " + lacks.front().todo), false};
+        if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().message + ": " + lacks.front().next), false};
         if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so the copy is missing data that the other node has", state->disk)), false};
         if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
         if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};

@@ -86,9 +86,9 @@ MirrorState read_mirror_state(std::string_view events) {
     return s;
 }
 
-std::vector<Lack> what_mirror_lacks(std::string_view dump) {
-    std::vector<Lack> lacks;
-    auto const lack = [&](std::string what, std::string todo) { lacks.push_back({std::move(what), std::move(todo) + " in the DRBD resource's file in /etc/drbd.d on both nodes, then run: drbdadm adjust all"}); };
+std::vector<Finding> what_mirror_lacks(std::string_view dump) {
+    std::vector<Finding> lacks;
+    auto const lack = [&](std::string what, std::string todo) { lacks.push_back({.message = std::move(what), .next = std::move(todo) + " in the DRBD resource's file in /etc/drbd.d on both nodes, then run: drbdadm adjust all"}); };
     if (option(dump, "fencing", {"resource-and-stonith"}) != "resource-and-stonith") lack("DRBD would keep writing without the other node before the cluster has marked the other node's copy as outdated", "set disk { fencing resource-and-stonith; } (in DRBD 9: net { fencing resource-and-stonith; })");
     if (option(dump, "fence-peer").find("clusterctl mirror fence-peer") == std::string::npos) lack("DRBD would not notify the cluster when DRBD loses the connection to the other node", "set handlers { fence-peer \"/usr/bin/clusterctl mirror fence-peer\"; }");
     if (std::string const two = option(dump, "allow-two-primaries", {"no"}); !two.empty() && two != "no") lack("DRBD allows two primaries", "remove allow-two-primaries");

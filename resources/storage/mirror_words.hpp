@@ -26,7 +26,7 @@ MirrorState read_mirror_state(std::string_view events);
 
 // What its configuration must have, or the cluster can't know which copy is old. `dump`: of `drbdadm -d dump NAME`; without -d, the settings
 // that the resource inherits from the section `common` are missing.
-std::vector<Lack> what_mirror_lacks(std::string_view dump);
+std::vector<Finding> what_mirror_lacks(std::string_view dump);
 
 // What keeps this node from becoming primary until DRBD has done its own work, as after a boot. Empty if nothing does.
 std::string mirror_obstacle(MirrorState const& state, std::string const& name);

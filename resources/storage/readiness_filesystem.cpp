@@ -97,7 +97,7 @@ public:
     }
 
 private:
-    void lack(std::string what, std::string todo) { found_.lacks.push_back({std::move(what), std::move(todo)}); }
+    void lack(std::string what, std::string todo) { found_.lacks.push_back({.message = std::move(what), .next = std::move(todo)}); }
 
     std::optional<DiskIdentity> read_identity() {
         // This bypasses the page cache, which does not notice the other node's writes.

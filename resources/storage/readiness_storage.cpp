@@ -57,9 +57,9 @@ void check_block_device(ReadinessCheck& check) {
     if (device) {
         check_open_device(device.get(), path, check);
     } else if (error == ENOENT && check.request.provided) {
-        check.found.remarks.push_back({path + " does not exist now; a dependency of this resource is expected to "
-                                              "provide the device",
-                                       "'clusterctl drill' tests whether the device appears"});
+        check.found.remarks.push_back({.message = path + " does not exist now; a dependency of this resource is expected to "
+                                                         "provide the device",
+                                       .next = "'clusterctl drill' tests whether the device appears"});
     } else if (!device_is_inactive(error)) {
         check.fail(fmt::format("{} can't be opened: {}", path, std::strerror(error)),
                    "check that the disk is connected to this node and has the same device name on this node");
@@ -122,7 +122,7 @@ void check_mirror_readiness(ReadinessCheck& check) {
                           "copy the DRBD resource's file in /etc/drbd.d from the other node. The option 'fencing' belongs "
                           "in the section 'disk' with DRBD 8.4, and in the section 'net' with DRBD 9");
     }
-    for (Lack& problem : what_mirror_lacks(dump.output)) check.found.lacks.push_back(std::move(problem));
+    for (Finding& problem : what_mirror_lacks(dump.output)) check.found.lacks.push_back(std::move(problem));
     check_mirror_is_synchronized(name, check);
 }
 

@@ -58,16 +58,17 @@ Result<std::string> read_local_system_id(ToolRunner const& tool) {
 }
 
 // Empty if this node may activate the volume group.
-std::optional<Lack> activation_problem(VolumeGroup const& group, std::string const& local_id) {
+std::optional<Finding> activation_problem(VolumeGroup const& group, std::string const& local_id) {
     if (group.is_shared)
-        return Lack{"the volume group is shared through lvmlockd, which clusterd does not support",
-                    "convert the volume group with vgchange --lock-type none"};
+        return Finding{.message = "the volume group is shared through lvmlockd, which clusterd does not support",
+                       .next = "convert the volume group with vgchange --lock-type none"};
     if (!group.system_id.empty() && local_id.empty())
-        return Lack{fmt::format("the volume group has the system ID {}, but LVM has no system ID on this node", group.system_id),
-                    "set system_id_source = \"uname\" in /etc/lvm/lvm.conf"};
+        return Finding{
+            .message = fmt::format("the volume group has the system ID {}, but LVM has no system ID on this node", group.system_id),
+            .next = "set system_id_source = \"uname\" in /etc/lvm/lvm.conf"};
     // The ID is read from a shared disk, and becomes part of a setting in LVM's own syntax.
     if (group.system_id.find_first_of("\"\\") != std::string::npos)
-        return Lack{"the volume group's system ID is not valid", "set a new ID with vgchange --systemid"};
+        return Finding{.message = "the volume group's system ID is not valid", .next = "set a new ID with vgchange --systemid"};
     return std::nullopt;
 }
 
@@ -164,7 +165,7 @@ private:
         VolumeGroup const& group = **found;
         auto const local_id = read_local_system_id(status_tools(deadline));
         if (!local_id) return local_id.failure();
-        if (auto const problem = activation_problem(group, *local_id)) return Error{problem->what + "; " + problem->todo};
+        if (auto const problem = activation_problem(group, *local_id)) return Error{problem->message + "; " + problem->next};
         if (group.system_id != *local_id) {
             std::vector<std::string> argv{"lvm", "vgchange", "--yes", "--systemid", *local_id};
             if (!group.system_id.empty())
@@ -233,16 +234,17 @@ void check_lvm_readiness(ReadinessCheck& check) {
     auto const local_id = read_local_system_id(tool);
     if (!found || !local_id) return check.fail(found ? local_id.error() : found.error(), "");
     if (!*found) {
-        Lack invisible{"the volume group " + name + " is not visible on this node", check_the_volume_group_disks};
-        if (check.request.provided) invisible.todo = "a dependency is expected to provide the disks; 'clusterctl drill' tests that";
+        Finding invisible{.message = "the volume group " + name + " is not visible on this node",
+                          .next = check_the_volume_group_disks};
+        if (check.request.provided) invisible.next = "a dependency is expected to provide the disks; 'clusterctl drill' tests that";
         return (check.request.provided ? check.found.remarks : check.found.lacks).push_back(std::move(invisible));
     }
     if (auto problem = activation_problem(**found, *local_id)) return check.found.lacks.push_back(std::move(*problem));
     if ((*found)->is_partial) check.fail("a disk of the volume group " + name + " is missing on this node", "see pvs --foreign");
     if (local_id->empty())
         check.found.remarks.push_back(
-            {"LVM has no system ID, so LVM would let an administrator activate " + name + " on both nodes",
-             "on both nodes, set system_id_source = \"uname\" in /etc/lvm/lvm.conf"});
+            {.message = "LVM has no system ID, so LVM would let an administrator activate " + name + " on both nodes",
+             .next = "on both nodes, set system_id_source = \"uname\" in /etc/lvm/lvm.conf"});
     check_logical_volume_exists(check, tool);
 }
 

@@ -18,8 +18,8 @@ int main(int argc, char** argv) {
     for (GroupSpec const& group : spec->groups) {
         for (ResourceSpec const& resource : group.resources) {
             InspectionRequest const request{.provided = !names_in(resource.depends).empty()};
-            for (Lack const& lack : inspect_resource(resource, request, nullptr).lacks)
-                std::cout << resource.name << ": " << lack.what << "; " << lack.todo << "\n";
+            for (Finding const& lack : inspect_resource(resource, request, nullptr).lacks)
+                std::cout << resource.name << ": " << lack.message << "; " << lack.next << "\n";
         }
     }
     return 0;

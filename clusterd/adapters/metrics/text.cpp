@@ -1,7 +1,7 @@
 // See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/internals/decisions/0016-prometheus-cpp.md).
 #include "clusterd/adapters/metrics/text.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
@@ -214,7 +214,7 @@ void write_diagnosis(std::ostream& out, Snapshot const& s) {
     Samples root("clusterd_diagnosis", of_node(s)), findings("clusterd_findings", of_node(s));
     root.add({{"code", std::string(diagnosis.code)}}, 1);
     for (CauseInfo const& cause : all_causes()) {
-        auto const count = std::count_if(diagnosis.findings.begin(), diagnosis.findings.end(), [&](StatusFinding const& f) { return f.cause == cause.cause; });
+        auto const count = std::count_if(diagnosis.findings.begin(), diagnosis.findings.end(), [&](Finding const& f) { return f.cause == cause.cause; });
         if (count > 0) findings.add({{"code", std::string(cause.code)}}, static_cast<double>(count));
     }
     root.write(out);

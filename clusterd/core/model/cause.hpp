@@ -1,5 +1,5 @@
 // The causes that status can name. The order is the order of a diagnosis: a cause comes before everything that it can lead to.
-// diagnosis/causes.cpp gives each one its code in the JSON. Only those codes are an interface; the numbers are not.
+// causes.cpp gives each one its code in the JSON. Only those codes are an interface; the numbers are not.
 #pragma once
 
 #include <cstdint>
@@ -67,6 +67,7 @@ enum class Cause : std::uint8_t {
     maintenance,
     config_unconfirmed,
     // The service runs, but it is at risk.
+    unfinished_procedure,
     update_stopped,
     replica_not_current,
     copy_kept,

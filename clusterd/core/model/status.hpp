@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/protection.hpp"
 
 namespace clusterd {
@@ -116,16 +117,6 @@ struct FenceStatus {
     std::int64_t looked_wall_ms = 0;
     bool operator==(FenceStatus const&) const = default;
 };
-enum class Cause : std::uint8_t;  // See cause.hpp. It is opaque here so that a new cause recompiles little.
-// A warning with its cause. The diagnosis (diagnosis/diagnosis.hpp) looks only at `cause`, never at the text.
-struct Warning {
-    Cause cause{};
-    std::string message;
-    std::string next = {};  // The next step. If empty, the cause's general advice applies.
-    std::string group = {};  // The one group that the warning is about. It is empty if the warning concerns all groups.
-    std::string line() const { return next.empty() ? message : message + " " + next; }
-    bool operator==(Warning const&) const = default;
-};
 enum class DiskFault : std::uint8_t {
     other,
     unreachable,  // It cannot be opened or read, or it does not respond.
@@ -176,7 +167,7 @@ struct Status {
     std::int64_t watchdog_ms = 0;       // it resets the machine so long after it is no longer fed
     std::int64_t worst_margin_ms = -1;  // the least that was left of a permit when it was renewed; -1 = none yet
     StatusFacts facts;
-    std::vector<Warning> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
+    std::vector<Finding> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
 
     void warn(Cause cause, std::string message, std::string next = {}, std::string group = {}) {
         typed_warnings.push_back({cause, std::move(message), std::move(next), std::move(group)});

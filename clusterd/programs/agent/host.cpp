@@ -212,14 +212,14 @@ void AgentHost::on(host::Look const& m) {
         try {
             found = makers_.inspect(*spec, request, &detached);
         } catch (std::exception const& e) {
-            found.lacks.push_back({fmt::format("the readiness check failed with an internal error: {}", e.what()), ""});
+            found.lacks.push_back({.message = fmt::format("the readiness check failed with an internal error: {}", e.what())});
         }
         post([this, name = spec->name, found = std::move(found)]() mutable {
             looking_.erase(name);
             auto const r = resources_.find(name);
             host::State const* const known = r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
             if (found.lacks.empty() && known && (known->state == ResourceState::failed || known->state == ResourceState::unknown))
-                found.lacks.push_back({"the resource is not confirmed to be offline on this node: " + known->message, "see 'clusterctl events'"});
+                found.lacks.push_back({.message = "the resource is not confirmed to be offline on this node: " + known->message, .next = "see 'clusterctl events'"});
             outbox_.send(worker_fd_, host::Looked{name, std::move(found)});
         });
     });

@@ -1,5 +1,5 @@
 // What clusterctl shows of replicated resources and clones, and what `clusterctl copy` asks before it gives a command.
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "tests/unit/api/fake_daemon.hpp"

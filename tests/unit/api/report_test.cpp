@@ -77,7 +77,8 @@ TEST(ReadOnlyRole, SeesNoSecretOnAnyRoute) {
     backend.shown.warnings = {"cannot reach redis://:swordfish@db"};
     backend.recorded = {{"e1", 1, "alpha", "error", "", "", "srv: carpcarp was rejected", "note", "swordfish"}};
     backend.moves = {{"0", "web", "alpha", "beta", "srv: swordfish was rejected", 1, {}}};
-    backend.ready.own = Readiness{"alpha", "1", 1, 1, {}, {{"web-server", {"cannot run srv --password swordfish", ""}}}};
+    backend.ready.own =
+        Readiness{"alpha", "1", 1, 1, {}, {{.message = "cannot run srv --password swordfish", .resource = "web-server"}}};
     api::CommandLog commands(10, 10, std::chrono::minutes(1));
     commands.open("0", {});
     commands.update({"0", Outcome::failed, "srv: swordfish was rejected"}, {});

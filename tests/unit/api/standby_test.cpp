@@ -24,7 +24,7 @@ TEST(CheckStandby, ReadyIsZeroAndALackIsOneWithWhatToDo) {
     Ran r = run({"check-standby", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0) << r.err;
     EXPECT_THAT(r.out, AllOf(HasSubstr("alpha could take over: web-ip"), HasSubstr("beta could take over: web-ip")));
-    daemon.on_loop([&] { daemon.backend.ready.peer->lacks = {{"web-server", {"/usr/sbin/nginx isn't there", "install it as on the other node"}}}; });
+    daemon.on_loop([&] { daemon.backend.ready.peer->lacks = {{.message = "/usr/sbin/nginx isn't there", .next = "install it as on the other node", .resource = "web-server"}}; });
     r = run({"check-standby", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 1);
     EXPECT_THAT(r.out, AllOf(HasSubstr("beta is not ready to take over"), HasSubstr("web-server: /usr/sbin/nginx isn't there"), HasSubstr("install it as on the other node")));
@@ -35,7 +35,7 @@ TEST(CheckStandby, RemarkLeavesANodeReadyButHavingNoQuorumDoesNot) {
     FakeDaemon daemon;
     daemon.on_loop([&] {
         daemon.backend.ready = {said("alpha", 1), said("beta", 1)};
-        daemon.backend.ready.peer->remarks = {{"laser", {"CUPS has no ServerAlias", ""}}};
+        daemon.backend.ready.peer->remarks = {{.message = "CUPS has no ServerAlias", .resource = "laser"}};
         daemon.backend.on_look = [&] { ++daemon.backend.ready.own->round, ++daemon.backend.ready.peer->round; };
     });
     Ran r = run({"check-standby", "--socket", daemon.socket()});

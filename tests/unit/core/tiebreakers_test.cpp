@@ -48,7 +48,7 @@ protected:
     }
     bool warns(NodeIndex node, Cause cause) const {
         auto const warnings = pair->machine(node).node->status(pair->now_at(node)).typed_warnings;
-        return std::ranges::find(warnings, cause, &Warning::cause) != warnings.end();
+        return std::ranges::find(warnings, cause, &Finding::cause) != warnings.end();
     }
     void switch_off(NodeIndex node) const {
         pair->power_cut(node);

@@ -47,7 +47,7 @@ TEST_F(Operations, NodesThatAreUpToDateAreLeftAlone) {
 }
 
 TEST_F(Operations, AnUpdateIsRefusedUnlessEachNodeCanBeSpared) {
-    readiness.lacks.push_back({"app", {"a program is missing", ""}});
+    readiness.lacks.push_back({.message = "a program is missing", .resource = "app"});
     EXPECT_THAT(begin("update"), HasSubstr("a program is missing"));
     replicate().current = false;
     EXPECT_THAT(begin("update"), HasSubstr("not current"));

@@ -20,8 +20,8 @@ inline Inspected inspected(std::string type, std::map<std::string, std::string> 
     resource.attributes = std::move(attributes);
     Inspection const found = inspect_resource(resource, request);
     Inspected result{"", "", found.settings};
-    for (Lack const& lack : found.lacks) result.lacks += lack.what + "\n";
-    for (Lack const& remark : found.remarks) result.remarks += remark.what + "\n";
+    for (Finding const& lack : found.lacks) result.lacks += lack.message + "\n";
+    for (Finding const& remark : found.remarks) result.remarks += remark.message + "\n";
     return result;
 }
 

@@ -65,7 +65,7 @@ protected:
         mirror.type = "mirror";
         mirror.attributes = {{"drbd", "r0"}};
         std::string all;
-        for (Lack const& each : lacks_of(mirror, {})) all += each.what + "\n";
+        for (Finding const& each : lacks_of(mirror, {})) all += each.message + "\n";
         return all;
     }
 

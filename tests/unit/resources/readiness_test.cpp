@@ -47,8 +47,8 @@ struct NodeThatLacks : ::testing::Test {
     void lacks(std::string const& words) {
         auto const found = lacks_of(spec, elsewhere);
         ASSERT_EQ(found.size(), 1U) << words;
-        EXPECT_THAT(found[0].what, HasSubstr(words));
-        EXPECT_NE(found[0].todo, "");
+        EXPECT_THAT(found[0].message, HasSubstr(words));
+        EXPECT_NE(found[0].next, "");
     }
     void type(std::string name, std::map<std::string, std::string> attributes) {
         spec.type = std::move(name);
@@ -175,7 +175,7 @@ TEST_F(NodeThatLacks, AFilesystemThatTheOtherNodeHasErased) {
     std::ifstream holder(loop.path);  // While the device is open, the kernel keeps what was read from it.
     holder.get();
     std::fstream(dir + "/image", std::ios::in | std::ios::out) << std::string(4096, '\0');
-    auto const names_the_type = [](Lack const& lack) { return lack.what.find("ext4") != std::string::npos; };
+    auto const names_the_type = [](Finding const& lack) { return lack.message.find("ext4") != std::string::npos; };
     EXPECT_THAT(lacks_of(spec, {}), testing::Contains(testing::Truly(names_the_type)));
 }
 TEST_F(NodeThatLacks, AMountPoint) {

@@ -35,8 +35,8 @@ ConfigPtr config_of(std::string const& xml) {
 ConfigPtr with(std::string const& groups, std::string const& quorum = disk) { return config_of("<cluster name=\"t\">" + nodes + quorum + groups + "</cluster>"); }
 
 // The shortest finding of each group under the first `count` schedules.
-std::map<std::string, Finding> findings(ConfigPtr const& config, std::size_t count) {
-    std::map<std::string, Finding> found;
+std::map<std::string, sim::Finding> findings(ConfigPtr const& config, std::size_t count) {
+    std::map<std::string, sim::Finding> found;
     std::uint64_t seed = 0;
     for (auto const& s : schedules(config->spec, count, 1)) {
         std::set<std::string> settled;
@@ -48,7 +48,7 @@ std::map<std::string, Finding> findings(ConfigPtr const& config, std::size_t cou
     return found;
 }
 
-std::string told(Finding const& f, Spec const& spec) {
+std::string told(sim::Finding const& f, Spec const& spec) {
     std::string all;
     for (auto const& t : f.schedule) all += (all.empty() ? "" : "; ") + describe(t, spec);
     return all;
@@ -58,7 +58,7 @@ TEST(Rehearsal, AGroupWithOnePossibleNodeIsFoundByTheLossOfThatNode) {
     auto const config = with(R"(<group name="web"><dummy name="web-server" possible="alpha"/></group><group name="mail"><dummy name="mail-server"/></group>)");
     auto const found = findings(config, 60);
     ASSERT_EQ(found.size(), 1U);
-    Finding const& f = found.at("web");
+    sim::Finding const& f = found.at("web");
     EXPECT_EQ(f.schedule.size(), 1U);
     EXPECT_THAT(told(f, config->spec), HasSubstr("alpha loses power"));
     EXPECT_EQ(f.healthy, NodeIndex::b);
@@ -93,7 +93,7 @@ TEST(Rehearsal, WhatIsFoundByManyFaultsIsToldWithFew) {
     Schedule const many{{Trouble::Kind::dies, {}, "web-server", 0}, {Trouble::Kind::disk_lost, NodeIndex::a, {}, 500 * ms}, lost};
     Verdict o = rehearse(config, many, 1, {});
     ASSERT_EQ(o.findings.size(), 1U);
-    Finding const f = shortest(config, o.findings[0], 1);
+    sim::Finding const f = shortest(config, o.findings[0], 1);
     EXPECT_EQ(f.schedule, Schedule{lost});
 }
 

@@ -1,7 +1,7 @@
 // The diagnosis of a status: which cause comes first, and when the dangerous commands are mentioned.
 #include "clusterd/diagnosis/diagnosis.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "tests/paths.hpp"
 
@@ -49,7 +49,7 @@ Diagnosis diagnosis_of(Status const& s) {
 
 bool advises(Diagnosis const& diagnosis, std::string_view command) {
     return std::ranges::any_of(diagnosis.findings,
-                               [&](StatusFinding const& f) { return (f.message + f.next).find(command) != std::string::npos; });
+                               [&](Finding const& f) { return (f.message + f.next).find(command) != std::string::npos; });
 }
 
 // A node without a permit, with every combination of the facts that matter.

@@ -1,7 +1,7 @@
 // The glossary is complete.
 #include "clusterd/diagnosis/glossary.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -39,7 +39,7 @@ std::vector<Message> every_kind() {
             Pong{4},
             Announce{"web-ip", 5},
             Look{"web", {.elsewhere = {"/srv/data"}, .runs_here = true, .addresses = {"10.0.0.100"}, .users = {"mysql"}}},
-            Looked{"web", {.lacks = {{"nginx isn't there", "install it"}, {"no carrier", ""}}}},
+            Looked{"web", {.lacks = {{.message = "nginx isn't there", .next = "install it"}, {.message = "no carrier"}}}},
             Alert{3, "/bin/page", "", "", "", std::chrono::seconds(5), {{"id", "alpha-1"}, {"message", ""}}},
             Alerted{3, "it answered 500"},
             PeerMacs{{{2, 0x77, 0, 0, 0, 1}, {2, 0x77, 0, 0, 0, 2}}},
@@ -58,7 +58,7 @@ T there_and_back(T const& m) {
 TEST(HostMessage, InspectionsKeepAllTheirFields) {
     InspectionRequest const request{{"/srv/data"}, true, true, {"10.0.0.100"}, {"print.example.com"}, {"mysql"}, {"staff"}};
     EXPECT_EQ(there_and_back(Look{"web", request}).request, request);
-    Inspection const found{{{"a lack", "a step"}}, {{"a remark", ""}}, {{Setting::user, "mysql", "107"}}};
+    Inspection const found{{{.message = "a lack", .next = "a step"}}, {{.message = "a remark"}}, {{Setting::user, "mysql", "107"}}};
     EXPECT_EQ(there_and_back(Looked{"web", found}).found, found);
 }
 

@@ -8,8 +8,8 @@ namespace clusterd {
 namespace {
 
 TEST(ReadinessJson, BothWays) {
-    Readiness const r{"beta", "0.1.0", 7, 1'764'000'000'000, {"web-ip", "web-server"}, {{"web-server", {"nginx isn't there", "install it"}}, {"", {"the quorum disk can't be used", ""}}},
-                      {{"laser", {"a remark", ""}}}, {{"data", {Setting::user, "mysql", "107"}}, {"data", {Setting::group, "staff", ""}}}};
+    Readiness const r{"beta", "0.1.0", 7, 1'764'000'000'000, {"web-ip", "web-server"}, {{.message = "nginx isn't there", .next = "install it", .resource = "web-server"}, {.message = "the quorum disk can't be used"}},
+                      {{.message = "a remark", .resource = "laser"}}, {{"data", {Setting::user, "mysql", "107"}}, {"data", {Setting::group, "staff", ""}}}};
     auto const back = parse_readiness(readiness_json(r));
     ASSERT_TRUE(back) << back.error();
     EXPECT_EQ(*back, r);

@@ -1,7 +1,7 @@
 // Every problem in status has one event at its beginning and one at its end.
 #include "clusterd/diagnosis/problem_ledger.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,8 @@ protected:
             diagnosis.impact = impact;
             diagnosis.severity = impact == Impact::groups_offline ? Severity::error : Severity::warning;
             for (Cause const cause : causes)
-                diagnosis.findings.push_back({cause, cause_info(cause).severity, "", std::to_string(second), "", "", "", ""});
+                diagnosis.findings.push_back(
+                    {.cause = cause, .message = std::to_string(second), .severity = cause_info(cause).severity});
             now = now + std::chrono::seconds(1);
             for (ProblemChange const& change : ledger.update(now, diagnosis, of_peer))
                 events += (change.ended ? "-" : "+") + std::string(spell(change.severity));

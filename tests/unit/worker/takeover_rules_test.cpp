@@ -41,7 +41,7 @@ protected:
         add_placement_limits(judged, config.spec, decision, now_ms);
         EXPECT_THAT(judged.own->lacks, testing::IsEmpty());
         std::string all;
-        for (auto const& item : judged.peer->lacks) all += item.lack.what + "\n";
+        for (auto const& item : judged.peer->lacks) all += item.message + "\n";
         return all;
     }
 

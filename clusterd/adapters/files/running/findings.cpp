@@ -1,5 +1,6 @@
 #include "clusterd/adapters/files/running/findings.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -7,25 +8,24 @@
 namespace clusterd::files {
 namespace {
 
-SetFinding conflict_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
+Finding conflict_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
     FileSet const& set = exchange.set();
     Difference const& first = exchange.plan().remaining.at(*paths.begin());
     if (first.why == Obstruction::rejected)
         return rejection_finding(set, exchange.nodes()[first.node], paths, exchange.rejection(first.node));
     if (set.group.empty() && first.why == Obstruction::never_equal)
-        return {"files-separate", fmt::format("each node has its own {}, so changes to it are not copied", set.files.path)};
+        return {Cause::files_separate, fmt::format("each node has its own {}, so changes to it are not copied", set.files.path)};
     bool const is_gone = first.why == Obstruction::tree_gone;
-    SetFinding finding{
-        "files-conflict",
-        is_gone ? fmt::format("{}, so nothing of it is copied", reason)
-                : fmt::format("{} {} between the nodes: {}", paths_in_words(set.files.path, paths),
-                              paths.size() == 1 ? "differs" : "differ", reason),
-        fmt::format("See 'clusterctl files diff {0}'. Then keep one node's files: clusterctl files push {0} --from {1}",
-                    join_words({set.files.name}), is_gone ? exchange.nodes()[1 - first.node] : "NODE")};
+    Finding finding{Cause::files_conflict,
+                    is_gone ? fmt::format("{}, so nothing of it is copied", reason)
+                            : fmt::format("{} {} between the nodes: {}", paths_in_words(set.files.path, paths),
+                                          paths.size() == 1 ? "differs" : "differ", reason),
+                    fmt::format("See 'clusterctl files diff {0}'. Then keep one node's files: clusterctl files push {0} --from {1}",
+                                join_words({set.files.name}), is_gone ? exchange.nodes()[1 - first.node] : "NODE")};
     if (is_gone && exchange.view(first.node).state == TreeState::unmounted) finding.next = "Mount the filesystem again.";
-    if (is_gone && !exchange.view(first.node).owner) finding.hinders = static_cast<int>(first.node);
+    if (is_gone && !exchange.view(first.node).owner) finding.hinders = static_cast<NodeIndex>(first.node);
     if (!set.group.empty() && (first.why == Obstruction::both_changed || first.why == Obstruction::never_equal))
-        finding.hinders = exchange.view(0).owner ? 1 : 0;
+        finding.hinders = exchange.view(0).owner ? NodeIndex::b : NodeIndex::a;
     return finding;
 }
 
@@ -57,31 +57,31 @@ std::string reason_in_words(Exchange const& exchange, Difference const& differen
     return fmt::format("{} on {}", verb, node);
 }
 
-std::vector<SetFinding> findings_of(Exchange const& exchange) {
+std::vector<Finding> findings_of(Exchange const& exchange) {
     if (exchange.exists_nowhere() && !exchange.set().group.empty())
         return {failure_finding(exchange.set(), "it exists on neither node")};
     std::map<std::string, Paths> by_reason;
     for (auto const& [path, difference] : exchange.plan().remaining)
         by_reason[difference.why == Obstruction::rejected ? "" : reason_in_words(exchange, difference)].insert(path);
-    std::vector<SetFinding> findings;
+    std::vector<Finding> findings;
     for (auto const& [reason, paths] : by_reason) findings.push_back(conflict_finding(exchange, reason, paths));
     return findings;
 }
 
-SetFinding failure_finding(FileSet const& set, std::string const& error) {
-    return {"files-failing", fmt::format("{} is not being copied: {}", set.files.path, error)};
+Finding failure_finding(FileSet const& set, std::string const& error) {
+    return {Cause::files_failing, fmt::format("{} is not being copied: {}", set.files.path, error)};
 }
 
-SetFinding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection) {
-    return {"files-rejected",
+Finding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection) {
+    return {Cause::files_rejected,
             fmt::format("the change of {} on {} is not copied: {}", paths_in_words(set.files.path, paths), node, rejection.why),
             fmt::format(
                 "'clusterctl files diff {0}' shows the error. Correct it, or undo the change on {1}: clusterctl files revert {0}",
                 set.files.name, node)};
 }
 
-SetFinding outdated_finding(FileSet const& set, std::string const& node, std::string const& peer, std::string const& lacks) {
-    return {"files-outdated",
+Finding outdated_finding(FileSet const& set, std::string const& node, std::string const& peer, std::string const& lacks) {
+    return {Cause::files_outdated,
             lacks.empty() ? fmt::format("{} took over {} without any changes that {} made to {} while the nodes were apart", node,
                                         set.group, peer, set.files.path)
                           : fmt::format("{} took over {} without {}'s version of {}", node, set.group, peer, lacks),

@@ -8,11 +8,11 @@ namespace clusterd::files {
 
 // "changed on both nodes"
 std::string reason_in_words(Exchange const& exchange, Difference const& difference);
-std::vector<SetFinding> findings_of(Exchange const& exchange);
+std::vector<Finding> findings_of(Exchange const& exchange);
 
-SetFinding failure_finding(FileSet const& set, std::string const& error);
-SetFinding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection);
+Finding failure_finding(FileSet const& set, std::string const& error);
+Finding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection);
 // For a node without its peer. `lacks` is empty if the nodes had not compared the set.
-SetFinding outdated_finding(FileSet const& set, std::string const& node, std::string const& peer, std::string const& lacks);
+Finding outdated_finding(FileSet const& set, std::string const& node, std::string const& peer, std::string const& lacks);
 
 }  // namespace clusterd::files

@@ -3,6 +3,7 @@
 #include "clusterd/adapters/files/running/commands.hpp"
 #include "clusterd/adapters/files/running/findings.hpp"
 #include "clusterd/adapters/files/running/programs.hpp"
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/text.hpp"
 
 #include <fmt/format.h>
@@ -198,7 +199,7 @@ void SetKeeper::compare() {
 
 void SetKeeper::validate_alone() {
     // A conflict outlasts the connection.
-    std::erase_if(compared_, [](SetFinding const& finding) { return finding.code != "files-conflict"; });
+    std::erase_if(compared_, [](Finding const& finding) { return finding.cause != Cause::files_conflict; });
     rejection_ = {};
     if (!replica_ || replica_->ledger().offered.empty() || set_.files.validate.empty()) return;
     rejection_ = run_validation(set_.files, validated_together_);
@@ -294,11 +295,11 @@ void SetKeeper::answer_with_peer(JobRequest const& request, SetReport& report) {
 }
 
 void SetKeeper::publish_findings() {
-    std::vector<SetFinding> findings = compared_;
+    std::vector<Finding> findings = compared_;
     if (!error_.empty() && !has_peer()) findings.push_back(failure_finding(set_, error_));
     if (!reload_error_.empty())
-        findings.push_back({"files-failing", fmt::format("the service on {} has not loaded the new {}: {}", nodes_[self_],
-                                                         set_.files.path, reload_error_)});
+        findings.push_back({Cause::files_failing, fmt::format("the service on {} has not loaded the new {}: {}", nodes_[self_],
+                                                              set_.files.path, reload_error_)});
     if (took_over_ && situation_->owner && replica_ && !set_.group.empty()) {
         std::string const& lacks = replica_->ledger().lacks;
         if (!has_peer() && (took_over_blindly_ || !lacks.empty()))

@@ -75,8 +75,8 @@ private:
     bool delivery_is_seen_ = false;         // The next comparison to end includes these changes.
 
     std::string error_, reload_error_, reloaded_invocation_;
-    std::vector<SetFinding> compared_;
-    std::optional<std::vector<SetFinding>> published_;
+    std::vector<Finding> compared_;
+    std::optional<std::vector<Finding>> published_;
     Rejection rejection_;
 };
 

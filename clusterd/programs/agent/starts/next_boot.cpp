@@ -36,9 +36,10 @@ void check_fstab_devices(SelfCheckRequest const& request, SelfCheckResult& resul
     while (mntent const* const entry = ::getmntent(table)) {
         std::string const device = device_of_fstab_source(entry->mnt_fsname);
         if (device.empty() || !boot_depends_on(*entry) || ::access(device.c_str(), F_OK) == 0) continue;
-        result.needs.push_back({.what = fmt::format("/etc/fstab requires the missing device {} for {}, which would stop the boot",
-                                                    entry->mnt_fsname, entry->mnt_dir),
-                                .todo = "Correct that line, or give it the option nofail."});
+        result.needs.push_back(
+            {.message = fmt::format("/etc/fstab requires the missing device {} for {}, which would stop the boot",
+                                    entry->mnt_fsname, entry->mnt_dir),
+             .next = "Correct that line, or give it the option nofail."});
     }
     ::endmntent(table);
 }
@@ -50,8 +51,8 @@ void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result) {
     std::error_code error;
     std::string const target = std::filesystem::read_symlink("/etc/systemd/system/default.target", error).filename();
     if (target == "rescue.target" || target == "emergency.target")
-        result.needs.push_back({.what = "the machine would boot into " + target,
-                                .todo = "Run on " + request.node + ": systemctl set-default multi-user.target"});
+        result.needs.push_back({.message = "the machine would boot into " + target,
+                                .next = "Run on " + request.node + ": systemctl set-default multi-user.target"});
 }
 
 }  // namespace clusterd

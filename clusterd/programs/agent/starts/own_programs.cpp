@@ -56,7 +56,7 @@ void check_own_programs(SelfCheckRequest const& request, SelfCheckResult& result
     result.programs_stamp = stamp_of_programs(programs);
     if (result.programs_stamp == request.programs_stamp) return;
     auto const report = [&](std::string const& problem) {
-        result.needs.push_back({.what = problem, .todo = "Reinstall the package of that file on " + request.node + "."});
+        result.needs.push_back({.message = problem, .next = "Reinstall the package of that file on " + request.node + "."});
         result.programs_stamp.clear();
     };
     for (std::string const& program : programs)

@@ -57,9 +57,10 @@ void check_own_node_name(SelfCheckRequest const& request, SelfCheckResult& resul
     auto const given = values_after("NODE=", read_inspected_file(own_defaults_file).value_or(""));
     for (std::string const& name : given.empty() ? coming_host_names(request.run_dir) : std::vector{given.back()}) {
         if (node_for_host_name(pair, name) == NodeIndex::a || !unit_names_node_as_packaged()) continue;
-        return result.needs.push_back({.what = fmt::format("{} is now '{}', which is not that node's name in the configuration",
-                                                           given.empty() ? "the host name" : "NODE in /etc/default/clusterd", name),
-                                       .todo = fmt::format("Set NODE={} in {} on that machine.", request.node, own_defaults_file)});
+        return result.needs.push_back(
+            {.message = fmt::format("{} is now '{}', which is not that node's name in the configuration",
+                                    given.empty() ? "the host name" : "NODE in /etc/default/clusterd", name),
+             .next = fmt::format("Set NODE={} in {} on that machine.", request.node, own_defaults_file)});
     }
 }
 
@@ -84,8 +85,8 @@ void check_own_settings(SystemdManager& systemd, SelfCheckResult& result) {
     for (UnitSetting const& setting : read_unit_settings(files)) {
         if (setting.value.starts_with("/usr/sbin/clusterd ")) continue;  // check_own_programs() reports that program.
         if (std::string const why = why_setting_stops_clusterd(setting, systemd); !why.empty())
-            result.needs.push_back({.what = fmt::format("{} sets {}=, but {}", setting.file, setting.key, why),
-                                    .todo = "Provide what is missing, or correct that file and run 'systemctl daemon-reload'."});
+            result.needs.push_back({.message = fmt::format("{} sets {}=, but {}", setting.file, setting.key, why),
+                                    .next = "Provide what is missing, or correct that file and run 'systemctl daemon-reload'."});
     }
 }
 
@@ -101,8 +102,8 @@ void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result) {
     if (!state) return;
     if (!result.installing) check_own_settings(**systemd, result);
     auto const report = [&](char const* problem, char const* verb) {
-        result.needs.push_back({.what = fmt::format("the unit {} {}", own_unit_name, problem),
-                                .todo = fmt::format("Run on {}: systemctl {} clusterd", request.node, verb)});
+        result.needs.push_back({.message = fmt::format("the unit {} {}", own_unit_name, problem),
+                                .next = fmt::format("Run on {}: systemctl {} clusterd", request.node, verb)});
     };
     std::error_code error;  // systemd notices a mask only when it reloads.
     if (state->load == "masked" || std::filesystem::read_symlink("/etc/systemd/system/clusterd.service", error) == "/dev/null")

@@ -45,7 +45,7 @@ public:
     }
 
 private:
-    std::vector<Lack> lacks_here(ResourceSpec resource, InspectionRequest const& request) {
+    std::vector<Finding> lacks_here(ResourceSpec resource, InspectionRequest const& request) {
         choose_values_of_node(resource, node_);
         DriverContext const context{.guard = guard_, .events = events_, .changed = {}};
         return inspect_resource(resource, request, &context).lacks;
@@ -61,7 +61,7 @@ private:
             if (found.resource == nullptr) continue;
             running_.insert(name);
             InspectionRequest const request = InspectionRequests(*active, *found.group, no_peer_).of(*found.resource, false);
-            for (Lack const& lack : lacks_here(*found.resource, request)) occupied_.insert(lack.what);
+            for (Finding const& lack : lacks_here(*found.resource, request)) occupied_.insert(lack.message);
         }
     }
 
@@ -83,12 +83,12 @@ private:
         result_.checked.push_back(resource.name);
         Inspection own_ports;
         if (may_hold_its_ports(resource)) inspect_ports(resource, request, own_ports);
-        std::vector<Lack> told = own_ports.lacks;
-        for (Lack const& lack : lacks_here(resource, request)) {
-            auto const repeats = [&lack](Lack const& earlier) { return lack.what.ends_with(earlier.what); };
-            if (occupied_.contains(lack.what) || std::ranges::any_of(told, repeats)) continue;
+        std::vector<Finding> told = own_ports.lacks;
+        for (Finding const& lack : lacks_here(resource, request)) {
+            auto const repeats = [&lack](Finding const& earlier) { return lack.message.ends_with(earlier.message); };
+            if (occupied_.contains(lack.message) || std::ranges::any_of(told, repeats)) continue;
             told.push_back(lack);
-            result_.problems.push_back({resource.name, lack.what, lack.todo});
+            result_.problems.emplace_back(lack).resource = resource.name;
         }
     }
 

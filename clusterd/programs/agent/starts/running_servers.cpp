@@ -61,11 +61,11 @@ std::string deleted_program_among(ServerProcesses const& processes) {
     return {};
 }
 
-void check_server_program(StartProblem problem, ServerProcesses const& processes, SelfCheckResult& result) {
-    problem.what = deleted_program_among(processes);
-    if (problem.what.empty()) return;
-    if (find_program(problem.what).empty())
-        problem.todo = "Install the program again first, because a restart would fail without it.";
+void check_server_program(Finding problem, ServerProcesses const& processes, SelfCheckResult& result) {
+    problem.message = deleted_program_among(processes);
+    if (problem.message.empty()) return;
+    if (find_program(problem.message).empty())
+        problem.next = "Install the program again first, because a restart would fail without it.";
     result.replaced.push_back(std::move(problem));
 }
 
@@ -111,7 +111,7 @@ void check_running_servers(SelfCheckRequest const& request, SelfCheckResult& res
     for (auto const& [unit, resource] : users_of_units) {
         ServerProcesses processes;
         add_unit_processes("/system.slice/" + unit, processes);
-        check_server_program({.resource = resource, .todo = fmt::format("Run on {}: systemctl restart {}", request.node, unit)},
+        check_server_program({.next = fmt::format("Run on {}: systemctl restart {}", request.node, unit), .resource = resource},
                              processes, result);
     }
     // A server that shares its port here can share it on the peer too.

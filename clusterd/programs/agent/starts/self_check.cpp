@@ -22,10 +22,11 @@ namespace {
 void check_own_key(SelfCheckRequest const& request, SelfCheckResult& result) {
     auto const ring = load_keys(request.key_file);
     if (ring && to_hex(hash_config(key_file_text(*ring))) == request.key_hash) return;
-    if (!ring && access(request.key_file.c_str(), F_OK) == 0) return result.needs.push_back({.what = ring.error()});
+    if (!ring && access(request.key_file.c_str(), F_OK) == 0) return result.needs.push_back({.message = ring.error()});
     result.needs.push_back(
-        {.what = fmt::format("the key file {} {}", request.key_file, ring ? "does not hold the key that is in use" : "is missing"),
-         .todo = fmt::format("Restore the file from {} or from a backup, with mode 0600. Until then, do not restart or reload "
+        {.message =
+             fmt::format("the key file {} {}", request.key_file, ring ? "does not hold the key that is in use" : "is missing"),
+         .next = fmt::format("Restore the file from {} or from a backup, with mode 0600. Until then, do not restart or reload "
                              "clusterd on {}.",
                              request.peer, request.node)});
 }
@@ -34,12 +35,12 @@ void check_own_state(SelfCheckRequest const& request, SelfCheckResult& result) {
     std::string const& directory = request.state_dir;
     struct stat status{};
     if (stat(directory.c_str(), &status) == 0 && (status.st_mode & 022U) != 0)
-        result.needs.push_back({.what = "the state directory " + directory + " is writable by other users",
-                                .todo = fmt::format("Run on {}: chmod 700 {}", request.node, directory)});
+        result.needs.push_back({.message = "the state directory " + directory + " is writable by other users",
+                                .next = fmt::format("Run on {}: chmod 700 {}", request.node, directory)});
     if (auto const verified = store::verify_files(directory); !verified)
         result.needs.push_back(
-            {.what = verified.error(),
-             .todo = fmt::format("Do not restore a backup. If {0} is up and has no such warning, stop clusterd on "
+            {.message = verified.error(),
+             .next = fmt::format("Do not restore a backup. If {0} is up and has no such warning, stop clusterd on "
                                  "{1}, rename {2}, and start clusterd. It then gets the state from {0}.",
                                  request.peer, request.node, directory)});
 }
@@ -48,11 +49,11 @@ void check_own_paths(SelfCheckRequest const& request, SelfCheckResult& result) {
     for (std::string const& path : request.paths) {
         struct statx status{};
         if (statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC, 0, &status) != 0 && errno == ENOENT)
-            result.needs.push_back({.what = path + ", which the configuration names, does not exist",
-                                    .todo = "Restore that path, or correct the configuration."});
+            result.needs.push_back({.message = path + ", which the configuration names, does not exist",
+                                    .next = "Restore that path, or correct the configuration."});
     }
     for (std::string const& path : std::set(request.secret_files.begin(), request.secret_files.end()))
-        if (auto const secret = read_secret_file(path); !secret) result.needs.push_back({.what = secret.error()});
+        if (auto const secret = read_secret_file(path); !secret) result.needs.push_back({.message = secret.error()});
 }
 
 void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& result) {
@@ -62,8 +63,8 @@ void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& resul
         auto const address = parse_address(text);
         if (!address || text.starts_with("127.") || std::ranges::count(*present, *address, &net::AddressOnLink::address) != 0)
             continue;
-        result.needs.push_back({.what = "no interface has the link address " + text,
-                                .todo = "Restore the address. If it was changed on purpose, see 'clusterctl renumber --help'."});
+        result.needs.push_back({.message = "no interface has the link address " + text,
+                                .next = "Restore the address. If it was changed on purpose, see 'clusterctl renumber --help'."});
     }
 }
 

@@ -74,7 +74,7 @@ void excuse_copied_secrets(PreflightOfNode& node, PreflightOfNode const& peer, S
         return !peer.error.empty() || std::ranges::count(peer.absent_secrets, path) != 0;
     });
     for (std::string const& path : node.absent_secrets)
-        std::erase_if(node.problems, [&path](StartProblem const& each) { return each.what.find(path + " ") != std::string::npos; });
+        std::erase_if(node.problems, [&path](Finding const& each) { return each.message.find(path + " ") != std::string::npos; });
 }
 
 }  // namespace
@@ -110,9 +110,9 @@ bool show_preflight(Options const& options, Preflight const& preflight) {
         if (!node.error.empty())
             fmt::print(stderr, "note: it is not known whether {} could start the new resources: {}.\n", node.node,
                        printable(node.error));
-        for (auto const& [resource, what, todo] : node.problems)
-            fmt::print(stderr, "warning: {} is not ready to start {}: {}.\n", node.node, resource,
-                       printable(todo.empty() ? what : fmt::format("{} ({})", what, todo)));
+        for (Finding const& problem : node.problems)
+            fmt::print(stderr, "warning: {} is not ready to start {}: {}.\n", node.node, problem.resource,
+                       printable(problem.next.empty() ? problem.message : fmt::format("{} ({})", problem.message, problem.next)));
         any = any || !node.problems.empty();
     }
     return any;

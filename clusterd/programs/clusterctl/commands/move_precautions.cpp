@@ -35,11 +35,11 @@ std::optional<Readiness> new_inspection(Daemon& daemon, bool of_this_node) {
 }
 
 void add_standby_warnings(std::vector<std::string>& warnings, Readiness const& standby, GroupStatus const& group) {
-    for (Readiness::Item const& item : standby.lacks) {
+    for (Finding const& item : standby.lacks) {
         auto const is_meant = [&](ResourceStatus const& resource) { return resource.name == item.resource; };
         if (std::none_of(group.resources.begin(), group.resources.end(), is_meant)) continue;
-        std::string const advice = item.lack.todo.empty() ? "" : " (" + item.lack.todo + ")";
-        warnings.push_back(fmt::format("{} is not ready to start {}: {}{}.", standby.node, item.resource, item.lack.what, advice));
+        std::string const advice = item.next.empty() ? "" : " (" + item.next + ")";
+        warnings.push_back(fmt::format("{} is not ready to start {}: {}{}.", standby.node, item.resource, item.message, advice));
     }
 }
 

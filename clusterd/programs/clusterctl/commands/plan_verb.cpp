@@ -19,13 +19,13 @@ std::set<std::string> add_doubts(Forecast& forecast, Readinesses const& both) {
     std::set<std::string> groups;
     for (auto const& node : {both.own, both.peer}) {
         if (!node) continue;
-        for (Readiness::Item const& item : node->lacks) {
+        for (Finding const& item : node->lacks) {
             auto const step = std::ranges::find_if(forecast.steps, [&item, name = node->node](ForecastStep const& s) {
                 return s.kind == ForecastStep::Kind::start && s.node == name && s.resource == item.resource;
             });
             if (step == forecast.steps.end()) continue;
             groups.insert(step->group);
-            std::string const what = item.lack.what.substr(0, item.lack.what.find_last_not_of('.') + 1);
+            std::string const what = item.message.substr(0, item.message.find_last_not_of('.') + 1);
             forecast.remarks.push_back(fmt::format("{} is not ready to start {}: {}", node->node, item.resource, what));
         }
     }

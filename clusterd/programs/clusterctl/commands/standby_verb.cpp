@@ -47,7 +47,7 @@ void add_failed_clones(Readinesses& both, Status const& s) {
             auto& standby = g.owner == s.self ? both.peer : both.own;
             if (!standby || !r.on_standby || r.on_standby->state != ResourceState::failed) continue;
             std::string const why = r.on_standby->message.empty() ? "" : ": " + r.on_standby->message;
-            standby->lacks.push_back({r.name, {"the resource runs on both nodes, and has failed on this node" + why, "once the cause is fixed: clusterctl reset " + r.name}});
+            standby->lacks.push_back({.message = "the resource runs on both nodes, and has failed on this node" + why, .next = "once the cause is fixed: clusterctl reset " + r.name, .resource = r.name});
         }
 }
 
@@ -56,7 +56,7 @@ void add_failing_group_checks(Readinesses& both, Status const& s) {
     for (auto const& g : s.groups) {
         auto& standby = g.owner == s.self ? both.peer : both.own;
         if (!standby || !g.owner) continue;
-        for (auto& text : failing_check_texts(s, g, other(*g.owner))) standby->remarks.push_back({"", {std::move(text), ""}});
+        for (auto& text : failing_check_texts(s, g, other(*g.owner))) standby->remarks.push_back({.message = std::move(text)});
     }
 }
 
@@ -72,10 +72,10 @@ bool accounts_are_unanswered(Readinesses const& both) {
     return unanswered(*both.own, *both.peer) || unanswered(*both.peer, *both.own);
 }
 
-void print_items(std::vector<Readiness::Item> const& items, char const* label, Paint const& paint) {
-    for (auto const& [resource, lack] : items) {
-        std::printf("  %s\n", wrapped(fmt::format("{}{}{}", label, resource.empty() ? "" : resource + ": ", lack.what), paint.width, 4).c_str());
-        if (!lack.todo.empty()) std::printf("    %s%s\n", paint.utf8 ? "\u2192 " : "> ", wrapped(lack.todo, paint.width, 6).c_str());
+void print_items(std::vector<Finding> const& items, char const* label, Paint const& paint) {
+    for (Finding const& lack : items) {
+        std::printf("  %s\n", wrapped(fmt::format("{}{}{}", label, lack.resource.empty() ? "" : lack.resource + ": ", lack.message), paint.width, 4).c_str());
+        if (!lack.next.empty()) std::printf("    %s%s\n", paint.utf8 ? "\u2192 " : "> ", wrapped(lack.next, paint.width, 6).c_str());
     }
 }
 

@@ -115,11 +115,10 @@ private:
     void require_startable(CheckedFile const& proposed, std::string const& name, std::string const& where) const {
         Preflight const preflight = ask_both_nodes(pair_.options, {active_.xml, active_.spec}, {proposed.xml, proposed.spec});
         for (PreflightOfNode const& node : preflight.nodes) {
-            auto const problem = std::ranges::find(node.problems, name, &StartProblem::resource);
+            auto const problem = std::ranges::find(node.problems, name, &Finding::resource);
             if (node.node != where || problem == node.problems.end()) continue;
-            auto const& [resource, what, todo] = *problem;
-            throw Stop{exit_refused,
-                       fmt::format("{} could not start {}: {}{}", node.node, resource, what, todo.empty() ? "" : "; " + todo)};
+            throw Stop{exit_refused, fmt::format("{} could not start {}: {}{}", node.node, name, problem->message,
+                                                 problem->next.empty() ? "" : "; " + problem->next)};
         }
     }
 

@@ -227,7 +227,7 @@ void throw_if_resource_failed(Session& session, Status const& status) {
 }
 
 void note_final_warnings(Session& session, Status const& status) {
-    for (StatusFinding const& finding : diagnosis_of(status).findings)
+    for (Finding const& finding : diagnosis_of(status).findings)
         if (finding.severity != Severity::info)
             session.final_warnings.push_back(fmt::format("{}. {}", trim_end(finding.message, ". "), finding.next));
 }

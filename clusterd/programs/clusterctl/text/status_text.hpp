@@ -16,7 +16,7 @@ struct Headline {
 // Something that is not as it should be, and what to do next.
 struct Concern {
     Tone tone = Tone::warn;
-    StatusFinding finding;
+    Finding finding;
 };
 
 Headline headline(Status const& status, std::int64_t now_ms);  // with since when it is so, where that is known

@@ -4,7 +4,7 @@
 #include "clusterd/programs/clusterctl/text/why_record.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 #include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/wire/check_state.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -103,7 +103,7 @@ bool may_concern_any_group(Cause cause) {
 }
 
 // `group`: the subject, or the group of the resource that is the subject; null for a node.
-bool about(Status const& s, StatusFinding const& f, std::string const& name, GroupStatus const* group) {
+bool about(Status const& s, Finding const& f, std::string const& name, GroupStatus const* group) {
     bool const has_subject = !f.node.empty() || !f.group.empty();
     if (!s.facts.known && !has_subject && legacy::mentions(f.message, name)) return true;
     bool const of_pair = f.cause <= Cause::outdated_replica;

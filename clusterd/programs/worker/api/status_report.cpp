@@ -26,14 +26,14 @@ bool is_member(NodeStatus const& node) {
 }
 
 bool has_warning(Status const& status, Cause cause) {
-    return std::ranges::any_of(status.typed_warnings, [cause](Warning const& warning) { return warning.cause == cause; });
+    return std::ranges::any_of(status.typed_warnings, [cause](Finding const& warning) { return warning.cause == cause; });
 }
 
 // Removes a warning of the core that the worker can explain better.
 void withdraw_warning(Status& status, Cause cause) {
-    for (Warning const& warning : status.typed_warnings)
+    for (Finding const& warning : status.typed_warnings)
         if (warning.cause == cause) std::erase(status.warnings, warning.line());
-    std::erase_if(status.typed_warnings, [cause](Warning const& warning) { return warning.cause == cause; });
+    std::erase_if(status.typed_warnings, [cause](Finding const& warning) { return warning.cause == cause; });
 }
 
 void warn_of_each(Status& status, Cause cause, std::vector<std::string> messages) {
@@ -169,11 +169,11 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     }
     if (status.facts.disk_fault != DiskFault::no_vote) status.facts.disk_fault = health.fault;
     if (trouble) {
-        status.quorum.message = trouble->what;
+        status.quorum.message = trouble->message;
         if (!health.only_writes_fail && health.fault != DiskFault::refused) status.facts.disk_fault = DiskFault::no_vote;
         status.warn(Cause::quorum_unusable,
-                    fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->what),
-                    trouble->todo + ".");
+                    fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->message),
+                    trouble->next + ".");
     }
     from_.observations.complete(now, from_.node.spec().timing, status);
     if (!health.warning.empty()) status.warn(Cause::quorum_setup, disk_or_witness(status.quorum.disk) + ": " + health.warning);
@@ -260,37 +260,41 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
                     "Raise the attribute 'permit' of <timing>, or use a kernel with a higher CONFIG_HZ.");
     warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());
     warn_unless_empty(status, Cause::key_change, from_.key_change.warning(from_.heartbeats.links().other_key_heard()));
-    for (Warning const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))])))
+    for (Finding const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))])))
         status.warn(warning.cause, warning.message, warning.next, warning.group);
 }
 
-std::vector<Lack> StatusReport::takeover_problems() const {
-    std::vector<Lack> lacks;
+std::vector<Finding> StatusReport::takeover_problems() const {
+    std::vector<Finding> lacks;
     auto const add_unless_empty = [&lacks](std::string const& problem) {
-        if (!problem.empty()) lacks.push_back({problem, ""});
+        if (!problem.empty()) lacks.push_back({.message = problem});
     };
     Status const status = from_.node.status(from_.loop.now());
     std::string const vote = disk_or_witness(status.quorum.disk);
     QuorumHealth const health = from_.quorum.disk() != nullptr ? from_.quorum.disk()->health() : QuorumHealth{};
     bool const request_failed = health.state == QuorumState::failed;  // The core does not see the check's own test write.
     if (auto const trouble = trouble_of_readable_vote(from_.node, status, health))
-        lacks.push_back({fmt::format("the {} can't be used: {}", vote, trouble->what), trouble->todo});
+        lacks.push_back({.message = fmt::format("the {} can't be used: {}", vote, trouble->message), .next = trouble->next});
     else if (request_failed || status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
         lacks.push_back(
-            {fmt::format("the {} can't be used: {}", vote, request_failed ? health.message : status.quorum.message),
-             fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
+            {.message = fmt::format("the {} can't be used: {}", vote, request_failed ? health.message : status.quorum.message),
+             .next =
+                 fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
     add_unless_empty(from_.enforcement.address_refusal());
     if (from_.enforcement.has_leftovers())
-        lacks.push_back({"a resource that was killed is still present, so no resource can start",
-                         "'clusterctl events' shows what is left of the resource; remove the leftovers manually, or reboot"});
+        lacks.push_back(
+            {.message = "a resource that was killed is still present, so no resource can start",
+             .next = "'clusterctl events' shows what is left of the resource; remove the leftovers manually, or reboot"});
     for (std::string& problem : from_.fences.problems())
-        lacks.push_back({std::move(problem), "fix the fence device; until then, this node may be unable to fence the other node"});
+        lacks.push_back({.message = std::move(problem),
+                         .next = "fix the fence device; until then, this node may be unable to fence the other node"});
     add_unless_empty(from_.heartbeats.clock_rate_warning());
     add_unless_empty(from_.enforcement.watchdog().problem());
     if (std::string const error = from_.store.last_error(); !error.empty())
-        lacks.push_back({"the state directory can't be written: " + error, ""});
+        lacks.push_back({.message = "the state directory can't be written: " + error});
     for (std::string const& network : from_.networks.names_of_down())
-        lacks.push_back({"network " + network + " is down", "check the network's cable, switch port and ping target"});
+        lacks.push_back(
+            {.message = "network " + network + " is down", .next = "check the network's cable, switch port and ping target"});
     return lacks;
 }
 

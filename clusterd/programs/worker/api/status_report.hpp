@@ -55,7 +55,7 @@ public:
 
     Status status() const;
     // The problems of this node that would hinder the takeover of any group.
-    std::vector<Lack> takeover_problems() const;
+    std::vector<Finding> takeover_problems() const;
     TimingInfo timing() const;
     metrics::Snapshot metrics_snapshot() const;
 

@@ -43,7 +43,7 @@ bool is_healthy_here(Status const& status, Port const& port) {
            resource->report.health != Health::unknown;
 }
 
-bool is_about_certificate(DutyFinding const& finding) {
+bool is_about_certificate(Finding const& finding) {
     return finding.cause == Cause::certificate_expired || finding.cause == Cause::certificate_expiring;
 }
 
@@ -62,7 +62,7 @@ public:
         changed_at_ = now();
         certificates_due_ = long_ago;
         std::erase_if(summary_.ports, [this](PortSummary const& row) { return !had_peer_ || !owned_.contains(row.group); });
-        suspicions_.drop_if([this](DutyFinding const& finding) {
+        suspicions_.drop_if([this](Finding const& finding) {
             bool const needs_peer = finding.cause == Cause::service_unreachable || finding.cause == Cause::standby_firewall;
             return (needs_peer && !had_peer_) || (!finding.group.empty() && !owned_.contains(finding.group));
         });

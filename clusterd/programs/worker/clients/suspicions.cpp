@@ -44,12 +44,12 @@ void Suspicions::replace(std::vector<Suspicion> const& seen, Instant now) {
     entries_ = std::move(next);
 }
 
-void Suspicions::drop_if(std::function<bool(DutyFinding const&)> const& is_obsolete) {
+void Suspicions::drop_if(std::function<bool(Finding const&)> const& is_obsolete) {
     std::erase_if(entries_, [&](auto const& entry) { return is_obsolete(entry.second.suspicion.finding); });
 }
 
-std::vector<DutyFinding> Suspicions::findings() const {
-    std::vector<DutyFinding> found;
+std::vector<Finding> Suspicions::findings() const {
+    std::vector<Finding> found;
     for (auto const& [key, entry] : entries_)
         if (entry.confirmed) found.push_back(entry.suspicion.finding);
     return found;

@@ -26,7 +26,7 @@ private:
 
 struct Suspicion {
     std::string key = {};
-    DutyFinding finding = {};
+    Finding finding = {};
     Duration patience = std::chrono::seconds(10);  // It is reported when every round has seen it for this long.
     std::string accepted = "accepted";             // The note that accepting it writes. It is empty if it cannot be accepted.
 };
@@ -34,8 +34,8 @@ struct Suspicion {
 class Suspicions {
 public:
     void replace(std::vector<Suspicion> const& seen, Instant now);
-    void drop_if(std::function<bool(DutyFinding const&)> const& is_obsolete);
-    std::vector<DutyFinding> findings() const;
+    void drop_if(std::function<bool(Finding const&)> const& is_obsolete);
+    std::vector<Finding> findings() const;
     bool any_since(Instant since) const;
     // Accepts the findings of a group, or all findings, and returns their messages.
     std::vector<std::string> accept(std::string const& group, Notes& notes);

@@ -25,7 +25,7 @@ constexpr Duration survey_timeout = std::chrono::minutes(1);
 // It is longer than `stamp_interval`, so that a change that is made on both nodes at once is never reported.
 constexpr Duration difference_delay = std::chrono::seconds(25);
 
-DutyFinding finding_of_differences(std::vector<machine::Difference> const& differences, Spec const& spec, NodeIndex standby) {
+Finding finding_of_differences(std::vector<machine::Difference> const& differences, Spec const& spec, NodeIndex standby) {
     machine::Difference const& first = differences.front();
     std::string const& here = first.values[at(standby)];
     std::string const& there = first.values[at(other(standby))];
@@ -225,7 +225,7 @@ private:
                 by_group[each.group].push_back(each);
         }
         if (next != forever) judge_after(next - now());
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         for (auto const& entry : by_group)
             if (findings.size() < 10) findings.push_back(finding_of_differences(entry.second, config->spec, context_.self));
         post_.report(std::move(findings));

@@ -1,8 +1,6 @@
 // See duties.hpp.
 #include "clusterd/programs/worker/duties/duties.hpp"
 
-#include "clusterd/diagnosis/causes.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -13,26 +11,13 @@ constexpr std::size_t most_findings_of_a_duty = 100;
 // The first steps of a failover come before any duty's reaction to it.
 constexpr Duration duties_follow_after = std::chrono::milliseconds(20);
 
-SharedFinding shared_finding(DutyFinding const& finding) {
-    SharedFinding shared{std::string(cause_info(finding.cause).code), finding.message, finding.next, finding.group,
-                         finding.resource};
-    if (finding.hinders) shared.hinders = static_cast<int>(at(*finding.hinders));
-    return shared;
-}
-
-DutyFinding received_finding(SharedFinding const& shared, NodeIndex self) {
-    DutyFinding finding{cause_of_code(shared.code), shared.message, shared.next, shared.group, shared.resource};
-    if (shared.hinders) finding.hinders = *shared.hinders == static_cast<int>(at(self)) ? self : other(self);
-    return finding;
-}
-
 }  // namespace
 
 class Duties::Post : public DutyPost {
 public:
     Post(Duties& duties, std::string duty_name) : all(duties), name(std::move(duty_name)) {}
 
-    void report(std::vector<DutyFinding> found) override {
+    void report(std::vector<Finding> found) override {
         if (found.size() > most_findings_of_a_duty) found.resize(most_findings_of_a_duty);
         if (found == findings) return;
         findings = std::move(found);
@@ -47,15 +32,11 @@ public:
         all.later([this] { all.release_starts(); });
     }
 
-    void share_findings() const {
-        DutyHeader header{.kind = DutyKind::findings, .duty = name};
-        for (DutyFinding const& finding : findings) header.findings.push_back(shared_finding(finding));
-        all.send(header);
-    }
+    void share_findings() const { all.send({.kind = DutyKind::findings, .duty = name, .findings = findings}); }
 
     Duties& all;
     std::string name;
-    std::vector<DutyFinding> findings;
+    std::vector<Finding> findings;
     std::unique_ptr<Duty> duty;
 };
 
@@ -166,7 +147,7 @@ void Duties::take(std::string_view payload) {
             return follow_soon();
         case DutyKind::findings:
             peer_findings_.erase(header.duty);
-            for (auto const& finding : header.findings) peer_findings_[header.duty].push_back(received_finding(finding, self_));
+            if (!header.findings.empty()) peer_findings_[header.duty] = header.findings;
             return;
         case DutyKind::message:
             if (Post const* const post = find(header.duty)) post->duty->from_peer(message->body);
@@ -224,25 +205,24 @@ void Duties::finish(std::int64_t id, Result<std::string> result) {
     });
 }
 
-std::vector<DutyFinding> Duties::findings() const {
-    std::vector<DutyFinding> all;
+std::vector<Finding> Duties::findings() const {
+    std::vector<Finding> all;
     for (auto const& post : posts_) all.insert(all.end(), post->findings.begin(), post->findings.end());
     for (auto const& [duty, findings] : peer_findings_)
-        for (DutyFinding const& finding : findings)
+        for (Finding const& finding : findings)
             if (std::ranges::find(all, finding) == all.end()) all.push_back(finding);
     return all;
 }
 
 void Duties::complete(Status& status) const {
-    for (DutyFinding const& finding : findings()) status.warn(finding.cause, finding.message, finding.next, finding.group);
+    for (Finding const& finding : findings()) status.warn(finding.cause, finding.message, finding.next, finding.group);
     for (auto const& post : posts_) post->duty->complete(status);
 }
 
 Readinesses Duties::with_findings(Readinesses both) const {
-    for (DutyFinding const& finding : findings()) {
+    for (Finding const& finding : findings()) {
         if (!finding.hinders) continue;
-        if (auto& node = *finding.hinders == self_ ? both.own : both.peer)
-            node->lacks.push_back({finding.resource, {finding.message, finding.next}});
+        if (auto& node = *finding.hinders == self_ ? both.own : both.peer) node->lacks.push_back(finding);
     }
     return both;
 }

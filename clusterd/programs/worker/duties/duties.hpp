@@ -63,7 +63,7 @@ private:
     void answer_here(DutyRequest const& request, DutyReply const& reply);
     void answer_peer(DutyHeader const& header, std::string_view body);
     void finish(std::int64_t id, Result<std::string> result);
-    std::vector<DutyFinding> findings() const;
+    std::vector<Finding> findings() const;
 
     Loop& loop_;
     NodeIndex self_;
@@ -78,7 +78,7 @@ private:
     Loop::HandlePtr follow_timer_;
     std::int64_t last_id_ = 0;
     std::map<std::int64_t, Awaited> awaited_;
-    std::map<std::string, std::vector<DutyFinding>> peer_findings_;  // By duty.
+    std::map<std::string, std::vector<Finding>> peer_findings_;  // By duty.
     std::vector<HeldStart> held_;
     std::vector<std::unique_ptr<Post>> posts_;
 };

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "clusterd/adapters/api/access.hpp"
+#include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/platform/loop/loop.hpp"
@@ -28,17 +29,6 @@ class Node;
 class Standby;
 struct Readinesses;
 
-// Both nodes show it in status, so its texts name the node instead of saying "this node". Every user who may look sees them.
-struct DutyFinding {
-    Cause cause{};
-    std::string message = {};
-    std::string next = {};  // If empty, the cause's general advice applies.
-    std::string group = {};
-    std::string resource = {};
-    std::optional<NodeIndex> hinders = {};  // A takeover by this node would fail, which `check-standby` then reports too.
-    bool operator==(DutyFinding const&) const = default;
-};
-
 struct DutyRequest {
     std::string duty;
     std::string verb;
@@ -54,7 +44,8 @@ class DutyPost {
 public:
     virtual ~DutyPost() = default;
     // Replaces this duty's findings. The peer shows them while it is connected. Repeating the same list costs little.
-    virtual void report(std::vector<DutyFinding> findings) = 0;
+    // Both nodes show them to every user who may look, so their texts name the node instead of saying "this node".
+    virtual void report(std::vector<Finding> findings) = 0;
     // False while the peer is disconnected, or runs a version without duties.
     virtual bool has_peer() const = 0;
     // Sends any bytes to the same duty on the peer, in order; without a peer they are dropped. Decisions use the same connection,

@@ -1,7 +1,7 @@
 #include "clusterd/programs/worker/files/files_duty.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/programs/worker/files/file_users.hpp"
 #include "clusterd/programs/worker/files/handovers.hpp"
 #include "clusterd/programs/worker/files/recent_copies.hpp"
@@ -203,20 +203,18 @@ private:
         }
     }
 
-    void take_findings(SetSetup const& set, std::vector<SetFinding> const& found) {
+    void take_findings(SetSetup const& set, std::vector<Finding> const& found) {
         findings_.erase("");
-        auto& list = findings_[set.name] = {};
-        for (SetFinding const& each : found) {
-            list.push_back({cause_of_code(each.code), each.message, each.next, set.group});
-            if (!each.hinders) continue;
-            list.back().resource = users_.main_user(set.name);
-            list.back().hinders = *each.hinders == 0 ? NodeIndex::a : NodeIndex::b;
+        auto& list = findings_[set.name] = found;
+        for (Finding& each : list) {
+            each.group = set.group;
+            if (each.hinders) each.resource = users_.main_user(set.name);
         }
         report();
     }
 
     void report() {
-        std::vector<DutyFinding> all;
+        std::vector<Finding> all;
         for (auto const& [name, list] : findings_)
             if (!seeded_.contains(name)) all.insert(all.end(), list.begin(), list.end());
         post_.report(std::move(all));
@@ -273,7 +271,7 @@ private:
     std::optional<JobRoles> roles_;
     std::int64_t session_ = 1, last_id_ = 0;
     std::map<std::int64_t, DutyReply> replies_;
-    std::map<std::string, std::vector<DutyFinding>> findings_;  // By set. The job's own failure has the empty name.
+    std::map<std::string, std::vector<Finding>> findings_;  // By set. The job's own failure has the empty name.
     Instant last_end_ = long_ago;
     Loop::HandlePtr restart_, offer_end_;
     std::map<std::int64_t, Loop::HandlePtr> pauses_;

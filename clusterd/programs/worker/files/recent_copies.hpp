@@ -38,7 +38,7 @@ private:
             return resource.report.state == ResourceState::failed || resource.report.health == Health::failed ||
                    resource.report.health == Health::degraded;
         };
-        auto const concerns_it = [&group](Warning const& warning) {
+        auto const concerns_it = [&group](Finding const& warning) {
             return warning.group == group.name &&
                    (warning.cause == Cause::trial_failed || warning.cause == Cause::start_failed ||
                     warning.cause == Cause::http_status_changed || warning.cause == Cause::service_unreachable);

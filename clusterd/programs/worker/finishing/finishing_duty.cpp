@@ -155,7 +155,7 @@ private:
     void report() const {
         std::string const start =
             "A move would break open connections, because " + config_->spec.nodes[at(shared_.context.self)].name;
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         if (!unplaced_.empty())
             findings.push_back({Cause::other, start + " has no address of its own on the Ethernet subnet of " + unplaced_ + ".",
                                 "Add such an address, or remove the attribute 'finish-connections'."});

@@ -2,7 +2,7 @@
 #include "clusterd/programs/worker/history/alerts.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/status.hpp"
 

@@ -96,7 +96,7 @@ private:
     void report() {
         std::erase_if(failures_, [this](auto const& failure) { return failure.second.empty() || !is_configured(failure.first); });
         Spec const& spec = context_.node.spec();
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         for (auto const& [name, error] : failures_)
             findings.push_back(
                 {.cause = Cause::mirror_not_started,

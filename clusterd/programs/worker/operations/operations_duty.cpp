@@ -298,7 +298,7 @@ private:
         return operations_json(all);
     }
 
-    std::vector<DutyFinding> findings() {
+    std::vector<Finding> findings() {
         OperationEntry const* const entry = open_update();
         if (entry == nullptr) return {};
         Operation const& update = entry->record;

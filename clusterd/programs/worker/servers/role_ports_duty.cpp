@@ -35,7 +35,7 @@ public:
 
 private:
     void open_ports() {
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         for (auto const& [port, resource] : resources_) {
             if (servers_.contains(port)) continue;
             auto opened = metrics::Server::open_for_checks(

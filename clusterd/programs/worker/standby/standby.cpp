@@ -24,13 +24,13 @@ constexpr Duration pace_while_lacking = std::chrono::seconds(3);  // so that a w
 constexpr std::uint64_t least_free_bytes = 256 << 10;
 
 // f_bfree includes the blocks that are reserved for root.
-std::optional<Lack> why_not_writable(std::string const& directory) {
+std::optional<Finding> why_not_writable(std::string const& directory) {
     struct statvfs fs {};
     if (statvfs(directory.c_str(), &fs) != 0) return std::nullopt;
-    if ((fs.f_flag & ST_RDONLY) != 0) return Lack{fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), "see dmesg, and repair the filesystem"};
+    if ((fs.f_flag & ST_RDONLY) != 0) return Finding{.message = fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), .next = "see dmesg, and repair the filesystem"};
     bool const full = (fs.f_blocks != 0 && fs.f_bfree * fs.f_frsize < least_free_bytes) || (fs.f_files != 0 && fs.f_ffree == 0);
     if (!full) return std::nullopt;
-    return Lack{fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
+    return Finding{.message = fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
 }
 
 }  // namespace
@@ -44,8 +44,8 @@ Standby::Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, 
 void Standby::take_inspection(std::string const& resource, Inspection found) {
     if (awaited_.erase(resource) == 0) return;  // too late
     if (!owned_.contains(resource)) {
-        for (auto& l : found.lacks) next_.lacks.push_back({resource, std::move(l)});
-        for (auto& l : found.remarks) next_.remarks.push_back({resource, std::move(l)});
+        for (auto& l : found.lacks) next_.lacks.emplace_back(std::move(l)).resource = resource;
+        for (auto& l : found.remarks) next_.remarks.emplace_back(std::move(l)).resource = resource;
     }
     for (auto& s : found.settings) next_.settings.push_back({resource, std::move(s)});
     if (!is_looking()) finish();
@@ -63,7 +63,7 @@ void Standby::look() {
     next_.node = config->spec.nodes[at(self_)].name;
     next_.version = CLUSTERD_VERSION;
     next_.round = ++rounds_;
-    for (auto& lack : callbacks_.node()) next_.lacks.push_back({"", std::move(lack)});
+    for (auto& lack : callbacks_.node()) next_.lacks.push_back(std::move(lack));
     look_at_groups_from(0, config);
 }
 
@@ -120,7 +120,7 @@ void Standby::finish() {
     patience_.reset();
     for (auto const& name : awaited_)
         if (!owned_.contains(name))
-            next_.lacks.push_back({name, {fmt::format("the readiness check did not finish within {} s, because a device or service that the check needs hangs", patience / std::chrono::seconds(1)), "check whether a disk or systemd has stopped responding: see dmesg and systemctl status"}});
+            next_.lacks.push_back({.message = fmt::format("the readiness check did not finish within {} s, because a device or service that the check needs hangs", patience / std::chrono::seconds(1)), .next = "check whether a disk or systemd has stopped responding: see dmesg and systemctl status", .resource = name});
     awaited_.clear();
     auto const by_resource = [](auto const& a, auto const& b) { return a.resource < b.resource; };
     std::stable_sort(next_.lacks.begin(), next_.lacks.end(), by_resource);
@@ -183,8 +183,8 @@ void Standby::test_vote_and_look() {
     callbacks_.test_vote([this] { look(); });
 }
 
-std::vector<Warning> Standby::warnings(bool peer_up) const {
-    std::vector<Warning> out;
+std::vector<Finding> Standby::warnings(bool peer_up) const {
+    std::vector<Finding> out;
     ConfigPtr const config = callbacks_.config();
     DecisionPtr const decision = callbacks_.decision();
     std::size_t untold = 0;
@@ -194,13 +194,14 @@ std::vector<Warning> Standby::warnings(bool peer_up) const {
     for (auto const* r : {&found.own, &found.peer}) {
         if (!*r || (r == &found.peer && !peer_up)) continue;
         auto const node = find_node(config->spec, (*r)->node);
-        for (auto const& [resource, lack] : (*r)->lacks) {
+        for (Finding const& lack : (*r)->lacks) {
+            std::string const& resource = lack.resource;
             Found const f = resource.empty() ? Found{} : find_by_name(config->spec, resource);
             if (!resource.empty() && !f.resource) continue;  // dropped meanwhile
             bool const has_it_now = f.group && decision && decision->groups.contains(f.group->name) && decision->groups.at(f.group->name).owner == node;
             if (has_it_now) continue;
-            std::string const todo = lack.todo.empty() ? "" : " (" + lack.todo + ")";
-            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.what, todo),
+            std::string const todo = lack.next.empty() ? "" : " (" + lack.next + ")";
+            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.message, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.message, todo),
                 f.group ? f.group->name : "");
         }
     }

@@ -23,7 +23,7 @@ public:
     struct Callbacks {
         std::function<ConfigPtr()> config;         // that counts
         std::function<DecisionPtr()> decision;     // who has what; null: nothing is decided yet
-        std::function<std::vector<Lack>()> node;   // what the node itself lacks
+        std::function<std::vector<Finding>()> node;   // what the node itself lacks
         std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
         std::function<void(Readiness const&)> peer_reported;
         std::function<void(std::function<void()> done)> test_vote;  // Makes a test write to the third vote.
@@ -39,7 +39,7 @@ public:
     void test_vote_and_look();
     void look_on_both();                // an operator asks
     Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
-    std::vector<Warning> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
+    std::vector<Finding> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:
     void look_at_groups_from(std::size_t place, ConfigPtr const& config);

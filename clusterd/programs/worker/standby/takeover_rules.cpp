@@ -23,26 +23,29 @@ bool is_account_setting(Setting const& setting) {
     return setting.kind == Setting::user || setting.kind == Setting::group;
 }
 
-Lack describe_account_difference(Setting const& here, std::string const& there, std::string const& owner) {
+Finding describe_account_difference(Setting const& here, std::string const& there, std::string const& owner) {
     bool const is_user = here.kind == Setting::user;
     std::string const option = fmt::format("-{} {} {}", is_user ? 'u' : 'g', there, here.name);
     if (here.value.empty())
-        return {fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind, here.name,
-                            owner),
-                fmt::format("create the account with the same ID: {}add {}", here.kind, option)};
-    return {fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
-                        here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
-            fmt::format("on this node, run '{}mod {}', and correct the ownership of the account's local files", here.kind, option)};
+        return {.message = fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind,
+                                       here.name, owner),
+                .next = fmt::format("create the account with the same ID: {}add {}", here.kind, option)};
+    return {.message =
+                fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
+                            here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
+            .next = fmt::format("on this node, run '{}mod {}', and correct the ownership of the account's local files", here.kind,
+                                option)};
 }
 
-Lack describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
+Finding describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
     if (is_account_setting(here)) return describe_account_difference(here, there, owner);
     if (here.kind == Setting::filesystem)
-        return {fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name, here.value,
-                            there, owner),
-                "use a name that means the same disk on both nodes, such as a name in /dev/disk/by-id"};
-    return {fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
-            "use the same value on both nodes"};
+        return {.message = fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name,
+                                       here.value, there, owner),
+                .next = "use a name that means the same disk on both nodes, such as a name in /dev/disk/by-id"};
+    return {
+        .message = fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
+        .next = "use the same value on both nodes"};
 }
 
 bool has_shared_data(GroupSpec const& group) {
@@ -72,7 +75,7 @@ void find_differences_of(std::vector<SettingDifference>& found, Readiness const&
 
 void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decision const& decision, std::int64_t wall_ms) {
     auto const lack = [&standby](std::string what, std::string todo) {
-        standby.lacks.push_back({"", {std::move(what), std::move(todo)}});
+        standby.lacks.push_back({.message = std::move(what), .next = std::move(todo)});
     };
     if (third_vote_of(spec) == ThirdVote::none)
         lack(fmt::format("the cluster has no third vote (a quorum disk or a witness), so this node cannot take over if {} loses "
@@ -86,32 +89,34 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
              "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");
 }
 
-Lack describe_old_copy(std::string const& copy, NodeIndex node, std::string const& node_name, GroupSpec const& group,
-                       Decision const& decision) {
+Finding describe_old_copy(std::string const& copy, NodeIndex node, std::string const& node_name, GroupSpec const& group,
+                          Decision const& decision) {
     ResourceSpec const* const replicated = replicated_resource(group);
     auto const record = decision.copies.find(copy);
     auto const because = [&](char const* state) {
         return fmt::format("the copy of {} on this node is {}, so group {} cannot run on this node", copy, state, group.name);
     };
     if (replicated == nullptr || replicated->name != copy || record == decision.copies.end())
-        return {because("outdated"), "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
+        return {.message = because("outdated"), .next = "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
     if (replicated->traits.agent_replicates)
-        return {because("not promotable according to its agent"), "read the agent's messages in clusterd's log"};
+        return {.message = because("not promotable according to its agent"), .next = "read the agent's messages in clusterd's log"};
     if (CopyOrders::read(record->second.properties).undecided[at(node)])
-        return {because("changed outside clusterd"), "choose the right copy; see clusterctl status " + copy};
+        return {.message = because("changed outside clusterd"), .next = "choose the right copy; see clusterctl status " + copy};
     if (record->second.kept == node)
-        return {because("preserved and does not replicate"),
-                fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy, node_name)};
-    return {because("not current"), "for the replica's progress, or what prevents it, see clusterctl status " + copy};
+        return {.message = because("preserved and does not replicate"),
+                .next = fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy,
+                                    node_name)};
+    return {.message = because("not current"),
+            .next = "for the replica's progress, or what prevents it, see clusterctl status " + copy};
 }
 
 void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group, Decision const& decision) {
-    auto const add = [](std::vector<Readiness::Item>& list, std::string what, std::string todo) {
-        list.push_back({"", {std::move(what), std::move(todo)}});
+    auto const add = [](std::vector<Finding>& list, std::string what, std::string todo) {
+        list.push_back({.message = std::move(what), .next = std::move(todo)});
     };
     GroupDecision const& state = decision.groups.at(group.name);
     if (std::string const* const copy = old_copy(group, decision, node))
-        standby.lacks.push_back({"", describe_old_copy(*copy, node, standby.node, group, decision)});
+        standby.lacks.push_back(describe_old_copy(*copy, node, standby.node, group, decision));
     if (state.draining_to)
         add(standby.lacks, fmt::format("group {} is moving, so the group was not checked", group.name),
             "repeat the check after the move");
@@ -150,7 +155,7 @@ void add_differences(Readinesses& both, Spec const& spec, Decision const& decisi
     for (SettingDifference const& each : differing_settings(both, spec, decision)) {
         Readiness& standby = each.standby == both.own->node ? *both.own : *both.peer;
         auto& list = each.breaks_takeover ? standby.lacks : standby.remarks;
-        list.push_back({each.resource, describe_difference(each.here, each.there, each.owner)});
+        list.emplace_back(describe_difference(each.here, each.there, each.owner)).resource = each.resource;
     }
 }
 
@@ -168,10 +173,9 @@ void add_placement_limits(Readinesses& both, Spec const& spec, Decision const& d
             add_group_limits(standby, *node, group, decision);
             if (third_vote_of(spec) == ThirdVote::gateway && !fails_over_on_gateway(group))
                 standby.remarks.push_back(
-                    {"",
-                     {fmt::format("group {} does not fail over on the gateway vote when its node is lost, because {}", group.name,
-                                  why_no_gateway_failover(group)),
-                      "for an automatic failover, use a witness as the third vote"}});
+                    {.message = fmt::format("group {} does not fail over on the gateway vote when its node is lost, because {}",
+                                            group.name, why_no_gateway_failover(group)),
+                     .next = "for an automatic failover, use a witness as the third vote"});
         }
         if (stands_by) add_node_limits(standby, *node, spec, decision, wall_ms);
     }

@@ -19,7 +19,7 @@ constexpr Duration clues_pace = std::chrono::seconds(8);
 
 bool fails_its_clients(Status const& status, GroupStatus const& group, ResourceStatus const& resource) {
     return resource.report.health == Health::failed || resource.report.health == Health::degraded ||
-           std::ranges::any_of(status.typed_warnings, [&](Warning const& warning) {
+           std::ranges::any_of(status.typed_warnings, [&](Finding const& warning) {
                return warning.group == group.name && warning.cause == Cause::http_status_changed &&
                       warning.message.starts_with(resource.name + " ");
            });
@@ -64,8 +64,7 @@ private:
                 if (!clues || clues->empty() || units_.empty()) return post_.report({});
                 std::string const message = fmt::format("A possible cause for {} on {}: {}.", resource,
                                                         name_of(context_.node.spec(), context_.self), *clues);
-                post_.report(
-                    {DutyFinding{.cause = Cause::resource_message, .message = message, .group = group, .resource = resource}});
+                post_.report({Finding{.cause = Cause::resource_message, .message = message, .group = group, .resource = resource}});
             });
     }
 

@@ -76,7 +76,7 @@ private:
         for (FailedStart const& start : ledger_.failed().starts) names.insert(start.resource);
         if (names.empty()) return post_.report({});
         ResourcesByName const known = resources_by_name(context_.node.spec(), names);
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         for (FailedStart const& start : ledger_.failed().starts)
             if (auto const found = known.find(start.resource); found != known.end() && !is_wanted_here(found->second))
                 findings.push_back(finding_of(start, found->second));
@@ -91,7 +91,7 @@ private:
         return group.owner == context_.self && group.wanted_online && !group.held_offline.contains(found.resource->name);
     }
 
-    DutyFinding finding_of(FailedStart const& start, Found const& found) const {
+    Finding finding_of(FailedStart const& start, Found const& found) const {
         std::string const& node = name_of(context_.node.spec(), context_.self);
         bool const has_trial = found.resource->type == "service" || found.resource->type == "process";
         return {.cause = Cause::start_failed,

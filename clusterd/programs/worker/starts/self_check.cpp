@@ -61,7 +61,7 @@ void add_watched_server(GroupSpec const& group, ResourceSpec const& resource, bo
         request.servers.push_back({.resource = resource.name, .moves = !on_both});
 }
 
-bool lists_finding(std::vector<DutyFinding> const& findings, DutyFinding const& finding) {
+bool lists_finding(std::vector<Finding> const& findings, Finding const& finding) {
     return std::ranges::find(findings, finding) != findings.end();
 }
 
@@ -131,36 +131,36 @@ private:
     }
 
     SelfCheckResult without_job(std::string const& error) const {
-        return {.needs = {{.what = "cluster-agent could not examine the node (" + error + ")",
-                           .todo = "See clusterd's log. Check that its package is completely installed, and that no disk hangs."}},
+        return {.needs = {{.message = "cluster-agent could not examine the node (" + error + ")",
+                           .next = "See clusterd's log. Check that its package is completely installed, and that no disk hangs."}},
                 .ports = ports_.ports};
     }
 
     void take(SelfCheckResult const& result) {
         programs_stamp_ = result.programs_stamp;
         if (std::exchange(ports_.ports, result.ports) != result.ports) post_.tell_peer(start_check_json(ports_));
-        std::vector<DutyFinding> found;
+        std::vector<Finding> found;
         found.reserve(result.needs.size());
-        for (StartProblem const& need : result.needs)
+        for (Finding const& need : result.needs)
             found.push_back({Cause::next_start_at_risk,
-                             fmt::format("The next start of clusterd on {} is at risk: {}.", own_name(), need.what), need.todo});
+                             fmt::format("The next start of clusterd on {} is at risk: {}.", own_name(), need.message), need.next});
         for (ServerPort const& port : result.taken) add_taken_port(port, found);
         bool const urgent = !found.empty();
-        for (StartProblem const& program : result.replaced) add_replaced_program(program, result.installing, found);
+        for (Finding const& program : result.replaced) add_replaced_program(program, result.installing, found);
         shown_ = found;
-        std::erase_if(shown_, [this](DutyFinding const& finding) { return !lists_finding(previous_, finding); });
+        std::erase_if(shown_, [this](Finding const& finding) { return !lists_finding(previous_, finding); });
         previous_ = std::move(found);
         post_.report(shown_);
         check_within(urgent || shown_ != previous_ ? self_check_quick_pace : self_check_pace);
     }
 
     // The standby's inspection already reports the ports that the configuration names.
-    void add_taken_port(ServerPort const& port, std::vector<DutyFinding>& found) const {
+    void add_taken_port(ServerPort const& port, std::vector<Finding>& found) const {
         GroupSpec const* const group = find_by_name(context_.node.spec(), port.resource).group;
         if (group == nullptr || !group->possible[at(context_.self)] || !runs_on(*group, other(context_.self))) return;
         auto const inspected = context_.standby.both().own;
-        if (inspected && std::ranges::count(inspected->lacks, port.resource, &Readiness::Item::resource) != 0) return;
-        DutyFinding finding{
+        if (inspected && std::ranges::count(inspected->lacks, port.resource, &Finding::resource) != 0) return;
+        Finding finding{
             Cause::standby_not_ready,
             fmt::format("On {}, another program is listening on port {}, which {} needs.", own_name(), port.port, port.resource),
             fmt::format("Find that program on {}: ss -ltnp sport = :{}", own_name(), port.port),
@@ -171,21 +171,20 @@ private:
     }
 
     // A package manager may restart the server minutes after it has replaced the program.
-    void add_replaced_program(StartProblem const& program, bool installing, std::vector<DutyFinding>& found) const {
+    void add_replaced_program(Finding const& program, bool installing, std::vector<Finding>& found) const {
         auto const [group, resource] = find_by_name(context_.node.spec(), program.resource);
         if (group == nullptr) return;
-        std::string next = program.todo;
+        std::string next = program.next;
         if (next.empty() && resource != nullptr && resource->traits.replicated && !resource->traits.agent_replicates)
             next = "To restart one server at a time: clusterctl restart --rolling " + program.resource;
         if (next.empty())
             next = runs_on(*group, context_.self)
                        ? "When a short interruption is acceptable: clusterctl restart " + program.resource
                        : fmt::format("Run 'systemctl restart clusterd' on {}. That node's groups move away first.", own_name());
-        DutyFinding finding{
-            Cause::program_replaced,
-            fmt::format("A restart of {} on {} is due: the file {} was replaced or deleted after the server started.",
-                        program.resource, own_name(), program.what),
-            next, group->name, program.resource};
+        Finding finding{Cause::program_replaced,
+                        fmt::format("A restart of {} on {} is due: the file {} was replaced or deleted after the server started.",
+                                    program.resource, own_name(), program.message),
+                        next, group->name, program.resource};
         if (!installing || lists_finding(shown_, finding)) found.push_back(std::move(finding));
     }
 
@@ -193,7 +192,7 @@ private:
     DutyPost& post_;
     std::string programs_stamp_;
     ServerPorts ports_, peer_ports_;
-    std::vector<DutyFinding> previous_, shown_;
+    std::vector<Finding> previous_, shown_;
     Instant due_ = forever;
     Loop::HandlePtr timer_;
     std::unique_ptr<Job> job_;

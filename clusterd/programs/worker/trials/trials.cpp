@@ -264,7 +264,7 @@ private:
         if (json == told_) return;
         told_ = std::move(json);
         post_.tell_peer(told_);
-        std::vector<DutyFinding> findings;
+        std::vector<Finding> findings;
         for (auto const& [name, state] : groups_)
             for (TrialStatus const& result : state.results)
                 if (result.outcome == trial_outcome::failed)

@@ -10,6 +10,6 @@
 namespace clusterd {
 
 // `status` is the core's own. Any other failure is left to the diagnosis.
-std::optional<Lack> trouble_of_readable_vote(Node const& node, Status const& status, QuorumHealth const& health);
+std::optional<Finding> trouble_of_readable_vote(Node const& node, Status const& status, QuorumHealth const& health);
 
 }  // namespace clusterd

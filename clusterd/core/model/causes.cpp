@@ -1,4 +1,6 @@
-#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/core/model/causes.hpp"
+
+#include "clusterd/core/model/finding.hpp"
 
 #include <algorithm>
 #include <array>
@@ -164,6 +166,9 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::config_unconfirmed, "config-unconfirmed", Severity::warning, "the configuration waits to be confirmed",
      "The configuration was applied with --confirm, and will be rolled back unless you confirm the configuration.",
      "To keep the configuration: clusterctl confirm"},
+    {Cause::unfinished_procedure, "unfinished-procedure", Severity::warning, "a command was interrupted",
+     "A command that changes both machines, such as 'clusterctl setup' or 'clusterctl add', was interrupted before it finished.",
+     "Run the same command again."},
     {Cause::update_stopped, "update-stopped", Severity::warning, "an update has stopped",
      "'clusterctl update' met a problem. The node that it was updating may still be paused.",
      "Fix the cause, and run 'clusterctl update --resume'. To give up: clusterctl update --abort"},
@@ -332,6 +337,10 @@ std::span<CauseInfo const> all_causes() {
 
 CauseInfo const& cause_info(Cause cause) {
     return cause_table.at(static_cast<std::size_t>(cause));
+}
+
+Cause unspecified_cause() {
+    return Cause::other;
 }
 
 Cause cause_of_code(std::string_view code) {

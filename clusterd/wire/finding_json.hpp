@@ -1,0 +1,23 @@
+// Lists of findings in JSON documents. Released programs read each of these forms, so a form may only gain members.
+#pragma once
+
+#include "clusterd/core/model/finding.hpp"
+#include "clusterd/wire/json_fields.hpp"
+
+#include <vector>
+
+namespace clusterd::json_fields {
+
+// "what" is the message, and "todo" is the next step. An unknown or absent code is read as Cause::other.
+enum class FindingForm : std::uint8_t {
+    duty,         // code, message, next, group, resource, hinders
+    file_set,     // code, message, next, hinders
+    start_check,  // resource, what, todo
+    readiness,    // The same as start_check, with null for an empty resource or todo.
+};
+
+json::object finding_json(Finding const& finding, FindingForm form);
+json::array findings_json(std::vector<Finding> const& findings, FindingForm form);
+std::vector<Finding> read_findings(Fields const& in, std::string_view name, FindingForm form);
+
+}  // namespace clusterd::json_fields
