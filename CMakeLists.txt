@@ -82,7 +82,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
   room(machine clusterd/platform/machine databases)
 
-  # Adapters, resources and agents. None of them uses another.
+  # Adapters, resources and agents. Only the actions of procedures use another adapter.
   room(link clusterd/adapters/link wire net)
   room(quorum clusterd/adapters/quorum wire net)
   room(store clusterd/adapters/store wire os)
@@ -92,6 +92,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(hosts clusterd/adapters/hosts wire guardclient)
   room(metrics clusterd/adapters/metrics diagnosis os Boost::headers PkgConfig::PROMETHEUS)
   room(api clusterd/adapters/api diagnosis os Boost::headers)
+  room(actions clusterd/adapters/actions operations machine quorum)
   room(resources resources guardclient net databases ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
@@ -138,8 +139,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(sentinel clusterd/programs/sentinel daemonclient diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases daemonclient Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
-  target_link_libraries(clusterctlverbs PUBLIC operations machine)
-  target_link_libraries(agenthost PUBLIC machine)
+  target_link_libraries(clusterctlverbs PUBLIC actions)
+  target_link_libraries(agenthost PUBLIC actions)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

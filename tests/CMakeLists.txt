@@ -51,6 +51,8 @@ add_library(import ALIAS config)   # config/import is a part of config, and has 
 unit_tests(import)
 unit_tests(wire diagnosis)
 unit_tests(operations)
+add_library(procedures ALIAS operations)
+unit_tests(procedures)
 if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(os net)
   unit_tests(link loop)

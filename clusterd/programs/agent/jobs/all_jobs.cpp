@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/programs/agent/jobs/procedure_job.hpp"
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
 #include "clusterd/programs/agent/operations/operation_job.hpp"
@@ -19,6 +20,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
+    all.push_back({"procedure", procedures::run_procedure_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});
     all.push_back({"reload", run_reload_job});

@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/cli/syntax.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/wire/actions/stop.hpp"
 
 #include <functional>
 #include <string>
@@ -14,16 +15,8 @@
 
 namespace clusterd::tool {
 
-// The tool's contract: scripts rely on these numbers.
-enum Exit : int {
-    exit_done = 0,
-    exit_failed = 1,
-    exit_usage = 2,
-    exit_no_daemon = 3,
-    exit_timed_out = 4,
-    exit_refused = 5,
-    exit_interrupted = 130
-};
+using procedures::Exit;
+using enum procedures::Exit;
 
 // For https://...: a client's certificate with its key, and the authority that signed the node's (PEM files).
 struct ClientFiles {
@@ -45,13 +38,7 @@ struct Options {
 using Chosen = std::function<int()>;
 
 // Thrown by a verb that can't go on; report_failure() prints it.
-struct Stop {
-    int code = exit_failed;
-    std::string message;
-    std::string problems = "[]";  // for --json: the lines of a file that are wrong (problems_json)
-    std::string result = {};      // for --json: an object whose members are printed together with the error's
-    std::string reason_code = {};  // for --json: the code of the daemon's error, if it has one
-};
+using procedures::Stop;
 
 void add_status(Syntax const& app, Options const& options, Chosen& chosen);
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen);  // online, offline, move, fail, reset, pause, resume

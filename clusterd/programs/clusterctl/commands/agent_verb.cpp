@@ -1,6 +1,6 @@
 // `clusterctl agent try TYPE NAME=VALUE...`: one health check, once, on this node. It is cluster-agent, beside this program or in
 // ../libexec/clusterd, that has the agents (and curl): it is run with --try and answers for itself.
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 

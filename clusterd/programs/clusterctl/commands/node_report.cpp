@@ -3,7 +3,7 @@
 
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/json_fields.hpp"

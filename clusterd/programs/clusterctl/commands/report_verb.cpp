@@ -1,7 +1,7 @@
 // `clusterctl report`: one archive with what a bug report needs from both nodes.
 //
 // The peer's part is fetched with ssh, not through the cluster's own channel, because it is needed most when a daemon is down.
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/node_report.hpp"
 #include "clusterd/programs/clusterctl/commands/tar_archive.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"

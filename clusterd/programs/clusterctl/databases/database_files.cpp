@@ -2,7 +2,7 @@
 
 #include "clusterd/platform/machine/survey.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"

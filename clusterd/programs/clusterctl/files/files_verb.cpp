@@ -88,6 +88,9 @@ public:
             is_well = is_well && (set.state == SetState::equal || set.state == SetState::done);
         }
         if (options_.json && !options_.silent) fmt::print("{}\n", files::json_of(all));
+        for (SetReport const& set : all.sets)
+            if (options_.silent && set.state != SetState::equal && set.state != SetState::done)
+                throw Stop{exit_failed, fmt::format("{} was not copied: {}", set.path, trim(set.message))};
         return is_well ? exit_done : exit_failed;
     }
 

@@ -2,7 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "config/text/values.hpp"
 
 #include <map>

@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/text/interfaces.hpp"

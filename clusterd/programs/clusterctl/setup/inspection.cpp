@@ -8,7 +8,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/programs/clusterctl/setup/unit_inspection.hpp"
 #include "clusterd/revision.hpp"

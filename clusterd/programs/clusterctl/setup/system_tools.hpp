@@ -1,23 +1,15 @@
 // The few ways in which the helper uses systemd and clusterctl. Each function throws Stop if it fails.
 #pragma once
 
+#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 
-#include <map>
-
 namespace clusterd::tool::setup {
 
-template <class Value>
-Value value_or_stop(Result<Value> result, int code = exit_failed) {
-    if (!result) throw Stop{code, result.error()};
-    return std::move(*result);
-}
-
-std::string run_systemctl(std::vector<std::string> arguments);
-
-// `names` is a list with commas. A property that the unit does not have is empty.
-std::map<std::string, std::string> unit_properties(std::string const& unit, std::string const& names);
+using procedures::run_systemctl;
+using procedures::unit_properties;
+using procedures::value_or_stop;
 
 // The path of this program.
 std::string own_program();

@@ -2,7 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"

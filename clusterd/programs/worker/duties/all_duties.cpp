@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
 #include "clusterd/programs/worker/operations/operations_duty.hpp"
+#include "clusterd/programs/worker/procedures/procedure_duty.hpp"
 #include "clusterd/programs/worker/servers/server_duties.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/trials/trials.hpp"
@@ -23,6 +24,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"console", make_console_duty});
     all.push_back({"mirror", make_mirror_duty});
+    all.push_back({"procedure", make_procedure_duty});
     all.push_back({"operations", ops::make_operations_duty});
     all.push_back({"adoption", make_adoption_duty});
     all.push_back({"servers", make_servers_duty});

@@ -1,5 +1,5 @@
 // See child_program.hpp.
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/adapters/actions/child_program.hpp"
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/run_child.hpp"

@@ -1,0 +1,90 @@
+#include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "clusterd/adapters/actions/journal_file.hpp"
+#include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/files/files_verb.hpp"
+#include "clusterd/wire/actions/cluster.hpp"
+#include "clusterd/wire/actions/units.hpp"
+
+namespace clusterd::tool {
+
+namespace {
+
+using namespace procedures;
+
+template <class Action>
+typename Action::Reply ask_procedure_duty(std::string const& socket, std::string const& node, Action const& action) {
+    Daemon daemon(socket);
+    auto const answer = unpack<ActionAnswer>(ask_duty(daemon, "procedure/perform", pack(packed(action)), node));
+    if (!answer.error.empty()) throw Stop{exit_failed, "on " + node + ", " + answer.error};
+    return unpack<typename Action::Reply>(answer.reply);
+}
+
+// The journal's rules run here, so that an action can be a request to any of the node's duties.
+class DaemonMachine final : public procedures::Machine {
+public:
+    DaemonMachine(Options const& options, std::string const& node, bool durable)
+        : socket_(options.socket),
+          performer_({[this, durable](std::string const&) { return durable ? ask(LoadJournal{}) : text_; },
+                      [this, durable](std::string const&, std::string const& text) {
+                          if (durable) ask(StoreJournal{text});
+                          text_ = text;
+                      }}) {
+        name = node;
+        journal = cluster_journal;
+        offer_cluster_actions(performer_, options);
+        forward<ReadUnits, ChangeUnits, RestoreUnitLinks>();
+    }
+
+private:
+    template <class Action>
+    typename Action::Reply ask(Action const& action) const {
+        return ask_procedure_duty(socket_, name, action);
+    }
+
+    template <class... Actions>
+    void forward() {
+        (performer_.offer<Actions>([this](auto const& action) { return this->ask(action); }), ...);
+    }
+
+    std::string exchange(ActionCall const& call) override {
+        throw_if_interrupted();
+        return performer_.perform(call);
+    }
+
+    std::string socket_, text_;
+    Performer performer_;
+};
+
+}  // namespace
+
+DaemonPair::DaemonPair(Options const& given, bool yes) : TerminalPair(given, yes) {
+    Status const status = value_or_stop(parse_status(Daemon(options.socket).get("/v1/status")));
+    std::array const names{status.nodes[at(status.self)].name, status.nodes[at(other(status.self))].name};
+    // Each runner takes its own node's lock before it looks at the peer's, so at most one continues.
+    if (::geteuid() == 0 && ::access(options.socket.c_str(), F_OK) == 0) lock_ = take_procedure_lock(cluster_lock(options.socket));
+    for (std::size_t index = 0; index < 2 && lock_; ++index) {
+        Texts running;
+        if (attempt([&] { running = ask_procedure_duty(options.socket, names[index], FindProcedures{}).running; })) lock_.reset();
+        if (index == 1 && std::ranges::count(running, cluster_journal) > 0)
+            throw Stop{exit_refused, "a command on " + names[1] + " is changing the pair. Try again when it has ended"};
+    }
+    for (std::size_t index = 0; index < 2; ++index)
+        nodes[index] = std::make_shared<DaemonMachine>(options, names[index], stores_journals());
+}
+
+void offer_cluster_actions(Performer& performer, Options const& options) {
+    performer.offer<QueryDaemon>([options](auto const& action) { return Daemon(options.socket).get(action.path); });
+    performer.offer<PushFiles>([options](auto const& action) {
+        Options quiet = options;
+        quiet.json = quiet.silent = true;
+        push_files(quiet, {.name = action.set, .from = action.from, .yes = true});
+    });
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,10 @@
+// The duty "procedure" carries the actions of a procedure to this node, and reports a journal whose runner is gone.
+#pragma once
+
+#include "clusterd/programs/worker/duties/duty.hpp"
+
+namespace clusterd {
+
+std::unique_ptr<Duty> make_procedure_duty(DutyContext const& context, DutyPost& post);
+
+}  // namespace clusterd
