@@ -37,6 +37,7 @@ struct Finding {
     Place place;
     Level level = Level::note;
     std::string message;
+    bool describes_vote = false;
     auto operator<=>(Finding const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 misreads the comparison.
 };
 

@@ -131,7 +131,7 @@ Imported Draft::finish() {
     for (NodeAddresses const& node : nodes) cluster.children.push_back(node_element(node));
     ThirdVote const vote = add_quorum(cluster);
     std::string const promise = "Third vote: " + std::string(third_vote_name(vote)) + ". " + std::string(promise_of(vote));
-    report(whole_file(), Level::note, promise);
+    findings_.insert({whole_file(), Level::note, promise, true});
     cluster.children.insert(cluster.children.end(), fences.begin(), fences.end());
     if (!options_.without_groups) cluster.children.insert(cluster.children.end(), groups.begin(), groups.end());
     remove_remaining_secrets(cluster);

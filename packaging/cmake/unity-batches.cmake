@@ -12,6 +12,7 @@ unity_batch(clusterd/platform/net neighbours routes)
 unity_batch(clusterd/programs/clusterctl commands/check_verb text/concerns commands/fence_verb commands/new_quorum_disk
             commands/rehearse_verb client/remote_request commands/show_verb text/status_text)
 unity_batch(clusterd/programs/clusterctl commands/mirror_verb)
+unity_batch(clusterd/programs/clusterctl setup/survey_codec)
 unity_batch(clusterd/programs/clusterctl cli/failure cli/habits commands/input_file cli/name_advice
             commands/node_report text/output commands/report_verb text/status_of_one
             commands/tar_archive cli/usage)

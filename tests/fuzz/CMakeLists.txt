@@ -14,8 +14,8 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
-      clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/setup/join_cipher clusterd/programs/clusterctl/setup/messages
-      clusterd/programs/clusterctl/cutover/pacemaker_state clusterd/programs/clusterctl/cutover/record clusterd/programs/clusterctl/databases/database_type
+      clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/procedures/join_cipher clusterd/programs/clusterctl/procedures/messages
+      clusterd/programs/clusterctl/databases/database_type
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
@@ -32,7 +32,7 @@ if(CLUSTERD_CORE_ONLY)
   list(APPEND sources ${file_copying})
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
-  target_link_libraries(parsers PUBLIC config diagnosis PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
+  target_link_libraries(parsers PUBLIC operations PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
   target_link_libraries(parsers INTERFACE connections agenthost files machine)
@@ -42,7 +42,7 @@ endif()
 if(CLUSTERD_FUZZ)
   add_custom_target(fuzz)
   # The core gets no coverage counters: it parses nothing, and they would slow the simulator down.
-  foreach(target config wire diagnosis parsers)
+  foreach(target config wire diagnosis operations parsers)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer-no-link)
   endforeach()
 endif()

@@ -1,9 +1,11 @@
-// Any bytes as a line between `clusterctl setup` and its helper, and as a value of setup's options. An accepted message must
-// survive being written and read again, and nothing may be opened without the join code.
-#include "clusterd/programs/clusterctl/cutover/pacemaker_state.hpp"
+// Any bytes as a line between `clusterctl setup` and its helper, as a journal, and as a value of setup's options. An accepted
+// message must survive being written and read again, and nothing may be opened without the join code.
+#include "clusterd/operations/procedures/cutover/pacemaker_state.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/programs/clusterctl/procedures/join_cipher.hpp"
+#include "clusterd/programs/clusterctl/procedures/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
-#include "clusterd/programs/clusterctl/setup/join_cipher.hpp"
-#include "clusterd/programs/clusterctl/setup/messages.hpp"
+#include "clusterd/wire/actions/setup/stored_plan.hpp"
 
 #include <cstdlib>
 
@@ -12,6 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     std::string const line(reinterpret_cast<char const*>(data), size);
     if (auto const request = parse_request_line(line); request && !parse_request_line(request_line(*request))) std::abort();
     if (auto const response = parse_response_line(line); response && !parse_response_line(response_line(*response))) std::abort();
+    ProcedureJournal journal;
+    if (!failure_from([&] { journal = parse_journal(line); }) && pack(parse_journal(pack(journal))) != pack(journal)) std::abort();
+    failure_from([&] { unpack<StoredSetup>(line); });
     static_cast<void>(parse_witness_output(line));
     static_cast<void>(parse_drill_output(line));
     static_cast<void>(parse_pacemaker_state(line));

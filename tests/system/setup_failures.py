@@ -6,7 +6,7 @@ import signal
 from package import ANOTHER, CLIENT, QUORUM
 from probe import expect
 from setup_world import QUICK, THIRD, Terminal
-from tools import run
+from tools import run, wait_for
 
 WITH_DISK = [*QUICK, "--quorum-disk", QUORUM]
 
@@ -117,4 +117,53 @@ def lost_connection(world):
             expect("beta cannot be reached" in terminal.finish(1), "a note about beta", "none")
 
 
-SCENARIOS = [refusals, failed_test, failed_witness, closed_witness_port, interruptions, lost_connection]
+def service_on_the_peer(world):
+    """The command is typed on the machine that does not run the service."""
+    world["alpha"].systemctl("stop", "nginx")
+    world["beta"].write("/etc/nginx/conf.d/site.conf", "# beta's\n")
+    world.setup([*WITH_DISK, "--no-test"])
+    expect(world["beta"].pids("nginx") and not world["alpha"].pids("nginx"), "nginx to stay on beta", "a move")
+    for node in world.pair():
+        node.run(["test", "-e", "/etc/nginx/conf.d/site.conf"])
+    fails(world, WITH_DISK, 0, "already set up")
+    world.start_again()
+    for node in world.pair():
+        node.run(["rm", "/etc/nginx/conf.d/site.conf"])
+
+
+def power_cuts(world):
+    """No machine comes back as a node by itself, and the same command makes the pair."""
+    alpha, beta = world.pair()
+    for victims in ([alpha, beta], [beta]):
+        terminal = Terminal(alpha, WITH_DISK)
+        terminal.wait("Testing a failover")
+        for node in victims:
+            node.power_cut()
+        for node in victims:
+            node.boot()
+        terminal.finish(-signal.SIGKILL if alpha in victims else 1)
+        expect("did not finish" in world.setup(["clusterctl", "status"], 3, on="beta"), "advice from status", "none")
+        fails(world, [*WITH_DISK, "--dry-run"], 5, "has not finished")
+        fails(world, [*WITH_DISK, "--no-test"], 0, "All changes were undone", "is running")
+        world.start_again()
+
+
+def killed_helpers(world):
+    """The daemons stop although nobody is left to undo anything."""
+    terminal = Terminal(world["alpha"], WITH_DISK)
+    terminal.wait("Testing a failover")
+    victims = [(node, pid) for node in world.pair()
+               for pid in node.run(["pgrep", "-f", "^[^ ]*clusterctl (--)?setup"]).stdout.split()]
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        for node, pid in victims:
+            node.run(["kill", f"-{number.value}", pid], check=False)
+    terminal.process.send_signal(signal.SIGCONT)
+    terminal.finish(-signal.SIGKILL)
+    for node in world.pair():
+        wait_for("clusterd to stop", lambda node=node: not node.pids("clusterd"), limit=120, every=1)
+    fails(world, [*WITH_DISK, "--no-test"], 0, "All changes were undone", "is running")
+    world.start_again()
+
+
+SCENARIOS = [refusals, failed_test, failed_witness, closed_witness_port, interruptions, lost_connection, power_cuts,
+             killed_helpers, service_on_the_peer]

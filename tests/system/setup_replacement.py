@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 
 from containers import served_all_along
 from machine import Machine
@@ -138,14 +139,23 @@ def replace_with_witness(world):
 
 
 def replace_with_etcd(world):
-    """The first day's command on the survivor. Because of `failback`, beta is paused until it is ready."""
+    """The first day's command on the survivor, killed once. Because of `failback`, beta is paused until it is ready."""
     command = [*QUICK, *start_etcd(world), "--name", "replaced", "--no-test"]
     world.setup(command)
     apply_change(world, "</cluster>",
                  '<group name="spare" preferred="beta" failback="immediate"><dummy name="idle"/></group></cluster>')
     lose(world, "beta")
     with unnoticed(world):
-        expect("Keep beta paused" in world.setup(command), "a pause", "none")
+        alpha = world["alpha"]
+        terminal = Terminal(alpha, command)
+        terminal.wait("Keep beta paused")
+        terminal.wait("Rotating the key")
+        alpha.signal(alpha.run(["pgrep", "-xf", " ".join(command)]).stdout.strip(), signal.SIGKILL)
+        terminal.finish(-signal.SIGKILL)
+        wait_for("the finding", lambda: "replace-node beta" in str(alpha.status()), limit=90, every=1)
+        show(alpha.run(["clusterctl", "status"], check=False).stdout)
+        expect("continues now" in world.setup(command), "the remaining steps", "none")
+        wait_for("the finding to end", lambda: "did not finish" not in str(alpha.status()), limit=60, every=1)
     takes_over(world)
     world.start_again()
     world["gamma"].systemctl("stop", "member0", "member1", "member2")

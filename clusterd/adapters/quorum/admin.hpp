@@ -10,6 +10,7 @@
 #include <array>
 #include <optional>
 #include <string>
+#include <functional>
 
 namespace clusterd {
 
@@ -19,6 +20,7 @@ struct InitRequest {
     std::string force;          // the same path once more; empty: refuse what carries data
     std::optional<Uuid> uuid;   // to replace a disk of this cluster; else one is drawn: a new cluster's
     WitnessSpec access;         // where the path is a witness's URL
+    std::function<void(DiskHeader const&)> before_writing = {};
 };
 struct InitReport {
     DiskHeader header;

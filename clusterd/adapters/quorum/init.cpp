@@ -116,6 +116,7 @@ DiskHeader new_header(InitRequest const& request, std::uint64_t bytes) {
     header.disk = request.uuid ? header.disk | replaces_bit : header.disk & ~replaces_bit;
     header.geometry = geometry_for(bytes);
     header.created_wall_ms = std::int64_t{::time(nullptr)} * 1000;
+    if (request.before_writing) request.before_writing(header);
     return header;
 }
 

@@ -23,10 +23,6 @@ std::string pack(Value const& value);
 template <class Value>
 Value unpack(std::string_view json);
 
-// A file may hold any bytes, but JSON may not.
-std::string encode_content(std::string const& bytes);
-std::string decode_content(std::string const& text);
-
 struct PackedAction {
     std::string name = {}, body = {};
 };

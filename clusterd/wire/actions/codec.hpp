@@ -1,4 +1,4 @@
-// Defines pack() and unpack(). It is slow to compile, so only the files that list messages include it.
+// Defines pack() and unpack(). Only the files that list messages include it, and their unity batch must not use other messages.
 #pragma once
 
 #include "clusterd/wire/actions/call.hpp"
@@ -13,6 +13,9 @@
     CLUSTERD_PACKABLE(Type)
 
 namespace clusterd::procedures {
+
+BOOST_DESCRIBE_STRUCT(PackedAction, (), (name, body))
+BOOST_DESCRIBE_STRUCT(ActionCall, (), (action, journal, order))
 
 boost::json::value parse_packed(std::string_view json);
 

@@ -42,7 +42,8 @@ int survives(World& world, std::vector<Accident> const& accidents) {
     std::string const before = world.state();
     bool const succeeded = world.play(accidents);
     int const moments = world.moments();
-    if (!world.is_complete() && !world.has_journal()) {
+    bool const witness_knows = world.witness && !world.box(2).stored_journal.empty();
+    if (!world.is_complete() && !world.has_journal() && !witness_knows) {
         EXPECT_FALSE(succeeded);
         EXPECT_EQ(world.state(), before);
     }

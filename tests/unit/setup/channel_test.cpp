@@ -1,7 +1,8 @@
 // The messages between setup and its helpers, and the encryption of `clusterctl join`.
-#include "clusterd/programs/clusterctl/setup/channel.hpp"
+#include "clusterd/programs/clusterctl/procedures/channel.hpp"
 
-#include "clusterd/programs/clusterctl/setup/messages.hpp"
+#include "clusterd/programs/clusterctl/procedures/messages.hpp"
+#include "clusterd/wire/actions/setup/machine.hpp"
 #include "tests/unit/setup/sample_machines.hpp"
 
 #include <sys/socket.h>
@@ -21,12 +22,13 @@ struct CipherPair {
 };
 
 TEST(SetupChannel, AMessageIsOneLineWhateverItContains) {
-    Request const request{.action = Action::write_file, .target = "a b", .content = "one\n\"two\" $(x)\n", .flag = true, .id = 7};
-    std::string const line = request_line(request);
+    std::string bytes;
+    for (int byte = 0; byte < 256; ++byte) bytes += static_cast<char>(byte);
+    std::string const line = request_line({7, ActionCall{packed(InstallFile{"a b", {bytes}})}});
     EXPECT_EQ(line.find('\n'), std::string::npos);
-    EXPECT_EQ(parse_request_line(line)->content, request.content);
-    auto const response = parse_response_line(response_line({.facts = sample_machines()[1]}));
-    EXPECT_EQ(response->facts->units.at(0).ports.at(1).port, 80);
+    EXPECT_EQ(unpack<InstallFile>(parse_request_line(line)->call->action.body).content.bytes, bytes);
+    auto const response = parse_response_line(response_line({.text = pack(sample_machines()[1])}));
+    EXPECT_EQ(unpack<MachineFacts>(response->text).units.at(0).ports.at(1).port, 80);
     EXPECT_THAT(error_text(parse_request_line(std::string(longest_setup_line + 1, ' '))), testing::HasSubstr("16 MiB"));
 }
 

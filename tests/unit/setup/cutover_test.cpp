@@ -1,11 +1,11 @@
 // The pure parts of a cut-over. tests/system/cutover runs the command.
-#include "clusterd/programs/clusterctl/cutover/pacemaker_state.hpp"
-#include "clusterd/programs/clusterctl/cutover/stages.hpp"
+#include "clusterd/operations/procedures/cutover/pacemaker_state.hpp"
+#include "clusterd/operations/procedures/cutover/stages.hpp"
 #include "config/parse.hpp"
 
 #include <gtest/gtest.h>
 
-namespace clusterd::tool::setup {
+namespace clusterd::procedures {
 namespace {
 
 constexpr char const* cutover_sample = R"(<cluster name="shop">
@@ -58,4 +58,4 @@ TEST(CutoverState, ARecordNeedsBothNodes) {
 }
 
 }  // namespace
-}  // namespace clusterd::tool::setup
+}  // namespace clusterd::procedures

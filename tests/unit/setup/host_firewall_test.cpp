@@ -1,9 +1,9 @@
 // The choice of the firewalld zone that gets setup's rules.
-#include "clusterd/programs/clusterctl/setup/host_firewall.hpp"
+#include "clusterd/adapters/actions/setup/host_firewall.hpp"
 
 #include <gtest/gtest.h>
 
-namespace clusterd::tool::setup {
+namespace clusterd::procedures {
 
 TEST(FirewalldZone, SourceComesBeforeInterface) {
     constexpr std::string_view zones =
@@ -15,4 +15,4 @@ TEST(FirewalldZone, SourceComesBeforeInterface) {
     EXPECT_EQ(firewalld_zone_of("", "10.0.0.12", "eth0"), "");
 }
 
-}  // namespace clusterd::tool::setup
+}  // namespace clusterd::procedures

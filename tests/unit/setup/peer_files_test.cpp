@@ -1,10 +1,11 @@
 // What setup and replace-node do to the files of the other machine.
+#include "clusterd/adapters/actions/journal_file.hpp"
+#include "clusterd/adapters/actions/setup/file_rights.hpp"
+#include "clusterd/adapters/actions/setup/offers.hpp"
+#include "clusterd/adapters/actions/setup/saved_tree.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
-#include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/programs/clusterctl/setup/changes.hpp"
-#include "clusterd/programs/clusterctl/setup/file_rights.hpp"
-#include "clusterd/programs/clusterctl/setup/saved_tree.hpp"
+#include "clusterd/wire/actions/setup/machine.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +14,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace clusterd::tool::setup {
+namespace clusterd::procedures {
 namespace {
 
 class PeerFiles : public testing::Test {
@@ -34,17 +35,15 @@ protected:
 
 TEST_F(PeerFiles, TheUndoTakesBackTheCopyAndKeepsEdits) {
     put({"/replaced", "/edited", "/added"}, "copied");
-    auto const arriving = machine::propose_files({.sets = {{.path = tree}}}).files;
+    auto const arriving = to_json(machine::propose_files({.sets = {{.path = tree}}}));
     std::filesystem::remove(tree + "/added");
     put({"/replaced", "/edited", "/removed"}, "own");
-    {
-        SavedTree saved(tree, arriving, base);
-        saved.save();
-        put({"/replaced", "/added"}, "copied");
-        std::filesystem::remove(tree + "/removed");
-        put({"/edited", "/created"}, "edit");
-        EXPECT_THROW(saved.restore(), Stop);
-    }
+    std::string const saved = save_tree(tree, arriving, base + "/journal");
+    put({"/replaced", "/added"}, "copied");
+    std::filesystem::remove(tree + "/removed");
+    put({"/edited", "/created"}, "edit");
+    EXPECT_NE(restore_tree(tree, saved, base), "");
+    EXPECT_EQ(restore_tree(tree, saved, base), "");
     for (char const* const name : {"/replaced", "/removed"}) EXPECT_EQ(machine::text_of_file(tree + name), "own");
     for (char const* const name : {"/edited", "/created"}) EXPECT_EQ(machine::text_of_file(tree + name), "edit");
     EXPECT_FALSE(std::filesystem::exists(tree + "/added"));
@@ -60,10 +59,19 @@ TEST_F(PeerFiles, ASecretAndItsDirectoryKeepTheirOwnersAndModes) {
     std::filesystem::permissions(tree, std::filesystem::perms{0710});
     auto const rights = rights_along(key);
     std::filesystem::remove_all(tree);
-    EXPECT_TRUE(Changes().install_file(key, "secret", true, rights).empty());
+    Performer performer(journal_files(base + "/journal"));
+    offer_file_actions(performer, base);
+    auto const install = [&](FileContent const& content) {
+        return unpack<Texts>(performer.perform({packed(InstallFile{key, content, true}), setup_journal}));
+    };
+    EXPECT_TRUE(install({"secret", true, rights}).empty());
     EXPECT_EQ(machine::output_of({"stat", "-c", "%u %g %a", tree, key}), "0 0 710\n1 2 640\n");
-    EXPECT_EQ(Changes().install_file(key, "other", true, {key, "no-such-user", "root", "384"}).size(), 1U);
+    EXPECT_EQ(install({"other", true, {key, "no-such-user", "root", "384"}}).size(), 1U);
+    EXPECT_EQ(machine::output_of({"stat", "-c", "%a", base + "/journal/setup.json"}), "600\n");
+    EXPECT_EQ(machine::text_of_file(base + "/journal/setup.json").find("secret"), std::string::npos);
+    performer.abandon();
+    EXPECT_TRUE(std::filesystem::is_empty(base));
 }
 
 }  // namespace
-}  // namespace clusterd::tool::setup
+}  // namespace clusterd::procedures

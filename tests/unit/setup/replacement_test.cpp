@@ -1,5 +1,4 @@
 // When a node may be replaced, and which files and programs the new machine needs.
-#include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement_rules.hpp"
 #include "config/credential_files.hpp"
 #include "config/file_sets.hpp"
@@ -77,12 +76,6 @@ TEST(Replacement, TheNewMachineMustBeBlankAndHaveTheNodesIdentity) {
     EXPECT_THAT(error_text(check_new_machine(beta, {"beta", {{"10.0.1.12"}}}, alpha)), HasSubstr("lacks the address 10.0.1.12"));
     beta.cluster_remnant = "/var/lib/clusterd";
     EXPECT_THAT(error_text(check_new_machine(beta, node, alpha)), HasSubstr("not blank"));
-}
-
-TEST(Replacement, BinaryFilesSurviveTheConnection) {
-    for (std::string const& bytes : {std::string(), std::string("\0\xff\n", 3)})
-        EXPECT_EQ(*decode_content(encode_content(bytes)), bytes);
-    for (char const* const text : {"a", "abc", "zz"}) EXPECT_FALSE(decode_content(text)) << text;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <unistd.h>
 
 namespace clusterd::tool {
 
@@ -18,6 +19,8 @@ Stop unreachable(std::string const& socket, int error) {
                 fmt::format("permission denied on {}: you need to be in group clusterd for read-only access. To operate the cluster, you need to be root or in group clusterd-admin. Run 'sudo adduser NAME GROUP', then log in again", socket)};
     }
     if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
+    if (socket == Options().socket && ::access("/var/lib/clusterd-procedures/setup.json", F_OK) == 0)
+        return {exit_no_daemon, "clusterd is not running, and 'clusterctl setup' or 'replace-node' did not finish on this machine. Unless that command is still at work, run it again"};
     return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,
                                         error == 0 ? "it closed the connection" : std::strerror(error))};
 }

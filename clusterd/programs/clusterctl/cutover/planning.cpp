@@ -1,7 +1,7 @@
-// Reads the old manager on both nodes, tests the machines, and prints the plan. See cutover.hpp.
+// Reads the old manager on both nodes, tests the machines, and prints the plan. See command.hpp.
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/cutover/cutover.hpp"
-#include "clusterd/programs/clusterctl/cutover/node_actions.hpp"
+#include "clusterd/operations/procedures/machine_steps.hpp"
+#include "clusterd/programs/clusterctl/cutover/command.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
@@ -28,11 +28,11 @@ RecordedNode inspect_old_manager(OldManager const& old, Machine& machine) {
     return node;
 }
 
-void print_findings_of_import(Cutover const& cutover, importing::Level level) {
+void print_findings_of_import(CutoverSession const& cutover, importing::Level level) {
     std::set<std::pair<int, std::string>> printed;
     for (importing::Finding const& finding : cutover.imported.findings) {
         // The plan describes the third vote.
-        if (finding.level != level || finding.message.starts_with("Third vote:")) continue;
+        if (finding.level != level || finding.describes_vote) continue;
         // The files of both nodes often have the same line.
         if (!printed.emplace(finding.place.line, finding.message).second) continue;
         std::string const line = finding.place.line > 0 ? fmt::format(", line {}", finding.place.line) : "";
@@ -43,7 +43,7 @@ void print_findings_of_import(Cutover const& cutover, importing::Level level) {
 }
 
 // The links and the witness are placeholders. compose_configuration() replaces them.
-void translate_old_configuration(Cutover& cutover) {
+void translate_old_configuration(CutoverSession& cutover) {
     Session const& session = cutover.session;
     importing::ImportOptions options;
     options.nodes = {{session.plan.nodes[0], {"192.0.2.251"}}, {session.plan.nodes[1], {"192.0.2.252"}}};
@@ -59,7 +59,7 @@ void translate_old_configuration(Cutover& cutover) {
         throw Stop{exit_refused, cutover.old->name() + " has no resource that clusterd could take over"};
 }
 
-void require_third_vote(Cutover& cutover) {
+void require_third_vote(CutoverSession& cutover) {
     if (cutover.imported_vote || cutover.session.answers.vote() != ThirdVote::none) return;
     ask_for_vote(cutover.session);
     Answers complete = cutover.session.answers;
@@ -69,7 +69,7 @@ void require_third_vote(Cutover& cutover) {
 }
 
 // Neither a link nor setup's own connection may use an address that moves.
-void set_virtual_addresses_aside(Cutover& cutover) {
+void set_virtual_addresses_aside(CutoverSession& cutover) {
     Session& session = cutover.session;
     std::string const peer = resolve_host(host_without_user(session.answers.peer));
     for (ResourceSpec const& resource : in_start_order(cutover.spec, names_of_groups(cutover.spec)))
@@ -82,7 +82,7 @@ void set_virtual_addresses_aside(Cutover& cutover) {
 }
 
 // A resource that the import has renamed or omitted could belong to any group.
-bool may_be_running(Cutover const& cutover, GroupSpec const& group) {
+bool may_be_running(CutoverSession const& cutover, GroupSpec const& group) {
     GroupNames others = names_of_groups(cutover.spec);
     others.erase(group.name);
     std::vector<ResourceSpec> const elsewhere = in_start_order(cutover.spec, others);
@@ -91,7 +91,7 @@ bool may_be_running(Cutover const& cutover, GroupSpec const& group) {
     });
 }
 
-void print_groups_of_cutover(Cutover const& cutover) {
+void print_groups_of_cutover(CutoverSession const& cutover) {
     GroupOwners const owners = old_owners(cutover);
     for (GroupSpec const& group : cutover.spec.groups) {
         std::vector<std::string> names;
@@ -102,10 +102,10 @@ void print_groups_of_cutover(Cutover const& cutover) {
     }
 }
 
-void print_cutover_plan(Cutover const& cutover) {
+void print_cutover_plan(CutoverSession& cutover) {
     Session const& session = cutover.session;
     Dialog const& dialog = session.dialog;
-    std::string const old = cutover.old->name();
+
     dialog.print("\n");
     for (PlanRow const& row : describe_plan(session.plan)) {
         if (row.label == "Group")
@@ -114,20 +114,7 @@ void print_cutover_plan(Cutover const& cutover) {
             dialog.say(row.text, fmt::format("{:<12}", row.label));
     }
     dialog.print("\nSetup will make these changes:\n");
-    Answers untested = session.answers;
-    untested.skip_test = true;
-    std::vector<std::string> changes = describe_changes(session.plan, untested, session.facts);
-    changes.push_back("Stop and disable " + old + " on both nodes, and block its start. Its configuration stays.");
-    if (cutover.record.stops_itself)
-        changes.push_back("Start the groups under clusterd. With this configuration, " + old +
-                          " must first stop all resources itself, so CLIENTS WAIT FOR SEVERAL SECONDS.");
-    else
-        changes.push_back(std::string("Take each group over on its present node.") +
-                          (cutover.record.manager == "pacemaker" ? " Its resources restart once." : ""));
-    if (!session.answers.skip_test) changes.emplace_back("Test a move of each group to the other node and back.");
-    int number = 0;
-    for (std::string const& change : changes) dialog.say(change, fmt::format("  {}. ", ++number));
-    dialog.print("\n");
+    session.list(changes_of(cutover_procedure(cutover)));
     for (std::string const& warning : session.plan.warnings) dialog.say(warning, "Warning: ", Tone::warn);
     print_findings_of_import(cutover, importing::Level::note);
     print_findings_of_import(cutover, importing::Level::differs);
@@ -135,28 +122,16 @@ void print_cutover_plan(Cutover const& cutover) {
     dialog.print("\n");
 }
 
-}  // namespace
-
-GroupOwners old_owners(Cutover const& cutover) {
-    GroupOwners owners;
-    std::vector<OldResource> const& running = cutover.record.resources;
-    for (GroupSpec const& group : cutover.spec.groups)
-        for (OldResource const& old : running) {
-            bool const marks_owner = old.promoted || std::ranges::count(running, old.name, &OldResource::name) == 1;
-            if (marks_owner && std::ranges::count(group.resources, old.name, &ResourceSpec::name) > 0)
-                owners[group.name] = old.node;
-        }
-    return owners;
-}
-
-void compose_configuration(Cutover& cutover) {
+void compose_configuration(CutoverSession& cutover) {
     Session const& session = cutover.session;
     cutover.record.configuration = merged_configuration(configuration_of(session.plan), cutover.imported.xml, cutover.imported_vote,
                                                         session.answers.shares_data == "yes");
     cutover.spec = checked_spec(cutover.record.configuration);
 }
 
-void plan_cutover(Cutover& cutover) {
+}  // namespace
+
+void plan_cutover(CutoverSession& cutover) {
     Session& session = cutover.session;
     Plan& plan = session.plan;
     session.step = "read the configuration of " + cutover.old->name();
@@ -181,9 +156,13 @@ void plan_cutover(Cutover& cutover) {
     session.step = "check the configuration";
     compose_configuration(cutover);
     plan.shares_data = !std::ranges::all_of(cutover.spec.groups, fails_over_on_gateway);
-    cutover.record.nodes[0].host =
-        session.answers.peer.substr(0, session.answers.peer.find('@') + 1) + plan.links.back().ends[0].address;
-    cutover.record.nodes[1].host = session.answers.peer;
+    order_pair(session);
+    session.order.configuration = [&cutover] {
+        cutover.session.plan.vote_target = cutover.order.place.path;
+        compose_configuration(cutover);
+        return with_only_groups(cutover.record.configuration, {});
+    };
+    for (std::size_t node = 0; node < 2; ++node) cutover.record.nodes[node].host = session.order.stored.hosts[node];
     session.step.clear();
     print_cutover_plan(cutover);
 }

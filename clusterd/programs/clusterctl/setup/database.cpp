@@ -21,8 +21,7 @@ void survey_database(Session& session) {
     session.step = "check the database";
     auto const machine_called = [&](std::string const& node) -> Machine& { return *session.nodes[node == plan.nodes[0] ? 0 : 1]; };
     auto const ask = [&](std::string const& node, DatabaseRequest const& request) {
-        return read_database_reply(
-            node, machine_called(node).call({.action = Action::find_databases, .content = database_json(request)}).text);
+        return read_database_reply(node, machine_called(node).perform(SurveyDatabases{database_json(request)}));
     };
     AdoptionWish wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
     std::optional<AdoptionPlan> const adoption = survey_databases(wish, plan.nodes, ask);

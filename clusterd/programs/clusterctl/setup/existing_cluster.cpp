@@ -17,7 +17,7 @@ namespace {
 
 bool daemon_responds(Machine& machine) {
     try {
-        read_node_status(machine);
+        machine.status();
         return true;
     } catch (Stop const& stop) {
         if (stop.code == exit_interrupted || machine.is_lost()) throw;
@@ -25,15 +25,8 @@ bool daemon_responds(Machine& machine) {
     }
 }
 
-// The first day's command does so when it is typed on the second machine.
-bool peer_names_this_machine(Session const& session) {
-    std::string const host = host_without_user(session.answers.peer);
-    return host == session.facts[0].name ||
-           std::ranges::count(session.facts[0].addresses, resolve_host(host), &OwnAddress::address) > 0;
-}
-
 void set_host_of_peer(Answers& answers, std::string const& host) {
-    answers.peer = answers.peer.substr(0, answers.peer.find('@') + 1) + host;
+    answers.peer = host_like_the_peer(answers, host);
 }
 
 // Only the virtual address can then lead to the survivor.
@@ -66,7 +59,7 @@ bool finds_blank_peer(Session& session, RunningCluster const& cluster) {
 
 // The cluster may have been changed since the first day.
 void begin_replacement(Session& session, Spec const& spec) {
-    session.nodes[1]->call({.action = Action::lock});
+    session.nodes[1]->perform(LockMachine{});
     session.replaces_node = true;
     auto const differences = differences_from(spec, session.answers, resolve_host(host_without_user(session.answers.witness)));
     if (!differences.empty())
@@ -89,19 +82,21 @@ bool is_other_node(Session& session, Spec const& spec) {
 
 }  // namespace
 
-Status read_node_status(Machine& machine) {
-    return value_or_stop(parse_status(machine.call({.action = Action::query_daemon, .target = "/v1/status"}).text));
+bool peer_names_this_machine(Session const& session) {
+    std::string const host = host_without_user(session.answers.peer);
+    return host == session.facts[0].name ||
+           std::ranges::count(session.facts[0].addresses, resolve_host(host), &OwnAddress::address) > 0;
 }
 
 RunningCluster read_running_cluster(Machine& machine) {
-    std::string xml = machine.call({.action = Action::query_daemon, .target = "/v1/config"}).text;
+    std::string xml = machine.configuration();
     ParseResult result = parse_config(xml, "the active configuration", Standing::counts);
     if (!result.spec) throw Stop{exit_failed, "the active configuration cannot be read. Run 'clusterctl show config'"};
-    return {std::move(xml), std::move(*result.spec), std::move(result.telling), read_node_status(machine)};
+    return {std::move(xml), std::move(*result.spec), std::move(result.telling), machine.status()};
 }
 
 void find_surviving_peer(Session& session) {
-    if (peer_names_this_machine(session)) reach_holder_of_virtual_address(session);
+    if (!session.nodes[1] && peer_names_this_machine(session)) reach_holder_of_virtual_address(session);
     if (!session.nodes[1]) connect_to_peer(session);
     if (session.facts[1].cluster_remnant.empty() || !daemon_responds(*session.nodes[1])) return;
     begin_replacement(session, read_running_cluster(*session.nodes[1]).spec);

@@ -2,11 +2,14 @@
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/wire/actions/setup/daemon.hpp"
 
 #include <string>
 #include <vector>
 
 namespace clusterd::tool::setup {
+
+using namespace procedures;
 
 struct OwnAddress {
     std::string interface;

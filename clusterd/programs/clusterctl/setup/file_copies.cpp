@@ -1,9 +1,7 @@
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 
 #include "clusterd/platform/machine/proposal.hpp"
-#include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
-#include "clusterd/programs/clusterctl/setup/saved_tree.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/file_sets.hpp"
@@ -14,29 +12,11 @@ namespace clusterd::tool::setup {
 namespace {
 
 machine::Proposal proposal_of(Machine& node, machine::ProposalOrder const& order) {
-    return value_or_stop(
-        machine::from_json<machine::Proposal>(node.call({.action = Action::find_files, .content = to_json(order)}).text));
+    return value_or_stop(machine::from_json<machine::Proposal>(node.perform(ProposeFiles{to_json(order)})));
 }
 
 void append_texts(std::vector<std::string>& list, std::vector<std::string> const& more) {
     list.insert(list.end(), more.begin(), more.end());
-}
-
-// The sets in which the first copy changes something.
-std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {
-    std::vector<std::string> paths = copy.replaced;
-    append_texts(paths, copy.added);
-    append_texts(paths, copy.removed);
-    std::vector<FilesSpec> sets;
-    for (FilesSpec const& set : copy.sets)
-        if (std::ranges::any_of(paths, [&](std::string const& path) { return covers(set, path); })) sets.push_back(set);
-    return sets;
-}
-
-void save_set_on_peer(Session& session, FilesSpec const& set) {
-    session.step = "save the service's files";
-    machine::Proposal const arriving = proposal_of(*session.nodes[0], {.sets = {{.path = set.path}}});
-    session.nodes[1]->call({.action = Action::save_files, .target = set.path, .content = to_json(arriving)});
 }
 
 }  // namespace
@@ -66,28 +46,14 @@ void plan_file_copies(Session& session) {
     }
 }
 
-void save_peer_files(Session& session) {
-    for (FilesSpec const& set : unequal_sets(session.plan.copy)) save_set_on_peer(session, set);
-}
-
-void make_first_copy(Session& session) {
-    for (FilesSpec const& set : unequal_sets(session.plan.copy)) {
-        // The push also replaces what was edited on the peer while the pair started.
-        save_set_on_peer(session, set);
-        session.step = "copy the service's files";
-        session.dialog.say("Copying " + set.path + " to " + session.plan.nodes[1]);
-        run_clusterctl({"files", "push", set.name, "--from", session.plan.nodes[0], "--yes"});
-    }
-}
-
-std::string find_service_files(std::string const& json) {
-    return to_json(machine::propose_files(value_or_stop(machine::from_json<machine::ProposalOrder>(json))));
-}
-
-void Changes::save_files(std::string const& path, std::string const& arriving) {
-    auto const saved = std::make_shared<SavedTree>(path, value_or_stop(machine::from_json<machine::Proposal>(arriving)).files);
-    saved->save();
-    undo_steps_.emplace_back([saved] { saved->restore(); });
+std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {
+    std::vector<std::string> paths = copy.replaced;
+    append_texts(paths, copy.added);
+    append_texts(paths, copy.removed);
+    std::vector<FilesSpec> sets;
+    for (FilesSpec const& set : copy.sets)
+        if (std::ranges::any_of(paths, [&](std::string const& path) { return covers(set, path); })) sets.push_back(set);
+    return sets;
 }
 
 }  // namespace clusterd::tool::setup

@@ -1,4 +1,4 @@
-// The steps of setup that keep the service's configuration equal on both nodes. All of them throw Stop if they fail.
+// Plans the <files> elements that keep the service's configuration equal on both nodes. Failures are thrown as Stop.
 #pragma once
 
 #include "clusterd/programs/clusterctl/setup/session.hpp"
@@ -9,12 +9,7 @@ machine::FirstCopy plan_copy_between(Machine& from, Machine& to, machine::Propos
                                      std::vector<FilesSpec> const& existing);
 // Sets Plan::copy, and changes nothing.
 void plan_file_copies(Session& session);
-// Before clusterd starts: lets the peer restore its files if setup is undone.
-void save_peer_files(Session& session);
-// After clusterd has started.
-void make_first_copy(Session& session);
-
-// The helper's side. It takes a machine::ProposalOrder, and returns a machine::Proposal.
-std::string find_service_files(std::string const& json);
+// The sets in which the first copy changes something.
+std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy);
 
 }  // namespace clusterd::tool::setup

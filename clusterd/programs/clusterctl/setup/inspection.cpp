@@ -1,6 +1,8 @@
 // See inspection.hpp.
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 
+#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/adapters/actions/setup/offers.hpp"
 #include "clusterd/adapters/quorum/signatures.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/netlink.hpp"
@@ -8,7 +10,6 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/programs/clusterctl/setup/unit_inspection.hpp"
 #include "clusterd/revision.hpp"
@@ -130,11 +131,6 @@ MachineFacts inspect_machine(std::vector<std::string> const& units, std::vector<
     facts.key_id = id_of_key();
     facts.cluster_remnant = find_cluster_remnant();
     return facts;
-}
-
-bool has_cluster_state() {
-    auto const entries = unit_files::entries_of_directory(state_directory);
-    return std::any_of(entries.begin(), entries.end(), [](auto const& entry) { return entry.filename() != "lost+found"; });
 }
 
 Delays measure_machine_delays() {

@@ -5,12 +5,7 @@
 
 namespace clusterd::tool::setup {
 
-inline constexpr char const* key_path = "/etc/clusterd/key";
-inline constexpr char const* state_directory = "/var/lib/clusterd";
-
 MachineFacts inspect_machine(std::vector<std::string> const& units, std::vector<std::string> const& users);
-
-bool has_cluster_state();
 
 // Sets `disk_sync` and `scheduling`.
 Delays measure_machine_delays();

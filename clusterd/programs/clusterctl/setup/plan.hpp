@@ -1,6 +1,7 @@
 // The plan for a new pair, and the rules that derive it from the user's answers and the facts about both machines. Pure.
 #pragma once
 
+#include "clusterd/operations/procedures/setup/new_pair.hpp"
 #include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/programs/clusterctl/setup/facts.hpp"
@@ -9,21 +10,12 @@
 
 namespace clusterd::tool::setup {
 
-inline constexpr int link_port = 7780;
-inline constexpr char const* configuration_directory = "/etc/clusterd/";
-
-// In every array of two, the machine on which setup runs comes first.
+// In every array of two, the machine on which setup runs comes first, unless the survey finds the service only on the peer.
 using PairFacts = std::array<MachineFacts, 2>;
 using Warnings = std::vector<std::string>;
 
 struct PlannedLink {
     std::array<OwnAddress, 2> ends;
-};
-
-// A file that both nodes get in /etc/clusterd.
-struct PlannedFile {
-    std::string name, content;
-    bool secret = true;
 };
 
 struct PlannedFenceParameter {

@@ -16,8 +16,8 @@ struct PlanRow {
 };
 std::vector<PlanRow> describe_plan(Plan const& plan);
 
-// The changes that setup will make, in their order.
-std::vector<std::string> describe_changes(Plan const& plan, Answers const& answers, PairFacts const& facts);
+// For example "the quorum disk /dev/sdb".
+std::string vote_description(Plan const& plan);
 
 // The units that setup stops and disables on this machine: first the sockets, timers and paths, and then the services.
 std::vector<std::string> units_to_release(MachineFacts const& machine);

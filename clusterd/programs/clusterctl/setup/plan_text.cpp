@@ -9,23 +9,6 @@
 namespace clusterd::tool::setup {
 namespace {
 
-std::string vote_description(Plan const& plan) {
-    switch (plan.vote) {
-        case ThirdVote::disk:
-            return "the quorum disk " + plan.vote_target;
-        case ThirdVote::witness:
-            return "the witness " + plan.vote_target;
-        case ThirdVote::etcd:
-            return "etcd at " + plan.vote_target;
-        case ThirdVote::fence:
-            return "a fence device for each node, through " + plan.vote_target;
-        case ThirdVote::gateway:
-        case ThirdVote::none:
-            break;
-    }
-    return "the gateway " + plan.vote_target;
-}
-
 std::string group_description(Plan const& plan) {
     std::string text =
         fmt::format("{}: {}/{} on {}", plan.group, format_address(plan.address.address), plan.address.length, plan.interfaces[0]);
@@ -85,33 +68,21 @@ std::vector<std::string> units_to_release(MachineFacts const& machine) {
     return units;
 }
 
-std::vector<std::string> describe_changes(Plan const& plan, Answers const& answers, PairFacts const& facts) {
-    std::vector<std::string> changes;
-    if (plan.vote == ThirdVote::witness)
-        changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
-    if (plan.vote != ThirdVote::fence && plan.vote != ThirdVote::gateway)
-        changes.push_back("Initialise " + vote_description(plan) +
-                          (answers.overwrite.empty() ? "." : ". ITS PRESENT CONTENT IS DESTROYED, and setup cannot undo that."));
-    std::vector<std::string> files{"key", "cluster.xml"};
-    if (plan.vote == ThirdVote::witness) files.insert(files.end(), {"witness-header", "witness.crt"});
-    for (PlannedFile const& file : plan.files) files.push_back(file.name);
-    changes.push_back(fmt::format("Write these files to /etc/clusterd on both nodes: {}.", fmt::join(files, ", ")));
-    std::vector<std::string> units = units_to_release(facts[0]);
-    for (std::string const& unit : units_to_release(facts[1]))
-        if (std::find(units.begin(), units.end(), unit) == units.end()) units.push_back(unit);
-    if (!units.empty())
-        changes.push_back(
-            fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service.", fmt::join(units, ", ")));
-    changes.emplace_back("Enable and start clusterd on both nodes.");
-    if (!plan.copy.sets.empty())
-        changes.push_back(fmt::format("Keep the files above equal on both nodes. {}",
-                                      fmt::join(describe_first_copy(plan.copy, plan.nodes[0], plan.nodes[1]), " ")));
-    if (answers.skip_test) return changes;
-    changes.push_back(tests_a_takeover(plan)
-                          ? fmt::format("Test a failover: freeze clusterd on {} until {} takes over, and move the group back.",
-                                        plan.nodes[0], plan.nodes[1])
-                          : fmt::format("Test a move of the group to {} and back. No node is powered off.", plan.nodes[1]));
-    return changes;
+std::string vote_description(Plan const& plan) {
+    switch (plan.vote) {
+        case ThirdVote::disk:
+            return "the quorum disk " + plan.vote_target;
+        case ThirdVote::witness:
+            return "the witness " + plan.vote_target;
+        case ThirdVote::etcd:
+            return "etcd at " + plan.vote_target;
+        case ThirdVote::fence:
+            return "a fence device for each node, through " + plan.vote_target;
+        case ThirdVote::gateway:
+        case ThirdVote::none:
+            break;
+    }
+    return "the gateway " + plan.vote_target;
 }
 
 }  // namespace clusterd::tool::setup

@@ -25,7 +25,7 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
     Dialog const& dialog = session.dialog;
     std::vector<PortOpening> openings;
     for (PortOpening const& opening : wanted) {
-        auto const firewalls = opening.machine->call({.action = Action::find_firewalls}).list;
+        auto const firewalls = opening.machine->perform(FindFirewalls{});
         if (firewalls.empty()) continue;
         if (openings.empty()) dialog.say("A firewall is active, and the cluster needs these rules:");
         dialog.say(fmt::format("{} on {}: allow {} port {} from {}", fmt::join(firewalls, " and "), opening.machine->name,
@@ -42,11 +42,11 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
     dialog.say("The rules are permanent, but they are removed if " + session.command + " does not finish.");
     if (!session.answers.open_ports && !dialog.ask_yes_or_no("Add these rules now?")) return OfferOutcome::closed;
     dialog.say("Adding the rules");
-    session.opened_ports = true;
+
     for (PortOpening const& opening : openings) {
-        Request request{.action = Action::open_port, .source = opening.source, .list = {"tcp"}, .number = opening.port};
-        if (opening.with_udp) request.list.emplace_back("udp");
-        opening.machine->call(request);
+        OpenPort request{opening.source, opening.port, {"tcp"}};
+        if (opening.with_udp) request.protocols.emplace_back("udp");
+        opening.machine->perform(request);
     }
     return OfferOutcome::opened;
 }
@@ -56,9 +56,9 @@ void warn_about_service_ports(Session& session) {
     std::string const warning =
         "Setup opens no port for the service's clients. Make sure that both nodes' firewalls admit them. "
         "'clusterctl clients' tests that in the running pair.";
-    if (std::ranges::count(session.final_warnings, warning) > 0) return;
+    if (std::ranges::count(session.order.warnings, warning) > 0) return;
     session.dialog.say(warning, "Warning: ", Tone::warn);
-    session.final_warnings.push_back(warning);
+    session.order.warnings.push_back(warning);
 }
 
 bool firewall_could_explain(Session const& session, Stop const& stop) {
@@ -83,25 +83,18 @@ void test_link_with_offer(Session& session, PlannedLink const& link, std::functi
             return;
         }
         warn_about_service_ports(session);
-        for (auto const& node : session.nodes) node->call({.action = Action::stop_echoes});
+        for (auto const& node : session.nodes) node->perform(StopEchoes{});
         test();
     }
 }
 
-void test_witness_with_offer(Session& session, std::function<void()> const& test) {
-    try {
-        test();
-    } catch (Stop const& stop) {
-        if (!firewall_could_explain(session, stop) || session.witness->call({.action = Action::find_firewalls}).list.empty()) throw;
-        Url const url = value_or_stop(parse_url(session.plan.vote_target));
-        auto const opening_for = [&](Machine& node) {
-            return PortOpening{session.witness.get(), node.call({.action = Action::find_source, .target = url.host}).text, url.port,
-                               false};
-        };
-        if (offer_openings(session, {opening_for(*session.nodes[0]), opening_for(*session.nodes[1])}) != OfferOutcome::opened)
-            throw;
-        test();
-    }
+bool offer_witness_port(Session& session) {
+    if (session.witness->perform(FindFirewalls{}).empty()) return false;
+    Url const url = value_or_stop(parse_url(session.order.place.path));
+    auto const opening_for = [&](Machine& node) {
+        return PortOpening{session.witness.get(), node.perform(FindSource{url.host}), url.port, false};
+    };
+    return offer_openings(session, {opening_for(*session.nodes[0]), opening_for(*session.nodes[1])}) == OfferOutcome::opened;
 }
 
 void offer_ports_of_replacement(Session& session, RunningCluster const& cluster) {
@@ -117,20 +110,6 @@ void offer_replication_port(Session& session, int port) {
     auto const& ends = session.plan.links.front().ends;
     offer_openings(
         session, {{session.nodes[0].get(), ends[1].address, port, false}, {session.nodes[1].get(), ends[0].address, port, false}});
-}
-
-std::string close_opened_ports(Session const& session) {
-    if (!session.opened_ports) return "Nothing was changed.";
-    std::string remains;
-    for (auto const& node : session.nodes) {
-        try {
-            for (std::string const& failure : node->call_to_the_end({.action = Action::undo, .flag = true}).list)
-                remains += fmt::format("A firewall rule on {} could not be removed: {}.\n", node->name, failure);
-        } catch (Stop const&) {
-            remains += node->name + " cannot be reached. If it is still running, it removes its new firewall rules itself.\n";
-        }
-    }
-    return (remains.empty() ? "The new firewall rules were removed. " : remains) + "Nothing else was changed.";
 }
 
 }  // namespace clusterd::tool::setup

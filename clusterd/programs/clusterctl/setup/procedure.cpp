@@ -4,7 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/programs/clusterctl/cutover/cutover.hpp"
+#include "clusterd/programs/clusterctl/cutover/command.hpp"
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
@@ -33,16 +33,14 @@ void print_warnings(Dialog const& dialog, Warnings const& warnings) {
     for (std::string const& warning : warnings) dialog.say(warning, "Warning: ", Tone::warn);
 }
 
-void print_plan(Session const& session) {
+void print_plan(Session& session) {
     Dialog const& dialog = session.dialog;
     dialog.print("\n");
     for (PlanRow const& row : describe_plan(session.plan)) dialog.say(row.text, fmt::format("{:<12}", row.label));
     dialog.print("\nSetup will make these changes:\n");
-    int number = 0;
-    for (std::string const& change : describe_changes(session.plan, session.answers, session.facts))
-        dialog.say(change, fmt::format("  {}. ", ++number));
-    for (std::string const& change : session.plan.adoption) dialog.say(change, fmt::format("  {}. ", ++number));
-    dialog.print("\n");
+    Texts changes = changes_of(setup_procedure(session.order, session.group));
+    changes.insert(changes.end(), session.plan.adoption.begin(), session.plan.adoption.end());
+    session.list(changes);
     print_warnings(dialog, session.plan.warnings);
     if (!session.plan.warnings.empty()) dialog.print("\n");
 }
@@ -57,22 +55,22 @@ std::string first_copy_json(machine::FirstCopy const& copy) {
                        list(copy.added));
 }
 
-std::string result_json(Session const& session) {
+std::string result_json(Session const& session, Procedure const& procedure) {
     Plan const& plan = session.plan;
     std::string warnings;
-    for (Warnings const* const list : {&plan.warnings, &session.final_warnings})
+    for (Warnings const* const list : {&plan.warnings, &session.order.warnings})
         for (std::string const& warning : *list) warnings += (warnings.empty() ? "" : ",") + json_text(warning);
     auto const time = [](std::int64_t ms) { return ms < 0 ? "null" : std::to_string(ms); };
     std::string test = "null";
-    if (session.test)
+    if (session.group.measured)
         test = fmt::format(R"({{"kind":"{}","client_ms":{},"timeline_ms":{}}})", tests_a_takeover(plan) ? "failover" : "move",
-                           time(session.test->client_ms), time(session.test->timeline_ms));
+                           time(session.group.measured->client_ms), time(session.group.measured->timeline_ms));
     return fmt::format(R"({{"changed":{},"dry_run":{},"cluster":{},"nodes":[{},{}],"group":{},"third_vote":"{}","promise":{},)"
-                       R"("permit_ms":{},"test":{},"warnings":[{}],"first_copy":{},"configuration":{}}})",
+                       R"("permit_ms":{},"test":{},"warnings":[{}],"first_copy":{},"configuration":{},"steps":{}}})",
                        !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
                        json_text(plan.nodes[1]), json_text(plan.group), third_vote_word(plan.vote), json_text(promise_of(plan)),
                        plan.timing.permit / std::chrono::milliseconds(1), test, warnings, first_copy_json(plan.copy),
-                       json_text(final_configuration(session)));
+                       json_text(final_configuration(session)), steps_json(procedure));
 }
 
 std::string test_summary(DrillOutput const& test, bool takeover) {
@@ -91,13 +89,13 @@ void print_result(Session const& session) {
     dialog.say(fmt::format("The cluster {} is running. Clients reach the group {} at {}.", plan.cluster, plan.group,
                            format_address(plan.address.address)),
                "", Tone::good);
-    if (session.test) dialog.say(test_summary(*session.test, tests_a_takeover(plan)));
+    if (session.group.measured) dialog.say(test_summary(*session.group.measured, tests_a_takeover(plan)));
     if (!plan.database.empty())
         dialog.say(
             "Point the database's clients to that address. To spare them, setup has not moved the database; 'clusterctl drill " +
             plan.group + "' tests that.");
     dialog.say(promise_of(plan));
-    print_warnings(dialog, session.final_warnings);
+    print_warnings(dialog, session.order.warnings);
     dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");
 }
 
@@ -109,23 +107,22 @@ Session open_session(Options const& options, std::string const& command, Answers
     if (!options.remote.empty())
         throw Stop{exit_usage, fmt::format("{0} does not work with --remote. Run {0} on one of the two machines", command)};
     if (::geteuid() != 0) throw Stop{exit_refused, command + " changes both machines, so it needs root. Run the command with sudo"};
-    catch_interrupts({SIGHUP});
-    std::signal(SIGPIPE, SIG_IGN);
-    ConnectOptions const connect_options{answers.join, options.timeout};
-    return {.answers = std::move(answers), .dialog = dialog, .connect_options = connect_options, .command = command};
+    return {options, command, std::move(answers)};
 }
 
 void inspect_this_machine(Session& session) {
     session.step = "inspect this machine";
     session.nodes[0] = connect_locally();
     inspect_nodes(session, {});
-    session.nodes[0]->call({.action = Action::lock});
+    session.nodes[0]->perform(LockMachine{});
     session.connect_options.beside_daemon = !session.facts[0].cluster_remnant.empty();
     session.step.clear();
+    settle_earlier_command(session);
 }
 
 void connect_to_replacement(Session& session, std::string const& node) {
     inspect_this_machine(session);
+    if (session.completed == replacement_kind) return;
     if (session.facts[0].name == node || session.facts[0].cluster_remnant.empty())
         throw Stop{exit_refused, "run this command on the node that still runs the cluster, and name the other node"};
     RunningCluster cluster = read_running_cluster(*session.nodes[0]);
@@ -134,42 +131,33 @@ void connect_to_replacement(Session& session, std::string const& node) {
     require_lost_peer(session, cluster);
     if (session.answers.peer.empty()) session.answers.peer = cluster.peer_spec().links.at(0).address;
     connect_to_peer(session);
-    session.nodes[1]->call({.action = Action::lock});
+    session.nodes[1]->perform(LockMachine{});
 }
 
 // The files have the pair's name, so that the credentials of the present witness stay in place.
-void fetch_witness_credentials(Session& session) {
+void plan_witness_credentials(Session& session) {
     inspect_this_machine(session);
     Plan& plan = session.plan;
     plan.cluster = session.answers.name;
     session.step = "connect to " + session.answers.witness;
     survey_vote(session);
-    session.step = "add the pair to the witness";
-    Response const added =
-        session.witness->call({.action = Action::add_witness, .target = session.witness_address, .source = plan.cluster});
-    plan.vote_target = added.list.at(0);
+
     plan.access.header_file = fmt::format("{}witness-{}.header", configuration_directory, plan.cluster);
     plan.access.ca_file = fmt::format("{}witness-{}.crt", configuration_directory, plan.cluster);
-    session.step = "store the credentials";
-    auto const store = [&](std::string const& path, std::string const& content, bool secret) {
-        session.nodes[0]->call(
-            {.action = Action::write_file, .target = path.substr(path.rfind('/') + 1), .content = content, .flag = secret});
-    };
-    store(plan.access.header_file, added.list.at(1) + "\n", true);
-    store(plan.access.ca_file, added.list.at(2), false);
-    session.witness->call_to_the_end({.action = Action::keep});
-    session.nodes[0]->call_to_the_end({.action = Action::keep});
+    session.order.stored = {plan.cluster, {plan.nodes[0]}, {}, session.answers.witness};
+    session.order.place.access = plan.access;
 }
 
 // Returns the name of the cluster if this machine is already set up.
 std::optional<std::string> make_plan(Session& session) {
     inspect_this_machine(session);
+    if (session.completed == replacement_kind) return session.replacement.stored.cluster;
     if (auto cluster = find_existing_cluster(session)) return cluster;
     ask_for_peer(session);
     find_surviving_peer(session);
     if (session.replaces_node) return std::nullopt;
     require_unused_peer(session);
-    session.nodes[1]->call({.action = Action::lock});
+    session.nodes[1]->perform(LockMachine{});
     session.step.clear();
     read_fence_secrets(session.answers);
     ask_for_service(session);
@@ -178,14 +166,17 @@ std::optional<std::string> make_plan(Session& session) {
     ask_for_vote(session);
     survey(session);
     session.step.clear();
+    order_pair(session);
+    order_first_group(session);
     print_plan(session);
     return std::nullopt;
 }
 
 int complete_existing_cluster(Options const& options, Session const& session, std::string const& cluster) {
-    bool const changed = adopt_into_pair(options, session);
-    session.dialog.say("The cluster " + cluster +
-                       (changed ? " now runs the database." : " is already set up. Nothing was changed."));
+    bool const adopted = adopt_into_pair(options, session);
+    bool const changed = adopted || !session.completed.empty();
+    char const* const state = changed ? " is now set up." : " is already set up. Nothing was changed.";
+    session.dialog.say("The cluster " + cluster + (adopted ? " now runs the database." : state));
     if (options.json) fmt::print("{{\"changed\":{},\"cluster\":{}}}\n", changed, json_text(cluster));
     return exit_done;
 }
@@ -194,35 +185,18 @@ int begin_cutover(Options const& options, Answers const& answers) {
     if (auto const error = check_cutover_answers(answers)) throw Stop{exit_usage, error->message};
     Session session = open_session(options, "setup", answers);
     read_fence_secrets(session.answers);
-    run_phase(session, [&] { inspect_this_machine(session); }, [] { return "Nothing was changed."; });
-    return run_cutover(options, session);
+    prepare_procedure(session, session.command, [&] { inspect_this_machine(session); });
+    return run_cutover(session);
 }
 
 }  // namespace
-
-void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up) {
-    Stop failure;
-    try {
-        return phase();
-    } catch (Stop const& stop) {
-        failure = stop;
-    } catch (std::exception const& error) {
-        failure.message = error.what();
-    }
-    failure.message = trim_end(failure.message, ". \n");
-    if (failure.code != exit_interrupted && !session.step.empty())
-        failure.message = fmt::format("{} failed at the step \"{}\": {}", session.command, session.step, failure.message);
-    failure.result = fmt::format(R"({{"step":{}}})", session.step.empty() ? "null" : json_text(session.step));
-    failure.message += ".\n" + clean_up();
-    throw Stop{failure};
-}
 
 int run_replace_node(Options const& options, std::string const& node, Answers answers) {
     if (auto const error = check_host(answers.peer); error && !answers.peer.empty())
         throw Stop{exit_usage, fmt::format("--host '{}' {}", answers.peer, error->message)};
     Session session = open_session(options, "replace-node", std::move(answers));
-    run_phase(session, [&] { connect_to_replacement(session, node); }, [] { return "Nothing was changed."; });
-    return replace_peer(options, session);
+    prepare_procedure(session, session.command, [&] { connect_to_replacement(session, node); });
+    return session.completed == replacement_kind ? report_replacement(session) : replace_peer(session);
 }
 
 int run_witness_connect(Options const& options, Answers answers) {
@@ -230,7 +204,9 @@ int run_witness_connect(Options const& options, Answers answers) {
     if (auto const error = check_name(answers.name)) throw Stop{exit_usage, "'" + answers.name + "' " + error->message};
     answers.yes = true;
     Session session = open_session(options, "witness connect", std::move(answers));
-    run_phase(session, [&] { fetch_witness_credentials(session); }, [] { return "Each machine undoes its own changes."; });
+    prepare_procedure(session, session.command, [&] { plan_witness_credentials(session); });
+    run_procedure(session, witness_procedure(session.order));
+    session.plan.vote_target = session.order.place.path;
     Plan const& plan = session.plan;
     session.dialog.print(
         fmt::format("The pair's credentials are on this node. Put this element into the configuration:\n"
@@ -254,20 +230,22 @@ int run_setup(Options const& options, Answers answers) {
     auto const plan_and_confirm = [&] {
         existing = make_plan(session);
         if (existing || session.replaces_node) return;
-        if (!session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
-            throw Stop{exit_failed, "setup was cancelled"};
+        if (!session.answers.dry_run) session.confirm();
     };
-    run_phase(session, plan_and_confirm, [&] { return close_opened_ports(session); });
-    if (session.replaces_node) return replace_peer(options, session);
+    prepare_procedure(session, session.command, plan_and_confirm);
+    if (session.completed == replacement_kind) return report_replacement(session);
+    if (session.replaces_node) return replace_peer(session);
     if (existing) return complete_existing_cluster(options, session, *existing);
+    Procedure const procedure = setup_procedure(session.order, session.group);
     if (session.answers.dry_run) {
         dialog.print(final_configuration(session) + "\nThis was a dry run. Nothing was changed.\n");
     } else {
-        run_phase(session, [&] { install(session); }, [&] { return roll_back(session); });
+        clear_witness(session, session.order.stored);
+        run_procedure(session, procedure);
         adopt_into_pair(options, session);
         print_result(session);
     }
-    if (options.json) std::puts(result_json(session).c_str());
+    if (options.json) std::puts(result_json(session, procedure).c_str());
     return exit_done;
 }
 

@@ -20,30 +20,19 @@ struct RunningCluster {
     NodeIndex peer() const { return other(status.self); }
     NodeSpec const& peer_spec() const { return spec.nodes[at(peer())]; }
 };
-// existing_cluster.cpp. They throw Stop if clusterd does not respond on the machine.
+// existing_cluster.cpp. It throws Stop if clusterd does not respond on the machine.
 RunningCluster read_running_cluster(Machine& machine);
-Status read_node_status(Machine& machine);
-
-struct Replacement {
-    RunningCluster cluster;
-    std::vector<std::string> credentials = {};  // The paths of the files that are copied before clusterd starts.
-    std::vector<std::string> units = {};        // They are stopped and disabled on the new machine.
-    std::vector<std::string> missing_packages = {};
-    std::vector<std::string> missing_programs = {};  // No package provides them.
-    bool pauses = false;
-    bool has_files = false;
-    bool has_mirror = false;
-    std::vector<std::string> mirror_disks = {};  // For example "/dev/vdb for the mirror files".
-};
 
 // replacement_plan.cpp. These functions change nothing.
 // Waits a moment for a takeover that is in progress, and throws Stop if the peer may not be replaced.
 void require_lost_peer(Session& session, RunningCluster& cluster);
-Replacement plan_replacement(Session& session);
-void print_replacement_plan(Session const& session, Replacement const& plan);
-void print_missing_software(Session const& session, Replacement const& plan);
+// Sets Session::replacement.
+RunningCluster plan_replacement(Session& session);
+void print_replacement_plan(Session& session);
+void print_missing_software(Session const& session);
 
 // replacement.cpp. Both machines are connected and inspected. Returns the exit code.
-int replace_peer(Options const& options, Session& session);
+int replace_peer(Session& session);
+int report_replacement(Session& session);
 
 }  // namespace clusterd::tool::setup

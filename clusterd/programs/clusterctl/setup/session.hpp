@@ -2,38 +2,47 @@
 #pragma once
 
 #include "clusterd/diagnosis/status.hpp"
-#include "clusterd/programs/clusterctl/setup/machine.hpp"
+#include "clusterd/operations/procedures/cutover/record.hpp"
+#include "clusterd/operations/procedures/setup/replacement_steps.hpp"
+#include "clusterd/operations/procedures/setup/setup_steps.hpp"
+#include "clusterd/programs/clusterctl/procedures/helper_machine.hpp"
+#include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
+#include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/edit/edits.hpp"
 
 namespace clusterd::tool::setup {
 
-struct Session {
-    Answers answers;
-    Dialog dialog;
-    ConnectOptions connect_options;
+struct Session final : TerminalPair {
+    Session(Options const& given, std::string verb, Answers chosen);
+    void reconnect() override;
 
-    std::array<std::unique_ptr<Machine>, 2> nodes = {};
-    std::unique_ptr<Machine> witness = {};
-    std::string witness_address = {};
+    Answers answers;
+    ConnectOptions connect_options;
 
     PairFacts facts = {};
     Delays delays = {};
     Plan plan = {};
     editing::Addition database = {};  // See database.hpp.
-    bool opened_ports = false;        // See port_offer.hpp.
+    std::string command;
+    bool peer_is_first = false;
+    bool replaces_node = false;     // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
+    std::string completed, undone;  // The kind of an earlier procedure that this run has settled.
+    CutoverRecord settled_cutover;
 
-    std::string command = "setup";
-    bool replaces_node = false;  // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
-    std::string step = {};       // The step in progress, such as "test the links". An error message names it.
-    std::optional<DrillOutput> test = {};
-    Warnings final_warnings = {};  // What the status of the new pair warns about.
+    // The steps refer to these.
+    NewPair order;
+    FirstGroup group;
+    NodeReplacement replacement;
 };
 
 // All phases throw Stop if they fail.
 
-// procedure.cpp. If the phase fails, the error names the step and ends with the result of `clean_up`.
-void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up);
+// session.cpp
+void connect_to_peer(Session& session);
+void connect_to_witness(Session& session, std::string const& host, std::string const& cluster);
+// Completes or undoes the procedure whose journal a connected node has.
+void settle_earlier_command(Session& session);
 
 // questions.cpp. Each function asks only for the answers that are missing, and does nothing without a terminal.
 void ask_for_peer(Session& session);
@@ -41,7 +50,7 @@ void ask_for_service(Session& session);
 void ask_for_vote(Session& session);
 
 // survey.cpp. These phases change nothing, unless the user lets them open ports.
-void connect_to_peer(Session& session);
+
 void require_unused_peer(Session& session);
 void inspect_nodes(Session& session, std::vector<std::string> const& units);
 // Tests the machines, the network and the third vote, and completes the plan.
@@ -57,15 +66,13 @@ void survey_vote(Session& session);
 std::optional<std::string> find_existing_cluster(Session& session);
 // Connects to the peer. If the peer runs a cluster, makes the peer the first node and sets `replaces_node`.
 void find_surviving_peer(Session& session);
+// The first day's command does so when it is typed on the second machine.
+bool peer_names_this_machine(Session const& session);
 
-// installation.cpp. Makes the changes, and tests the pair.
-void install(Session& session);
-// A cut-over uses these parts of install().
-void install_vote(Session& session);
-bool vote_works(Status const& status, ThirdVote vote);
-void throw_if_resource_failed(Session& session, Status const& status);
-void note_final_warnings(Session& session, Status const& status);
-// Undoes the changes on all machines, and returns sentences about the state in which the machines are left.
-std::string roll_back(Session& session);
+// orders.cpp
+void order_pair(Session& session);
+void order_first_group(Session& session);
+// The address, with the user of --peer.
+std::string host_like_the_peer(Answers const& answers, std::string const& address);
 
 }  // namespace clusterd::tool::setup

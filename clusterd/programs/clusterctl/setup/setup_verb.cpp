@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/programs/clusterctl/setup/helper.hpp"
+#include "clusterd/programs/clusterctl/procedures/helper.hpp"
 #include "clusterd/programs/clusterctl/setup/procedure.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 
@@ -30,7 +30,9 @@ int join_setup(Options const& options, std::string const& host, int port, std::s
                    "setup on " + host + " did not accept the code. Copy the whole line again"};
     if (outcome.end == HelperOutcome::End::unchanged)
         throw Stop{failure, "setup ended without changing this machine. See its output on " + host};
-    if (!outcome.not_undone.empty())
+    if (outcome.end == HelperOutcome::End::unfinished && outcome.not_undone.empty())
+        throw Stop{failure, "setup did not finish. Run it again on " + host};
+    if (outcome.end != HelperOutcome::End::kept && !outcome.not_undone.empty())
         throw Stop{failure, fmt::format("setup did not finish, and these changes could not be undone: {}",
                                         fmt::join(outcome.not_undone, "; "))};
     if (outcome.end == HelperOutcome::End::undone)

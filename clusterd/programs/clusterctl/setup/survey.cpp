@@ -17,8 +17,6 @@
 namespace clusterd::tool::setup {
 namespace {
 
-using std::chrono::microseconds;
-
 std::string in_milliseconds(Duration time) {
     return fmt::format("{:.1f} ms", std::chrono::duration<double, std::milli>(time).count());
 }
@@ -29,11 +27,10 @@ ClockSample sample_clocks(Machine& peer) {
     for (int round = 0; round < 5; ++round) {
         Duration const wall = std::chrono::system_clock::now().time_since_epoch();
         Duration const before{boot_now().ns};
-        Response const clocks = peer.call({.action = Action::read_clocks});
+        ClockReading const clocks = peer.perform(ReadClocks{});
         Duration const half = (Duration{boot_now().ns} - before) / 2;
         if (half < best.uncertainty)
-            best = {microseconds(clocks.numbers.at(0)) - wall - half, microseconds(clocks.numbers.at(1)) - before - half,
-                    before + half, half};
+            best = {Duration(clocks.wall_ns) - wall - half, Duration(clocks.boot_ns) - before - half, before + half, half};
     }
     return best;
 }
@@ -44,27 +41,20 @@ void inspect_accounts(Session& session) {
     for (MachineFacts const& machine : session.facts)
         for (UnitFacts const& unit : machine.units) users.insert(unit.users.begin(), unit.users.end());
     if (users.empty()) return;
-    for (std::size_t node = 0; node < 2; ++node) {
-        Response const response = session.nodes[node]->call({.action = Action::inspect, .users = {users.begin(), users.end()}});
-        session.facts[node].accounts = response.facts.value().accounts;
-    }
+    for (std::size_t node = 0; node < 2; ++node)
+        session.facts[node].accounts = session.nodes[node]->perform(InspectMachine{.users = {users.begin(), users.end()}}).accounts;
 }
 
 void test_link(Session& session, PlannedLink const& link) {
-    auto const on_both = [&](Action action, auto const& use) {
-        for (std::size_t node = 0; node < 2; ++node)
-            use(session.nodes[node]->call({.action = action,
-                                           .target = link.ends[1 - node].address,
-                                           .source = link.ends[node].address,
-                                           .number = std::min(link.ends[0].mtu, link.ends[1].mtu)}));
-    };
+    int const mtu = std::min(link.ends[0].mtu, link.ends[1].mtu);
     Duration worst{};
-    on_both(Action::start_echo, [](Response const&) {});
-    on_both(Action::probe_link,
-            [&](Response const& probe) { worst = std::max<Duration>(worst, microseconds(probe.numbers.at(0))); });
+    for (std::size_t node = 0; node < 2; ++node)
+        session.nodes[node]->perform(StartEcho{link.ends[node].address, link.ends[1 - node].address});
+    for (std::size_t node = 0; node < 2; ++node)
+        worst = std::max(worst, session.nodes[node]->perform(ProbeLink{link.ends[node].address, link.ends[1 - node].address, mtu}));
     session.delays.round_trip = std::max(session.delays.round_trip, worst);
     session.dialog.say(fmt::format("The link from {} to {} works in both directions (MTU {}, round trip {}).", link.ends[0].address,
-                                   link.ends[1].address, std::min(link.ends[0].mtu, link.ends[1].mtu), in_milliseconds(worst)));
+                                   link.ends[1].address, mtu, in_milliseconds(worst)));
 }
 
 void warn_about_links(Plan& plan) {
@@ -92,7 +82,7 @@ void test_links(Session& session) {
             if (lost || stop.code == exit_interrupted || !session.answers.links.empty()) throw;
             failures.push_back(stop.message);
         }
-        for (auto const& node : session.nodes) node->call({.action = Action::stop_echoes});
+        for (auto const& node : session.nodes) node->perform(StopEchoes{});
     }
     if (plan.links.empty()) throw Stop{exit_failed, failures.back()};
     for (std::string const& failure : failures) plan.warnings.push_back("A possible link is not used: " + failure + ".");
@@ -117,9 +107,9 @@ void choose_port(Session& session) {
 void choose_timing(Session& session) {
     Delays& delays = session.delays;
     for (auto const& node : session.nodes) {
-        Response const measured = node->call({.action = Action::measure_delays});
-        delays.disk_sync = std::max<Duration>(delays.disk_sync, microseconds(measured.numbers.at(0)));
-        delays.scheduling = std::max<Duration>(delays.scheduling, microseconds(measured.numbers.at(1)));
+        Delays const measured = node->perform(MeasureDelays{});
+        delays.disk_sync = std::max<Duration>(delays.disk_sync, measured.disk_sync);
+        delays.scheduling = std::max<Duration>(delays.scheduling, measured.scheduling);
     }
     std::string const vote = session.plan.vote == ThirdVote::fence ? "" : ", third vote " + in_milliseconds(delays.vote);
     session.dialog.say(fmt::format("The longest measured delays are: disk sync {}, scheduling {}{}.",
@@ -153,6 +143,18 @@ void check_configuration(Plan& plan) {
     if (!result.spec) throw Stop{exit_failed, "the configuration would not be valid:" + errors + advice};
 }
 
+// The group starts on the first node, whose files are copied. A service must stay where it runs, because its data is there.
+void put_running_node_first(Session& session) {
+    auto const runs_service = [](MachineFacts const& machine) { return std::ranges::any_of(machine.units, &UnitFacts::running); };
+    if (runs_service(session.facts[0]) || !runs_service(session.facts[1])) return;
+    session.say(fmt::format("The service runs only on {}, and stays there.", session.facts[1].name));
+    Plan& plan = session.plan;
+    auto const swap_each = [](auto&... both) { (std::swap(both[0], both[1]), ...); };
+    swap_each(session.nodes, session.facts, plan.nodes, plan.interfaces, plan.fence_parameters);
+    for (PlannedLink& link : plan.links) swap_each(link.ends);
+    session.peer_is_first = true;
+}
+
 void test_pair(Session& session, ClockSample const& first_clocks) {
     session.step = "test the links";
     test_links(session);
@@ -169,15 +171,9 @@ void test_pair(Session& session, ClockSample const& first_clocks) {
 void inspect_nodes(Session& session, std::vector<std::string> const& units) {
     for (std::size_t node = 0; node < 2; ++node) {
         if (!session.nodes[node]) continue;
-        session.facts[node] = session.nodes[node]->call({.action = Action::inspect, .list = units}).facts.value();
+        session.facts[node] = session.nodes[node]->perform(InspectMachine{units});
         session.nodes[node]->name = session.plan.nodes[node] = session.facts[node].name;
     }
-}
-
-void connect_to_peer(Session& session) {
-    session.step = "connect to " + session.answers.peer;
-    session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
-    inspect_nodes(session, {});
 }
 
 void require_unused_peer(Session& session) {
@@ -209,8 +205,7 @@ void survey(Session& session) {
 
     session.step = "check the virtual IP address";
     value_or_stop(place_address(answers.address, session.facts, plan));
-    session.nodes[0]->call(
-        {.action = Action::probe_address, .target = format_address(plan.address.address), .source = plan.interfaces[0]});
+    session.nodes[0]->perform(RequireUnusedAddress{format_address(plan.address.address), plan.interfaces[0]});
     choose_port(session);
     plan.group = answers.group.empty() ? proposed_group_name(plan) : answers.group;
     plan.cluster = answers.name.empty()
@@ -218,6 +213,7 @@ void survey(Session& session) {
                        : answers.name;
 
     test_pair(session, first_clocks);
+    put_running_node_first(session);
     session.step = "find the service's files";
     plan_file_copies(session);
     survey_database(session);

@@ -12,8 +12,8 @@
 namespace clusterd::tool::setup {
 namespace {
 
-void note_vote_delay(Session& session, std::int64_t microseconds) {
-    session.delays.vote = std::max<Duration>(session.delays.vote, std::chrono::microseconds(microseconds));
+void note_vote_delay(Session& session, Duration delay) {
+    session.delays.vote = std::max<Duration>(session.delays.vote, delay);
 }
 
 bool is_address_of_a_node(Session const& session, std::string const& address) {
@@ -25,17 +25,17 @@ bool is_address_of_a_node(Session const& session, std::string const& address) {
 
 void survey_disk(Session& session) {
     std::string const& path = session.plan.vote_target = session.answers.quorum_disk;
-    std::array<Response, 2> disks;
+    std::array<DiskFacts, 2> disks;
     for (std::size_t node = 0; node < 2; ++node) {
-        disks[node] = session.nodes[node]->call({.action = Action::inspect_disk, .target = path});
-        note_vote_delay(session, disks[node].numbers.at(1));
+        disks[node] = session.nodes[node]->perform(InspectQuorumDisk{path});
+        note_vote_delay(session, disks[node].read_time);
     }
-    if (disks[0].numbers[0] != disks[1].numbers[0] || disks[0].text != disks[1].text)
+    if (disks[0].bytes != disks[1].bytes || disks[0].content != disks[1].content)
         throw Stop{exit_failed, path + " is a different disk on each machine. Use the shared disk's path in /dev/disk/by-id"};
-    if (!disks[0].text.empty() && session.answers.overwrite.empty())
+    if (!disks[0].content.empty() && session.answers.overwrite.empty())
         throw Stop{exit_refused, fmt::format("{0} contains {1}. Use an empty disk. Only if nothing uses or needs that content, add "
                                              "'--overwrite {0}' to destroy it",
-                                             path, disks[0].text)};
+                                             path, disks[0].content)};
     if (session.plan.links.size() == 1)
         session.plan.warnings.emplace_back(
             "The pair has only one link. If the owner's cable is unplugged, the owner can still win the "
@@ -46,24 +46,24 @@ void survey_disk(Session& session) {
 
 void survey_witness(Session& session) {
     Plan& plan = session.plan;
-    session.witness = connect_to(session.answers.witness, session.connect_options, session.dialog);
-    MachineFacts const facts = session.witness->call({.action = Action::inspect}).facts.value();
+    connect_to_witness(session, session.answers.witness, plan.cluster);
+    MachineFacts const facts = session.witness->perform(InspectMachine{});
     session.witness->name = facts.name;
     if (facts.boot_id == session.facts[0].boot_id || facts.boot_id == session.facts[1].boot_id)
         throw Stop{exit_failed, "--witness names one of the two nodes. The witness must be a third machine"};
     // The configuration has the address, so that a failover does not depend on DNS.
-    session.witness_address = resolve_host(host_without_user(session.answers.witness));
-    if (session.witness_address.empty()) session.witness_address = facts.ssh_address;
-    if (!parse_address(session.witness_address))
+    session.order.witness_address = resolve_host(host_without_user(session.answers.witness));
+    if (session.order.witness_address.empty()) session.order.witness_address = facts.ssh_address;
+    if (!parse_address(session.order.witness_address))
         throw Stop{exit_failed, "the address of " + session.answers.witness + " is not known. Give --witness an IP address"};
     Instant const start = boot_now();
-    session.witness->call({.action = Action::identify});
+    session.witness->perform(ReadClocks{});
     session.delays.vote = boot_now() - start;
-    session.delays.vote += std::chrono::microseconds(session.witness->call({.action = Action::measure_delays}).numbers.at(0));
+    session.delays.vote += session.witness->perform(MeasureDelays{}).disk_sync;
     // The witness names the final URL when the pair is added, because a running witness may have another port.
-    bool const v6 = session.witness_address.find(':') != std::string::npos;
-    plan.vote_target =
-        fmt::format("https://{}:7781/{}", v6 ? "[" + session.witness_address + "]" : session.witness_address, plan.cluster);
+    bool const v6 = session.order.witness_address.find(':') != std::string::npos;
+    plan.vote_target = fmt::format("https://{}:7781/{}",
+                                   v6 ? "[" + session.order.witness_address + "]" : session.order.witness_address, plan.cluster);
     plan.access.header_file = std::string(configuration_directory) + "witness-header";
     plan.access.ca_file = std::string(configuration_directory) + "witness.crt";
 }
@@ -87,9 +87,7 @@ void survey_etcd(Session& session) {
             plan.warnings.push_back("The etcd member " + url.host +
                                     " runs on a node. etcd must keep its majority without either node.");
         try {
-            for (auto const& node : session.nodes)
-                note_vote_delay(session,
-                                node->call({.action = Action::connect, .target = url.host, .number = url.port}).numbers.at(0));
+            for (auto const& node : session.nodes) note_vote_delay(session, node->perform(ConnectTo{url.host, url.port}));
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) throw;
             throw Stop{stop.code, fmt::format("the etcd member {} cannot be reached ({}). Check the URL and the firewall", text,
@@ -103,12 +101,12 @@ void survey_fence_devices(Session& session) {
     plan.vote_target = session.answers.fence_agent;
     value_or_stop(plan_fence_devices(session.answers, plan), exit_usage);
     for (std::size_t node = 0; node < 2; ++node) {
-        Request request{.action = Action::check_fence, .target = plan.vote_target};
+        CheckFence request{plan.vote_target};
         for (PlannedFenceParameter const& parameter : plan.fence_parameters[node])
-            request.list.push_back(parameter.name + "=" + parameter.value);
+            request.parameters.push_back(parameter.name + "=" + parameter.value);
         session.step = "check the fence device of " + plan.nodes[node];
         try {
-            session.nodes[1 - node]->call(request);
+            session.nodes[1 - node]->perform(request);
         } catch (Stop& stop) {
             // An agent may repeat its parameters in an error message.
             for (PlannedFenceParameter const& parameter : plan.fence_parameters[node])
@@ -126,8 +124,7 @@ void survey_gateway(Session& session) {
     std::string const& gateway = session.plan.vote_target = format_address(value_or_stop(parse_address(session.answers.gateway)));
     if (is_address_of_a_node(session, gateway) || gateway == format_address(session.plan.address.address))
         throw Stop{exit_failed, "--gateway names an address of the pair itself. Name the router of the clients' network"};
-    for (auto const& node : session.nodes)
-        note_vote_delay(session, node->call({.action = Action::ping, .target = gateway}).numbers.at(0));
+    for (auto const& node : session.nodes) note_vote_delay(session, node->perform(PingAddress{gateway}));
 }
 
 }  // namespace

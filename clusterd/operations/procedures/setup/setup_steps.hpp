@@ -1,0 +1,23 @@
+// The steps of `clusterctl setup`.
+#pragma once
+
+#include "clusterd/operations/procedures/setup/new_pair.hpp"
+
+namespace clusterd::procedures {
+
+enum class SetupTest : std::uint8_t { none, move, takeover };
+
+struct FirstGroup {
+    std::string name = {};
+    std::array<Texts, 2> units = {};
+    bool ran_on_both = false;  // It is then harmless to start the units while the peer may still run them.
+    bool has_health_check = false;
+    std::vector<FilesSpec> unequal_sets = {};
+    std::string copy_description = {};
+    SetupTest test = SetupTest::none;
+    std::optional<DrillOutput> measured = {};
+};
+
+Procedure setup_procedure(NewPair& order, FirstGroup& group);
+
+}  // namespace clusterd::procedures
