@@ -74,8 +74,7 @@ public:
         }
         if (lacks_a_node() && (!all_are_open() || journals_.empty())) throw Stop{exit_failed, "the way back needs both nodes"};
         bool const has_returned = any_has(JournalPhase::returned);
-        if (!has_returned && !lacks_a_node() && procedure_.has_passed_the_point && procedure_.has_passed_the_point(pair_))
-            return false;
+        if (!has_returned && procedure_.has_passed_the_point && procedure_.has_passed_the_point(pair_)) return false;
         pair_.say("Undoing the changes");
         if (!has_returned && !all_are_open()) {
             for (ProcedureStep const& step : procedure_.way_back) take(step);
@@ -99,12 +98,12 @@ public:
         }
     }
 
-    // After the point of no return, a node lacks its journal only if all steps have ended, or if it was reinstalled.
+    // Before the last step has ended, a node lacks its journal only if it was reinstalled. Its setup must begin again.
     bool resume() {
         read_journals();
         if (lacks_a_node()) throw Stop{exit_failed, "it needs both nodes"};
         bool const has_ended = head_.done == std::ssize(procedure_.final_steps);
-        if (has_ended || journals_[0].journal.empty() || journals_[1].journal.empty()) {
+        if (has_ended || (procedure_.starts_open && (journals_[0].journal.empty() || journals_[1].journal.empty()))) {
             delete_journals();
             return has_ended;
         }

@@ -117,8 +117,10 @@ TEST(SetupProcedure, KeepsAPairThatAnOperatorHasPutIntoService) {
     whole.play({});
     world.play({{Mishap::cut_both, whole.moments() * 2 / 3}});
     ASSERT_EQ(world.having(state_directory), 2);
-    for (std::size_t const index : {0U, 1U}) world.box(index).running = world.box(index).enabled = {daemon_unit};
+    world.box(0).running = world.box(0).enabled = {daemon_unit};
     world.box(0).files[state_directory] = "a year of changes";
+    EXPECT_FALSE(world.play({}));
+    world.box(1).running = world.box(1).enabled = {daemon_unit};
     EXPECT_TRUE(world.play({}));
     EXPECT_EQ(world.box(0).files[state_directory], "a year of changes");
 }

@@ -1,6 +1,7 @@
 #include "clusterd/operations/procedures/setup/replacement_steps.hpp"
 
 #include "clusterd/operations/procedures/machine_steps.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/operations/procedures/unit_steps.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/key_news.hpp"
@@ -73,7 +74,7 @@ void start_new_node(MachinePair& pair, NodeReplacement& order) {
 
 bool new_node_has_joined(MachinePair& pair) {
     Status status;
-    return !pair.attempt([&] { status = pair.nodes[1]->status(); }) && status.permit != PermitSource::none && status.facts.has_vote;
+    return !failure_from([&] { status = pair.nodes[1]->status(); }) && status.permit != PermitSource::none && status.facts.has_vote;
 }
 
 // The new node's state may be erased only while the survivor does not depend on it.

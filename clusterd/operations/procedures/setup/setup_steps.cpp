@@ -79,9 +79,16 @@ void keep_daemons(MachinePair& pair) {
 
 // An operator has then put the half-made pair into service, and an undo would delete it.
 bool daemons_were_enabled_by_hand(MachinePair& pair) {
-    return std::ranges::all_of(pair.nodes, [](auto const& node) {
-        return !node->perform(ReadUnits{{daemon_unit}}).enabled.empty() && !files_on(*node, configuration_path).empty();
-    });
+    Texts enabled;
+    for (auto const& node : pair.nodes)
+        if (!node->is_lost() && !node->perform(ReadUnits{{daemon_unit}}).enabled.empty() &&
+            !files_on(*node, configuration_path).empty())
+            enabled.push_back(node->name);
+    if (enabled.size() != 1) return !enabled.empty();
+    throw Stop{
+        exit_refused,
+        "clusterd was enabled by hand on " + enabled[0] +
+            ". To keep that cluster, enable it on both nodes. To let setup delete it, run 'systemctl disable --now clusterd'"};
 }
 
 }  // namespace

@@ -69,7 +69,15 @@ bool settle_as_stored(Session& session, JournalHead const& head, StoredSetup con
     cutover.reach_witness = [&](std::string const& host) { connect_to_witness(session, host, stored.cluster); };
     Procedure procedure{.command = session.command};
     if (head.kind == setup_kind) procedure = setup_procedure(order, group);
-    if (head.kind == witness_kind) procedure = witness_procedure(order);
+    if (head.kind == witness_kind) {
+        procedure = witness_procedure(order);
+        // Complete credentials may be in use by now.
+        procedure.has_passed_the_point = [&](MachinePair& pair) {
+            return !pair.nodes[0]
+                        ->perform(MatchFiles{fmt::format("{}witness-{}.crt", configuration_directory, stored.cluster)})
+                        .empty();
+        };
+    }
     if (head.kind == replacement_kind) procedure = replacement_procedure(session.replacement = {stored});
     if (head.kind == cutover_kind || head.kind == cutover_undo_kind) procedure = interrupted_cutover(cutover, head);
     if (procedure.kind != head.kind)
