@@ -10,7 +10,7 @@ namespace clusterd {
 BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove)
 BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
 BOOST_DESCRIBE_STRUCT(MirrorLink, (), (own, peer))
-BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount))
+BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount, node_id))
 BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
 BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
                       (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings))
@@ -35,7 +35,8 @@ bool is_complete_mirror_record(MirrorRecord const& record) {
     auto const words = {record.name, record.id, record.secret, record.link.own, record.link.peer};
     // To drbdadm, "all" means every mirror.
     return std::ranges::all_of(words, is_plain_mirror_word) && record.name != "all" && record.id.size() == 16 &&
-           record.disk.starts_with('/') && (record.mount.empty() || record.mount.starts_with('/'));
+           record.node_id.value_or(0) <= 1 && record.disk.starts_with('/') &&
+           (record.mount.empty() || record.mount.starts_with('/'));
 }
 
 }  // namespace
@@ -44,6 +45,7 @@ MirrorRecord MirrorRecord::for_peer() const {
     MirrorRecord swapped = *this;
     std::swap(swapped.link.own, swapped.link.peer);
     std::swap(swapped.disk, swapped.peer_disk);
+    if (node_id) swapped.node_id = static_cast<std::uint8_t>(1 - *node_id);
     return swapped;
 }
 

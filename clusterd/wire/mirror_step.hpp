@@ -31,6 +31,7 @@ struct MirrorRecord {
     std::string disk = {};  // The path that the disk had when it was added.
     std::string peer_disk = {};
     std::string mount = {};
+    std::optional<std::uint8_t> node_id = {};  // For DRBD 9: 0 or 1. It is set only if it does not follow from `link`.
 
     MirrorRecord for_peer() const;
 };

@@ -93,6 +93,28 @@ TEST_F(MirrorDisks, BothVersionsOfDrbdadmAcceptTheFile) {
     }
 }
 
+// A peer of version 0.3.0 leaves the choice to drbdadm.
+TEST_F(MirrorDisks, TheNodeIdsAreThoseThatDrbdadmDerives) {
+    utsname machine{};
+    uname(&machine);
+    MirrorRecord record = sample_record();
+    for (int host = 1; host <= 16; ++host) {
+        std::string const network = host % 2 == 0 ? "192.0.2." : "fd00::";
+        record.link = {network + std::to_string(host), network + std::to_string(7 * host)};
+        std::string text = drbd_file_text(record, {}, {machine.nodename, "/usr/bin/clusterctl", true});
+        for (std::string const setting : {" node-id 0;", " node-id 1;"}) text.erase(text.find(setting), setting.size());
+        std::ofstream(directory + "/drbd.conf") << "global { usage-count no; disable-ip-verification; }\n" << text;
+        auto const dry_run = run_for_inspection({"drbdadm", "-c", directory + "/drbd.conf", "-d", "up", "files"},
+                                                {"DRBD_DRIVER_VERSION_OVERRIDE=9.1.0"});
+        EXPECT_THAT(dry_run.output, testing::HasSubstr("new-resource files " + std::to_string(own_node_id(record))));
+        EXPECT_EQ(own_node_id(record.for_peer()), 1 - own_node_id(record));
+    }
+    for (int const stored : {0, 1}) {
+        record.node_id = static_cast<std::uint8_t>(stored);
+        EXPECT_EQ(own_node_id(record.for_peer()), 1 - stored);
+    }
+}
+
 TEST(MirrorRequests, TextCannotBecomeAPathOrASetting) {
     MirrorRequest const good{.step = MirrorStep::prepare, .record = sample_record()};
     EXPECT_TRUE(parse_mirror_request(mirror_json(good)));

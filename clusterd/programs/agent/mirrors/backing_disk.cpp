@@ -83,13 +83,22 @@ public:
     // The "device UUID" of DRBD's metadata. libblkid does not recognise all the states of that metadata.
     std::string mirror_id() const {
         std::string const block = read(superblock_offset(), superblock_bytes);
-        constexpr std::uint64_t version_8 = 0x8374026b, version_8_unclean = 0x8374026c, version_9 = 0x8374026d;
         std::uint64_t const magic = big_endian(block.substr(60, 4));
         if (magic != version_8 && magic != version_8_unclean && magic != version_9) return {};
         return fmt::format("{:016x}", big_endian(block.substr(magic == version_9 ? 48 : 40, 8)));
     }
 
+    std::optional<std::uint8_t> node_id() const {
+        ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED);  // DRBD writes past the cache.
+        std::string const block = read(superblock_offset(), superblock_bytes);
+        std::uint64_t const id = big_endian(block.substr(92, 4));
+        if (big_endian(block.substr(60, 4)) != version_9 || id > 1) return std::nullopt;
+        return static_cast<std::uint8_t>(id);
+    }
+
 private:
+    static constexpr std::uint64_t version_8 = 0x8374026b, version_8_unclean = 0x8374026c, version_9 = 0x8374026d;
+
     [[noreturn]] void fail(char const* action) const {
         throw std::runtime_error(fmt::format("cannot {} {}: {}", action, path_, errno_text()));
     }
@@ -160,6 +169,10 @@ std::string find_disk(MirrorRecord const& record) {
     if (found.size() > 1)
         throw std::runtime_error(fmt::format("{} are copies of its disk. Disconnect all but one", fmt::join(found, " and ")));
     return found[0];
+}
+
+std::optional<std::uint8_t> node_id_on_disk(std::string const& path) {
+    return OpenDisk(path, O_RDONLY).node_id();
 }
 
 void overwrite_disk(std::string const& path, MirrorOverwrite extent) {

@@ -20,4 +20,7 @@ std::string find_disk(MirrorRecord const& record);
 // After `everything`, examine_disk() finds the disk blank.
 void overwrite_disk(std::string const& path, MirrorOverwrite extent);
 
+// The node ID in the metadata. A disk has none until DRBD 9 has attached it. The disk may be in use.
+std::optional<std::uint8_t> node_id_on_disk(std::string const& path);
+
 }  // namespace clusterd::mirrors

@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/guard/shared.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -19,10 +20,22 @@ MirrorLink link_in_use(MirrorRecord const& record, MirrorSurroundings const& sur
     return links.empty() || std::ranges::count(links, record.link) > 0 ? record.link : links.front();
 }
 
+// Version 0.3.0 wrote no IDs, so drbdadm derived them: the address with the greater checksum got 0. This is the same rule, applied
+// to the addresses that the mirror was created with.
+std::uint8_t own_node_id(MirrorRecord const& record) {
+    if (record.node_id) return *record.node_id;
+    constexpr std::uint32_t seed_of_drbdadm = 0x1a656f21;
+    auto const rank = [](std::string const& address) {
+        return std::pair(~guard::crc32c(address.data(), address.size(), ~seed_of_drbdadm), address);
+    };
+    return rank(record.link.own) > rank(record.link.peer) ? 0 : 1;
+}
+
 std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine) {
     auto const endpoint = [&](std::string const& address) {
         return fmt::format("{}:{}", address.find(':') == std::string::npos ? address : "ipv6 [" + address + "]", record.port);
     };
+    auto const node_id = [&machine](int id) { return machine.version_9 ? fmt::format(" node-id {};", id) : ""; };
     MirrorLink const link = link_in_use(record, surroundings);
     // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds.
     std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100, 10, 200);
@@ -43,8 +56,8 @@ resource "{name}" {{
   }}{options}
   startup {{ wfc-timeout 1; degr-wfc-timeout 1; }}
   handlers {{ fence-peer "{clusterctl} mirror fence-peer"; }}
-  on "{host}" {{ address {own}; }}
-  on "the-other-node" {{ address {peer}; }}
+  on "{host}" {{ address {own};{own_id} }}
+  on "the-other-node" {{ address {peer};{peer_id} }}
 }}
 )",
         fmt::arg("name", record.name), fmt::arg("number", record.number), fmt::arg("disk", disk_link(record.name)),
@@ -52,7 +65,8 @@ resource "{name}" {{
         fmt::arg("ping", ping_tenths), fmt::arg("secret", record.secret),
         fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
         fmt::arg("clusterctl", machine.clusterctl), fmt::arg("host", machine.host_name), fmt::arg("own", endpoint(link.own)),
-        fmt::arg("peer", endpoint(link.peer)));
+        fmt::arg("peer", endpoint(link.peer)), fmt::arg("own_id", node_id(own_node_id(record))),
+        fmt::arg("peer_id", node_id(1 - own_node_id(record))));
 }
 
 void note_used_by_drbd(std::string_view dump, MirrorReply& reply) {

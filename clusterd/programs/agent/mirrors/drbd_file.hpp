@@ -20,6 +20,9 @@ std::string disk_link(std::string const& name);
 // The record's link, or the cluster's first link if the cluster has given up that one.
 MirrorLink link_in_use(MirrorRecord const& record, MirrorSurroundings const& surroundings);
 
+// DRBD 9 stores this ID in the metadata, and refuses the disk under any other. It does not depend on the link in use.
+std::uint8_t own_node_id(MirrorRecord const& record);
+
 std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine);
 
 // Adds the names, device numbers and ports in the output of `drbdadm dump`.

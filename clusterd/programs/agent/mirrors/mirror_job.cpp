@@ -213,15 +213,26 @@ private:
         return true;
     }
 
-    void start(bool reconnect) const {
+    // The metadata decides. It differs if the mirror came to DRBD 9 after a renumbering. The record keeps the ID for a new disk.
+    void adopt_node_id_of_disk() {
+        auto const id = this_machine().version_9 && std::filesystem::exists(link_) ? node_id_on_disk(link_) : std::nullopt;
+        if (!id || *id == own_node_id(*stored_)) return;
+        stored_->node_id = id;
+        value_or_throw(os::replace_file(record_path_, mirror_json(*stored_) + "\n"));
+    }
+
+    void start(bool reconnect) {
         if (!stored_) return;
         load_drbd();
-        bool const changed = write_drbd_file();
         MirrorState const now = state();
+        if (has_disk(now)) adopt_node_id_of_disk();
+        bool const changed = write_drbd_file();
         if (now.there && std::filesystem::is_symlink(link_) && !changed && !reconnect) return;
         if (!has_disk(now)) {
             std::filesystem::remove(link_);
             point_link_at(find_disk(*stored_));
+            adopt_node_id_of_disk();
+            write_drbd_file();
         }
         run_with_retries({"drbdadm", "adjust", name_});
         // Without its address, DRBD gives up connecting and reports no error.

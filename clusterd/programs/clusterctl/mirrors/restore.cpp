@@ -35,6 +35,7 @@ public:
         MirrorRecord record = seen_[at(target_)].record.value_or(survivor().record->for_peer());
         if (record.id != survivor().record->id)
             throw mirror_refusal(fmt::format("the nodes have two different mirrors named {}. See /etc/drbd.d", name_));
+        record.node_id = survivor().record->for_peer().node_id;
         if (!path.empty()) record.disk = path;
         MirrorDisk const disk = inspect(record);
         std::string const described = disk_contents_text(record.disk, pair_.name(target_), disk);
