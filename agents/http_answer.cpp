@@ -17,6 +17,11 @@ bool same_ignoring_case(std::string_view a, std::string_view b) {
                                               [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
 }
 
+bool announces_empty_body(std::string_view line) {
+    std::size_t const colon = line.find(':');
+    return colon != std::string_view::npos && same_ignoring_case(trim(line.substr(0, colon)), "Content-Length") && trim(line.substr(colon + 1)) == "0";
+}
+
 }  // namespace
 
 bool HttpAnswer::header_line(std::string_view line) {
@@ -64,7 +69,7 @@ CheckOutcome HttpAnswer::judge(HttpExpectation const& expected, long status) con
         return {Health::failed, fmt::format("status {}, but the {} doesn't contain \"{}\"", status,
                                             cut_ ? "body's first 256 KiB" : "body", one_line(expected.body, 100))};
     }
-    return {.result = Health::ok, .message = fmt::format("status {}", status), .http_status = static_cast<int>(status)};
+    return {.result = Health::ok, .message = fmt::format("status {}", status), .http_status = static_cast<int>(status), .empty_page = std::ranges::any_of(headers_, announces_empty_body)};
 }
 
 }  // namespace clusterd

@@ -34,7 +34,11 @@ namespace {
 
 void add_warnings(Findings& found) {
     Status const& status = found.status;
-    for (auto const& warning : status.typed_warnings) found.add(warning.cause, warning.message, warning.next).group = warning.group;
+    for (auto const& warning : status.typed_warnings) {
+        Finding& finding = found.add(warning.cause, warning.message, warning.next);
+        finding.group = warning.group;
+        finding.requests_fail = warning.requests_fail;
+    }
     for (auto const& line : status.warnings) {
         auto const is_typed = [&line](Finding const& warning) { return warning.line() == line; };
         if (std::ranges::none_of(status.typed_warnings, is_typed)) found.add(Cause::other, line);
@@ -133,12 +137,8 @@ std::string orders_text(Findings const& found) {
     return text;
 }
 
-// The group is online, but the last request to one of its services has failed.
 bool shows_failed_request(Finding const& finding) {
-    auto const says = [&finding](char const* words) { return finding.message.find(words) != std::string::npos; };
-    if (finding.cause == Cause::http_status_changed) return says("HTTP status 4") || says("HTTP status 5") || says("empty page");
-    if (finding.cause == Cause::resource_unhealthy) return says("health is failed") || says("has not passed yet");
-    return finding.cause == Cause::service_unreachable;
+    return finding.requests_fail || finding.cause == Cause::service_unreachable;
 }
 
 // A group that was left offline is no fault, but its clients are not served.

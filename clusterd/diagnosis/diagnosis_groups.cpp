@@ -1,4 +1,5 @@
 // Diagnoses groups and resources.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -8,6 +9,12 @@
 
 namespace clusterd::diagnosing {
 namespace {
+
+// In a start period, a failed check counts as `degraded`. The released format of a report tells that apart only in its message.
+bool last_check_failed(ResourceReport const& report) {
+    std::string_view const starting = catalogue_entry(ReasonCode::health_check_starting).line;
+    return report.health == Health::failed || report.message.starts_with(starting.substr(0, starting.find('{')));
+}
 
 // The end of a sentence that tells until when earlier failures count against a limit.
 std::string counting_until(Findings const& found, std::vector<std::int64_t> const& times) {
@@ -50,7 +57,9 @@ private:
         Finding& finding = found_.add(cause, what + rest, std::move(next));
         finding.summary = what;
         finding.group = group_.name;
-        if (resource != nullptr) finding.resource = resource->name;
+        if (resource == nullptr) return;
+        finding.resource = resource->name;
+        finding.requests_fail = cause == Cause::resource_unhealthy && last_check_failed(resource->report);
     }
 
     void report_not_taken_over() {

@@ -145,7 +145,7 @@ std::string sparing_obstacle(View const& view, std::string const& node) {
 
 std::string readiness_obstacle(Readiness const& readiness) {
     for (Finding const& lack : readiness.lacks)
-        if (lack.next != advice_to_resume(readiness.node))
+        if (lack.cause != Cause::node_paused)
             return fmt::format("{} could not take over{}: {}", readiness.node, lack.resource.empty() ? "" : " " + lack.resource,
                                lack.message);
     return {};

@@ -45,10 +45,6 @@ std::string services_obstacle(View const& view);
 std::string clones_obstacle(View const& view);
 // The services would go on without this node.
 std::string sparing_obstacle(View const& view, std::string const& node);
-// The advice that marks a pause among a node's lacks.
-inline std::string advice_to_resume(std::string const& node) {
-    return "clusterctl resume " + node;
-}
 // The node could take over, if it were not paused.
 std::string readiness_obstacle(Readiness const& readiness);
 

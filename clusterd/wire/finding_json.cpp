@@ -12,6 +12,7 @@ Finding read_finding(Fields const& in, FindingForm form) {
     Finding finding{cause_of_code(in.text("code")), in.text("message"), in.text("next"), in.text_or_null("group"),
                     in.text_or_null("resource")};
     if (in.has("hinders")) finding.hinders = in.small("hinders") == 0 ? NodeIndex::a : NodeIndex::b;
+    finding.requests_fail = in.has("requests_fail") && in.flag("requests_fail");
     return finding;
 }
 
@@ -26,6 +27,7 @@ json::object finding_json(Finding const& finding, FindingForm form) {
     if (form == FindingForm::duty) {
         written["group"] = finding.group;
         written["resource"] = finding.resource;
+        if (finding.requests_fail) written["requests_fail"] = true;
     }
     written["hinders"] = finding.hinders ? json::value(at(*finding.hinders)) : json::value(nullptr);
     return written;

@@ -10,7 +10,7 @@ namespace clusterd::json_fields {
 
 // "what" is the message, and "todo" is the next step. An unknown or absent code is read as Cause::other.
 enum class FindingForm : std::uint8_t {
-    duty,         // code, message, next, group, resource, hinders
+    duty,         // code, message, next, group, resource, hinders, and requests_fail if it is true
     file_set,     // code, message, next, hinders
     start_check,  // resource, what, todo
     readiness,    // The same as start_check, with null for an empty resource or todo.

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/disk_file.hpp"
 
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
@@ -152,7 +153,7 @@ Result<Done> DiskFile::test_write(std::uint64_t offset, std::string const& conte
     return back.view() == block.view() ? Result<Done>(Done{}) : Error{"the device acknowledged the write, but did not store it"};
 }
 
-Error as_write_failure(Error error) { return {std::move(error.message), ReasonCode::decision_unwritable}; }
+Error as_write_failure(Error error) { return {with_remedy(std::move(error)).message, ReasonCode::decision_unwritable}; }
 bool is_write_failure(Error const& error) { return error.code == ReasonCode::decision_unwritable; }
 
 Result<std::unique_ptr<DiskFile>> open_disk(std::string const& path, DiskAccess access) {

@@ -34,10 +34,10 @@ std::string first_line(std::string const& text) {
 
 Error transport_error(std::string const& server, std::string const& url, CURLcode code, char const* details) {
     std::string const cause = first_line(*details != '\0' ? details : curl().easy_strerror(code));
-    if (code == CURLE_PEER_FAILED_VERIFICATION) return witness_refusal(reasons::witness_certificate_untrusted(server, cause));
+    if (code == CURLE_PEER_FAILED_VERIFICATION) return error_of(reasons::witness_certificate_untrusted(server, cause));
     // libcurl has no code for the TLS alerts with which a server rejects a client's certificate.
     for (char const* const alert : {"alert bad certificate", "alert certificate", "alert unknown ca", "alert unsupported certificate"})
-        if (cause.find(alert) != std::string::npos) return witness_refusal(reasons::witness_access_denied(server, cause));
+        if (cause.find(alert) != std::string::npos) return error_of(reasons::witness_access_denied(server, cause));
     return Error{url + ": " + cause};
 }
 
@@ -241,7 +241,7 @@ bool is_passing(long status) { return status == 409 || status == 429 || status =
 Error refused(std::string const& url, long status, std::string const& body, bool reading) {
     std::string const what = url + ": the server responded with status " + std::to_string(status);
     if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason, status == 403 ? ReasonCode::witness_access_denied : ReasonCode{}};
-    if (status == 401 || status == 403) return witness_refusal(reasons::witness_access_denied(url.substr(0, url.rfind('/')), "status " + std::to_string(status)));
+    if (status == 401 || status == 403) return error_of(reasons::witness_access_denied(url.substr(0, url.rfind('/')), "status " + std::to_string(status)));
     if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to the directory"};
     if (status == 405 || status == 501) return Error{what + ": the server does not accept writes (WebDAV PUT) at this URL"};
     if (status == 507) return Error{what + ": the server's disk is full, read-only or failing"};

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/admin.hpp"
 
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/adapters/quorum/http_store.hpp"
@@ -179,7 +180,11 @@ bool was_refused(Error const& error) {
 Result<InitReport> quorum_init(InitRequest const& request) {
     if (auto const good = check_request(request); !good) return good.failure();
     std::string const& path = request.path;
-    if (is_witness(path)) return witness_init(request);
+    if (is_witness(path)) {
+        auto made = witness_init(request);
+        if (!made) return with_remedy(made.failure());
+        return made;
+    }
     InitReport report;
     struct stat st {};
     if (::stat(path.c_str(), &st) != 0) {

@@ -108,7 +108,7 @@ struct QuorumDisk::State {
     QuorumState result = QuorumState::none;
     std::string message, warning;
     DiskFault fault = DiskFault::other;
-    ReasonCode refusal = {};
+    Error refusal = {};
     bool last_slow = false;
     bool only_writes_fail = false;
 
@@ -176,7 +176,7 @@ struct QuorumDisk::State {
         message = error;
         last_slow = ok && taken > options.slow;
         if (!ok) fault = session.fault();
-        refusal = ok ? ReasonCode{} : session.refusal();
+        refusal = ok ? Error{} : session.refusal();
         only_writes_fail = !ok && session.only_writes_fail();
         if (!ok) result = session.uninitialised() ? QuorumState::uninitialised : QuorumState::failed;
         else result = last_slow ? QuorumState::slow : QuorumState::ok;
@@ -303,7 +303,7 @@ QuorumHealth QuorumDisk::health() const {
     health.message = state_->message;
     health.warning = state_->warning;
     health.fault = state_->fault;
-    health.code = state_->refusal;
+    health.refusal = state_->refusal;
     health.only_writes_fail = state_->only_writes_fail;
     if (!health.in_flight || *health.in_flight <= state_->options.slow) return health;
     bool const hung = *health.in_flight > state_->options.hung;

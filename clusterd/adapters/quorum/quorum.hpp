@@ -20,7 +20,7 @@ struct QuorumHealth {
     std::optional<Duration> in_flight;      // how long the request under way has been waiting
     DiskFault fault = DiskFault::other;     // Why the state is `failed`.
     bool only_writes_fail = false;
-    ReasonCode code = {};  // The reason that `message` was made from, if it has one.
+    Error refusal = {};  // If the witness refuses this node: `message` without its next step.
 };
 
 class QuorumDisk {

@@ -17,8 +17,10 @@ inline std::string remedy_for_refusal(ReasonCode code) {
     return std::string(step.substr(0, step.size() - 1));
 }
 
-inline Error witness_refusal(Reason const& reason) {
-    return {text_of(reason) + ". " + remedy_for_refusal(reason.code), reason.code};
+// For a message that is shown by itself. Any other error stays as it is.
+inline Error with_remedy(Error error) {
+    if (is_witness_refusal(error.code)) error.message += ". " + remedy_for_refusal(error.code);
+    return error;
 }
 
 }  // namespace clusterd

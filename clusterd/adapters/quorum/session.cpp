@@ -40,7 +40,7 @@ Result<Done> DiskSession::open() {
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
     if (bytes >= disk_block)
-        if (auto const got = (*file)->read(0, block); !got) return got.failure();
+        if (auto const got = (*file)->read(0, block); !got) return with_remedy(got.failure());
     if (auto const good = check_header(block.view()); !good) return good;
     std::uint64_t const needed = std::max<std::uint64_t>(min_disk_bytes, header_.geometry.total());
     if (bytes < needed) return about("it has only " + std::to_string(bytes) + " bytes but needs " + std::to_string(needed) + ". The disk was shrunk, or the path leads to the wrong device");
@@ -127,8 +127,8 @@ Error DiskSession::note_failure(Error error) {
     write_failed_last_ = is_write_failure(error);
     if (write_failed_last_) failed_writes_ = 2;
     if (is_witness_refusal(error.code)) fault_ = DiskFault::refused;
-    refusal_ = error.code;
-    return error;
+    refusal_ = error;
+    return with_remedy(std::move(error));
 }
 
 Result<Done> DiskSession::accept_older_contents() {
@@ -212,7 +212,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
         write_failed_last_ = true;
         failed_writes_ = std::min(failed_writes_ + 1, 2);
         close();
-        return about(written.error());
+        return about(with_remedy(written.failure()).message);
     }
     failed_writes_ = 0;
     remember(settings_.self, mine);  // from now on an older one there is a lost write
@@ -253,7 +253,7 @@ Result<Done> DiskSession::write_and_prove(std::uint64_t offset, std::string cons
     BlockBuffer const out(bytes);
     if (auto const written = file_->write(offset, out); !written) {
         close();
-        return about(written.error());
+        return about(with_remedy(written.failure()).message);
     }
     BlockBuffer back(out.size());
     if (auto const got = file_->read(offset, back); !got) return about(got.error());

@@ -53,7 +53,7 @@ public:
     // After an error: the disk is there and never was initialised.
     bool uninitialised() const { return uninitialised_; }
     DiskFault fault() const { return fault_; }  // After an error: its kind.
-    ReasonCode refusal() const { return fault_ == DiskFault::refused ? refusal_ : ReasonCode{}; }
+    Error refusal() const { return fault_ == DiskFault::refused ? refusal_ : Error{}; }
     bool went_back() const { return went_back_; }  // After an error: the disk has older contents than it had before.
     // Since the last successful write, a test write has failed, or two cycles in a row could not write.
     bool writes_fail() const { return failed_writes_ >= 2; }
@@ -131,7 +131,7 @@ private:
     bool write_failed_last_ = false;
     int failed_writes_ = 0;
     DiskFault fault_ = DiskFault::other;
-    ReasonCode refusal_ = {};
+    Error refusal_ = {};
     StoreId accepted_ = 0;  // the disk that read_slots() last told; cycles on another one are refused until it told that
     std::array<Seen, 2> seen_{};
     Seen attempted_;  // of my own writes, whether they arrived or not

@@ -1,4 +1,5 @@
 #include "clusterd/adapters/quorum/admin.hpp"
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/adapters/quorum/witness.hpp"
 
 #include "clusterd/core/model/text.hpp"
@@ -105,14 +106,14 @@ std::string decision_text(DecisionView const& view) {
 
 Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, WitnessSpec const& access) {
     auto disk = disk_or_witness({.access = access})(path, DiskAccess::read);
-    if (!disk) return Error{disk.error()};
+    if (!disk) return with_remedy(disk.failure());
     DiskView view;
     view.path = path;
     view.bytes = (*disk)->facts().bytes;
     view.block_device = (*disk)->facts().block_device;
     if (view.bytes < min_disk_bytes) return Error{path + " has " + std::to_string(view.bytes) + " bytes, but a quorum disk has at least " + std::to_string(min_disk_bytes)};
     BlockBuffer front(disk_front_bytes);
-    if (auto const got = (*disk)->read(0, front); !got) return Error{got.error()};
+    if (auto const got = (*disk)->read(0, front); !got) return with_remedy(got.failure());
     if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a " + (is_witness(path) ? "witness" : "quorum disk") + ". Check the path; 'clusterctl status' shows the next step"};
     auto header = decode_disk_header(front.view());
     if (!header) return Error{path + ": " + header.error()};

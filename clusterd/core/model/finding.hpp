@@ -23,6 +23,8 @@ struct Finding {
     std::string resource = {};              // It is empty unless the finding is about one resource.
     std::optional<NodeIndex> hinders = {};  // A takeover by this node would fail, which `check-standby` then reports too.
 
+    bool requests_fail = false;  // The group is online, but the last request to one of its services has failed.
+
     // The diagnosis fills in the remaining members.
     std::string node = {};
     Severity severity = {};

@@ -19,6 +19,7 @@ struct CheckOutcome {
     std::string message;  // one line: what was seen, what was expected
     bool starting = false;  // of a failure: the server says that it is still loading or recovering its data
     int http_status = 0;    // Of an http check that passed. It does not leave the process that ran the check.
+    bool empty_page = false;  // Likewise: the response has the header "Content-Length: 0".
 };
 
 struct ResourceReport {

@@ -170,7 +170,10 @@ struct Status {
     std::vector<Finding> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
 
     void warn(Cause cause, std::string message, std::string next = {}, std::string group = {}) {
-        typed_warnings.push_back({cause, std::move(message), std::move(next), std::move(group)});
+        warn({cause, std::move(message), std::move(next), std::move(group)});
+    }
+    void warn(Finding finding) {
+        typed_warnings.push_back(std::move(finding));
         warnings.push_back(typed_warnings.back().line());
     }
 };

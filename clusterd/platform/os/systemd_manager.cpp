@@ -297,10 +297,12 @@ bool SystemdManager::await_job(std::string const& job, Instant until) {
 }
 
 Result<Done> SystemdManager::job_result(char const* member, std::string const& unit, Result<std::string> const& job) {
+    last_job_result_.clear();
     if (!job) return Error{job.error()};
     if (!await_job(*job, deadline_))
         return Error{lost() ? fmt::format("unit {}: the connection to systemd is lost", unit) : fmt::format("unit {}: {} did not finish in time", unit, member)};
     std::string const result = signals_->jobs_done[*job];
+    last_job_result_ = result;
     signals_->jobs_done.clear();
     if (result != "done" && result != "skipped") return Error{fmt::format("unit {}: {}: {}", unit, member, result)};
     return Done{};

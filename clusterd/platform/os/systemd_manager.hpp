@@ -64,6 +64,8 @@ public:
     Result<Done> start(std::string const& unit);
     // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.
     Result<Done> stop(std::string const& unit, int signal = 0);
+    // systemd's word for the end of the last start or stop, such as "dependency". It is empty if that job has not ended.
+    std::string const& last_job_result() const { return last_job_result_; }
     Result<Done> reset_failed(std::string const& unit);
     Result<Done> reload();  // unit files and drop-ins are read again
 
@@ -91,6 +93,7 @@ private:
     sd_bus* bus_;
     Instant deadline_ = forever;
     std::unique_ptr<Signals> signals_;
+    std::string last_job_result_;
 };
 
 // Where systemd puts a unit of this slice: /system.slice/nginx.service. Empty: straight below the root, which can't be told from others.

@@ -292,6 +292,14 @@ TEST_F(Https, AServerThatSpeaksNoTlsHasFailed) {
               Health::failed);
 }
 
+TEST(HttpAnswer, AnEmptyPageIsAFactOfTheOutcome) {
+    for (std::string const length : {"0", "10"}) {
+        HttpAnswer answer;
+        answer.header_line("content-length: " + length + "\r\n");
+        EXPECT_EQ(answer.judge({}, 200).empty_page, length == "0");
+    }
+}
+
 TEST(HttpAnswer, OnlyTheLastAnswersHeadersCount) {
     HttpAnswer answer;
     for (char const* line :

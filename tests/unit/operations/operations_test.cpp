@@ -1,4 +1,5 @@
 // The step machine of updates, restarts and drills.
+#include "clusterd/core/model/cause.hpp"
 #include "model_pair.hpp"
 
 #include <algorithm>
@@ -47,6 +48,7 @@ TEST_F(Operations, NodesThatAreUpToDateAreLeftAlone) {
 }
 
 TEST_F(Operations, AnUpdateIsRefusedUnlessEachNodeCanBeSpared) {
+    readiness.lacks.push_back({Cause::node_paused, "a pause is no obstacle, whatever its words"});
     readiness.lacks.push_back({.message = "a program is missing", .resource = "app"});
     EXPECT_THAT(begin("update"), HasSubstr("a program is missing"));
     replicate().current = false;

@@ -119,7 +119,7 @@ TEST(Diagnosis, FailedRequestsAreNotCalledRunning) {
     Status s = healthy_pair();
     s.warn(Cause::http_status_changed, "web responds with HTTP status 301 instead of the usual 200", "", "web");
     EXPECT_THAT(diagnosis_of(s).headline, HasSubstr("running, but"));
-    s.warn(Cause::http_status_changed, "shop responds with HTTP status 404 instead of the usual 200", "", "web");
+    s.warn({.cause = Cause::http_status_changed, .message = "any words", .group = "web", .requests_fail = true});
     EXPECT_THAT(diagnosis_of(s).headline, HasSubstr("REQUESTS FAIL"));
 }
 

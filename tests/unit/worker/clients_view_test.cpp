@@ -65,6 +65,7 @@ TEST_F(ClientsView, TheOnlyPortMustBeReachableFromItsSubnet) {
 TEST_F(ClientsView, AWorseStatusIsReportedWhenItLastsUntilItIsAccepted) {
     for (int const status : {503, 200, 204}) EXPECT_EQ(causes_of_status(status), Causes{});
     EXPECT_EQ(causes_of_status(403), Causes{Cause::http_status_changed});
+    EXPECT_TRUE(verdicts.found.at(0).finding.requests_fail);
     Suspicions suspicions;
     for (int const when : {0, 4, 8, 12}) {
         EXPECT_TRUE(suspicions.findings().empty());

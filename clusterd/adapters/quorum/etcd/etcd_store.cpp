@@ -86,7 +86,7 @@ private:
         if (Reason const refusal = etcd::refusal_in_response(member.url, reply->status, reply->body)) {
             // A member that is shutting down closes its gateway's connection too, but only once.
             transient |= reply->status >= 500 && member.failure.code != refusal.code;
-            return witness_refusal(refusal);
+            return error_of(refusal);
         }
         transient |= reply->status >= 500;
         return Error{member.url + ": " + etcd::explain_error_response(reply->status, reply->body)};

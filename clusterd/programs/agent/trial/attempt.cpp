@@ -150,7 +150,7 @@ private:
         UnitState const state = state_of(unit_);
         (void)around_.guard.own_cgroup(resource_.name, state.cgroup, true);
         if (started) return std::nullopt;
-        if (started.error().ends_with(": dependency") || (state.job && state.active == "inactive"))
+        if (around_.systemd->last_job_result() == "dependency" || (state.job && state.active == "inactive"))
             return status(trial_outcome::inconclusive,
                           fmt::format("{} needs another unit, which did not start in the sandbox", unit_));
         return start_failure(state.active == "failed" ? how_it_ended() : started.error());
@@ -182,17 +182,10 @@ private:
         return message;
     }
 
-    // A check that expects another value of a header quotes the actual one.
-    bool gets_empty_page(HealthSpec check) const {
-        check.attributes["header"] = "Content-Length: none";
-        AgentPtr const agent = make_agent(check, resource_, around_.guard, around_.guard.events());
-        return agent->check(boot_now() + check_patience).message.find("Content-Length is \"0\"") != std::string::npos;
-    }
-
     // A check that accepts any status passes even if the site's files are missing. They may be on a mount that the sandbox hides.
     std::optional<TrialStatus> compare_with_owner(HealthSpec const& check, CheckOutcome const& outcome) const {
         int const usual = Attributes(check.attributes).number("usual-status", outcome.http_status);
-        bool const is_empty = outcome.http_status == 200 && check.attributes.contains("usual-content") && gets_empty_page(check);
+        bool const is_empty = outcome.http_status == 200 && check.attributes.contains("usual-content") && outcome.empty_page;
         if (!is_empty && (outcome.http_status / 100 != 4 || usual >= 400)) return std::nullopt;
         auto const mount = std::ranges::find_if(around_.hidden, [](std::string const& path) {
             return !is_within_any(path, {"/run", "/dev", "/boot", "/efi", "/etc", "/snap", "/tmp", "/var/lib"});

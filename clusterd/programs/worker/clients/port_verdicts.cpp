@@ -190,6 +190,7 @@ bool judge_status(Verdicts& verdicts, Port const& port, bool from_standby) {
                         from_standby ? " to " + verdicts.peer : "", status, usual, port_name(port)),
             fmt::format("Read the server's error log on {}, and check {}.", verdicts.node, hint))
         .accepted = seen;
+    verdicts.found.back().finding.requests_fail = status >= 400;
     return true;
 }
 
@@ -201,7 +202,8 @@ void judge_page(Verdicts& verdicts, Port const& port) {
         suspect(verdicts, "empty, " + page, Cause::http_status_changed, port,
                 fmt::format("{} on {} responds with an empty page, which had content before ({}).", server_of(port), verdicts.node,
                             port_name(port)),
-                fmt::format("Check the site's files and the last deployment on {}.", verdicts.node));
+                fmt::format("Check the site's files and the last deployment on {}.", verdicts.node))
+            .finding.requests_fail = true;
     if (port.outsider_status == 0 || port.owner_status >= 400) return;
     bool const is_denied = port.outsider_status == 401 || port.outsider_status == 403;
     if (notes.ever("public, " + page, port.outsider_status < 400) && notes.is_open("restricted, " + page, is_denied))
@@ -209,7 +211,8 @@ void judge_page(Verdicts& verdicts, Port const& port) {
                 fmt::format(
                     "{} on {} has begun to admit only certain addresses: one outside the nodes' subnet gets HTTP status {} ({}).",
                     server_of(port), verdicts.node, port.outsider_status, port_name(port)),
-                "Check that the server's allow and deny rules admit all clients.");
+                "Check that the server's allow and deny rules admit all clients.")
+            .finding.requests_fail = true;
 }
 
 }  // namespace

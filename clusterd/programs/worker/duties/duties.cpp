@@ -215,7 +215,7 @@ std::vector<Finding> Duties::findings() const {
 }
 
 void Duties::complete(Status& status) const {
-    for (Finding const& finding : findings()) status.warn(finding.cause, finding.message, finding.next, finding.group);
+    for (Finding const& finding : findings()) status.warn(finding);
     for (auto const& post : posts_) post->duty->complete(status);
 }
 

@@ -1,13 +1,13 @@
 // See takeover_rules.hpp.
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/planner.hpp"
-#include "clusterd/operations/view.hpp"
 #include "config/types.hpp"
 
 #include <fmt/format.h>
@@ -83,7 +83,8 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
                          name_of(spec, other(node))),
              "add a quorum disk or a witness: <quorum> in the configuration");
     if (decision.paused[at(node)])
-        lack("this node is paused, so no group can move to this node", ops::advice_to_resume(standby.node));
+        standby.lacks.push_back(
+            {Cause::node_paused, "this node is paused, so no group can move to this node", "clusterctl resume " + standby.node});
     if (flaps(decision, node, wall_ms))
         lack(fmt::format("this node was lost at least {} times within the last hour, so this node may fail again", flaps_at),
              "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");

@@ -21,7 +21,7 @@ bool fails_its_clients(Status const& status, GroupStatus const& group, ResourceS
     return resource.report.health == Health::failed || resource.report.health == Health::degraded ||
            std::ranges::any_of(status.typed_warnings, [&](Finding const& warning) {
                return warning.group == group.name && warning.cause == Cause::http_status_changed &&
-                      warning.message.starts_with(resource.name + " ");
+                      warning.resource == resource.name;
            });
 }
 

@@ -10,13 +10,12 @@ namespace clusterd {
 namespace {
 
 Finding trouble_of_refusal(std::string const& url, QuorumHealth const& health) {
-    std::string remedy = remedy_for_refusal(health.code);
-    std::string what = health.message.substr(0, health.message.find(". " + remedy));
+    std::string remedy = remedy_for_refusal(health.refusal.code);
     if (!is_etcd_witness(url))
         remedy +=
             ". If clusterd's own witness was reinstalled, run 'clusterctl witness add' there, put the new files into "
             "/etc/clusterd on the nodes, and run 'clusterctl quorum replace'";
-    return {.message = std::move(what), .next = std::move(remedy)};
+    return {.message = health.refusal.message, .next = std::move(remedy)};
 }
 
 }  // namespace
@@ -31,7 +30,7 @@ std::optional<Finding> trouble_of_readable_vote(Node const& node, Status const& 
             .next = fmt::format("Check that the {}'s storage has free space and is not read-only, and that this node may write to "
                                 "it. The vote counts again as soon as a write succeeds",
                                 vote)};
-    if (health.state == QuorumState::failed && health.fault == DiskFault::refused && is_witness_refusal(health.code))
+    if (health.state == QuorumState::failed && health.fault == DiskFault::refused && is_witness_refusal(health.refusal.code))
         return trouble_of_refusal(status.quorum.disk, health);
     if (health.state == QuorumState::failed && health.fault != DiskFault::other) return std::nullopt;
     std::string const rejoin = fmt::format("The {} gets its vote back automatically when both nodes are up and joined", vote);
