@@ -1,5 +1,8 @@
 """The fixtures of replicated databases. The archive has a folder for each way in which the pair went down, with each node's data
-disk and the cluster's own files. The report lists the keys that a client had stored by then."""
+disk and the cluster's own files. The report lists the keys that a client had stored by then.
+
+A data disk is a filesystem image, because a copy's seal names the inodes and birth times of its files: unpacked files would count
+as a restored backup. Version 0.2.0 made no seals, and its fixtures have plain folders."""
 import json
 import pathlib
 import tempfile
@@ -13,6 +16,7 @@ from replication.postgres_adapter import PostgresAdapter
 from replication.redis_adapter import RedisAdapter
 
 SERVERS = ("postgres", "mariadb", "redis")
+USERS = {"postgres": "postgres", "mariadb": "mysql", "redis": "redis"}
 
 
 def new_pair(lab, server, empty):
@@ -53,19 +57,30 @@ def save(pair, folder):
     folder.mkdir()
     fixture.pack(pair.lab, folder / "cluster.tar.xz")
     for node in pair.nodes:
-        run(["cp", "-a", node.data_disk.path("."), folder / node.name])
+        run(["sync", "--file-system", node.data_disk.path()])
+        node.power_cut()
+        run(["e2fsck", "-p", "-E", "journal_only", node.data_disk.image])
+        run(["e2image", "-ra", node.data_disk.image, folder / f"{node.name}.img"], timeout=120)  # This omits the free blocks.
+        node.boot()
 
 
-def restore(pair, folder):
+def restore(pair, folder, server):
     fixture.unpack(pair.lab, folder / "cluster.tar.xz")
     for node in pair.nodes:
-        run(["cp", "-a", f"{folder / node.name}/.", node.data_disk.path()])
+        if (folder / node.name).is_dir():
+            run(["cp", "-a", f"{folder / node.name}/.", node.data_disk.path()])
+            continue
+        node.power_cut()
+        run(["cp", folder / f"{node.name}.img", node.data_disk.image], timeout=120)
+        node.boot()
+        # The server's user may have another number on this machine.
+        run(["find", node.data_disk.path(), "!", "-uid", "0", "-exec", "chown", "-h", f"{USERS[server]}:", "{}", "+"])
 
 
 def pack(folder, archive):
     """Keeps the owners' names and the exact times. Files of the same name are stored together, so that they compress well."""
     paths = sorted(folder.rglob("*"), key=lambda path: (not path.is_dir(), "" if path.is_dir() else path.name, path))
-    run(["tar", "--create", "--format=posix", "--pax-option=delete=atime,delete=ctime", "--file", archive,
+    run(["tar", "--create", "--sparse", "--format=posix", "--pax-option=delete=atime,delete=ctime", "--file", archive,
          "--use-compress-program=xz --lzma2=preset=3,dict=128M,depth=12", "--directory", folder, "--no-recursion",
          "--files-from=-"], input="".join(f"{path.relative_to(folder)}\n" for path in paths), timeout=900)
 
@@ -89,6 +104,8 @@ def record(bin_dir, stem, server):
         start_both(pair)
         primary = wait_until_healthy(pair)
         pair.ask(pair.adapter.create_schema)
+        if server == "postgres":
+            report["postgres_version"] = pathlib.Path(primary.data_disk.path("pg/PG_VERSION")).read_text().strip()
         if server == "mariadb":  # The help texts would be most of the archive.
             pair.adapter.sql(primary, "TRUNCATE mysql.help_topic")
         store_keys(pair, range(1, 5))

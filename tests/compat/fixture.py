@@ -1,6 +1,7 @@
 """A fixture holds the files that a released clusterd wrote (NAME.tar.xz) and what that release reported about them (NAME.json).
 
 record.py writes fixtures, and stored_state_test.py opens them."""
+import datetime
 import io
 import json
 import pathlib
@@ -10,6 +11,7 @@ import time
 
 from harness import LabError, clusterctl, json_lines
 
+RECORDED_AT = int(datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc).timestamp())
 GROUP_ORDERS = ("wanted", "maintenance", "maintenance_until", "failovers_in_window", "failovers_count_until")
 
 
@@ -26,7 +28,7 @@ def start(node):
 def pack(lab, archive):
     """Archives the lab's stored files without their owners and times."""
     base = pathlib.Path(lab.base)
-    patterns = ("*/state/*", "*/key", "*/cluster.xml", "*/header-file", "*/ca-file", "disk.img", "witness/web/lab/*",
+    patterns = ("*/state/**/*", "*/key", "*/cluster.xml", "*/header-file", "*/ca-file", "disk.img", "witness/web/lab/*",
                 "own-witness/**/*", "etcd-keys.json")
     with tarfile.open(archive, "w:xz") as tar:
         for path in sorted(path for pattern in patterns for path in base.glob(pattern) if path.is_file()):

@@ -15,7 +15,7 @@ from witness_servers import Server  # noqa: E402
 from world import Lab, come_first, end_on_signals  # noqa: E402
 
 __all__ = ["LabError", "Server", "Skip", "api_socket", "clusterctl", "json_lines", "lab_config", "main", "new_lab", "require",
-           "run", "wait_for"]
+           "run", "wait_for", "PATH"]
 
 
 def require(*programs):

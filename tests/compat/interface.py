@@ -13,6 +13,8 @@ SCHEMA = pathlib.Path(__file__).resolve().parents[2] / "config/cluster.xsd"
 
 # The list of 794f5ee cuts option names off at their first digit.
 TRUNCATED_OPTIONS = {"--s": ("--s3-key-file", "--s3-region")}
+# The list of c2d693d takes two words at the start of a wrapped description for options. Those commands never listed them.
+MISTAKEN_OPTIONS = {("apply", "--history"), ("console", "--certificate")}
 
 # Requests that need a body, and the status of the response. A healthy pair understands the last two and refuses them.
 POSTED = {
@@ -20,6 +22,7 @@ POSTED = {
     "/v1/plan": ({"verb": "move", "target": "web"}, 200),
     "/v1/quorum/look": ({"path": "/run/quorum"}, 200),
     "/v1/readiness": (None, 202),
+    "/v1/requests/{id}": ({}, 202),
     "/v1/key/rotate": (None, 202),
     "/v1/fence": ({"node": "alpha", "confirmed": False}, 409),
     "/v1/quorum/force": ({"node": "not-this-node"}, 409),
@@ -78,6 +81,8 @@ class Interface:
         return " ".join(["clusterctl", *words, "[OPTIONS]"]) in self.output(*words, "--help")
 
     def has_option(self, command, option):
+        if (command, option) in MISTAKEN_OPTIONS:
+            return True
         listed = options_in(self.output(*command.split(), "--help") if command.split() else self.output("help", "--all"))
         return self.has_command(command) and listed.issuperset(TRUNCATED_OPTIONS.get(option, [option]))
 
@@ -113,6 +118,10 @@ class Interface:
             return json.loads(self.request("post", "/v1/commands", POSTED["/v1/commands"][0])[1]).get("id", "none")
         if path == "/v1/failovers/{id}":
             return json_lines(self.output("--json", "failovers"))[0]["id"]
+        if path == "/v1/requests/{id}":
+            return "operations/list"
+        if path == "/v1/answers/{id}":
+            return json.loads(self.request("post", "/v1/requests/operations/list", {})[1]).get("id", "none")
         return "0"  # The revision of the first configuration.
 
     def request(self, method, path, body):

@@ -52,7 +52,8 @@ def prepare(lab):
     beta.start()
     wait_for("the group to be online", lambda: web_is_online(alpha) and web_is_online(beta), limit=60, every=0.1)
     alpha.ctl("move", "web", "--to", "alpha", check=True)
-    alpha.ctl("move", "web", "--to", "beta", check=True)
+    alpha.ctl("pause", "alpha", "--drain", check=True)  # Unlike a plain move, this has an event that led to it.
+    alpha.ctl("resume", "alpha", check=True)
     wait_for("the move to be recorded", lambda: json_lines(beta.ctl("--json", "failovers", check=True).stdout), every=0.1)
     beta.ctl("check-standby")
     return beta

@@ -1,16 +1,16 @@
 #!/usr/bin/python3 -B
 """Records the fixtures of a release by operating a pair of its programs in the lab. See docs/internals/compatibility.md."""
 import argparse
-import datetime
 import json
 import pathlib
 
 import databases
+import duties
 import fixture
+import mirrors
+from fixture import RECORDED_AT
 from harness import LabError, clusterctl, lab_config, main, new_lab, require, wait_for
 from votes import VOTES
-
-RECORDED_AT = int(datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc).timestamp())
 
 # Every group prefers alpha and ends up on beta, so a pair that has lost its decision looks different from one that has kept it.
 # With a gateway as the third vote, only a group with an address is taken over.
@@ -134,7 +134,7 @@ def record_all():
     arguments.directory.mkdir(exist_ok=True)
     fixtures = {"format1-gateway": (record, 1, "gateway", True), "format2-fence": (record, 2, "fence", False),
                 "format3-etcd": (record, 3, "etcd", False), "format4-own-witness": (record, 4, "own-witness", True),
-                "format6-transition": (record, 6, "file", False),
+                "format6-transition": (record, 6, "file", False), "duties": (duties.record,), "mirror": (mirrors.record,),
                 **{f"database-{server}": (databases.record, server) for server in databases.SERVERS}}
     for name, (recorder, *details) in fixtures.items():
         if not (arguments.directory / f"{name}.json").exists():  # A fixture is never recorded again.

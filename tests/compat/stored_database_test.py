@@ -44,14 +44,15 @@ def test():
     with tempfile.TemporaryDirectory() as temporary:
         folder = pathlib.Path(temporary)
         databases.unpack(arguments.archive, folder)
-        for version in (path.read_text().strip() for path in folder.glob("*/*/*/PG_VERSION")):
+        if report["server"] == "postgres":
+            version = report.get("postgres_version") or next(folder.glob("*/*/*/PG_VERSION")).read_text().strip()
             if not pathlib.Path(f"/usr/lib/postgresql/{version}/bin/postgres").exists():
                 raise Skip(f"only PostgreSQL {version} can open the fixture")
         for state, case in (("offline", replica_of_an_offline_group_is_promoted), ("power-cut", pair_resumes_after_a_power_cut)):
             print(case.__name__)
             with new_lab(arguments.bin, disk="file", xml="") as lab:
                 pair = databases.new_pair(lab, report["server"], empty=True)
-                databases.restore(pair, folder / state)
+                databases.restore(pair, folder / state, report["server"])
                 databases.start_both(pair)
                 case(pair, report[state])
 

@@ -6,6 +6,7 @@ import config
 from runner import scenario
 from scenarios.diagnosis import both, empty_state, moves_of, patient_scenario, write_file
 from tiebreakers import GATEWAY_PAIR, Pair, lose_gateway
+from scenarios.versions import older_version
 from tools import LabError, wait_for
 from vote_checks import screen, wait_for_text
 
@@ -151,7 +152,8 @@ def history_beside_an_older_build(run):
     write_file(run.beta, "nginx/nginx.conf", "typo;\n")
     run.alpha.ctl("move", "web")
     expect_outcomes(run, "web", ["failed", "completed"], [run.alpha])
-    run.expect(expect_outcomes(run, "web", [None], [run.beta])[0]["to"] == "alpha", "the older build has the failed move")
+    outcomes = [None] if older_version(run) < (0, 3) else ["failed", "completed"]
+    run.expect(expect_outcomes(run, "web", outcomes, [run.beta])[-1]["to"] == "alpha", "the older build has the failed move")
     answers_first(run, "web-server failed on beta", [run.alpha])
     run.expect("ignored a message" not in screen(run.beta, "events"), "the older build cannot read a message")
     write_file(run.beta, "nginx/nginx.conf", config.nginx_conf("beta"))
