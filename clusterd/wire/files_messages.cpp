@@ -9,7 +9,7 @@ inline constexpr FindingForm finding_form<files::JobNote> = FindingForm::file_se
 
 namespace clusterd::files {
 
-BOOST_DESCRIBE_STRUCT(SetSetup, (), (name, path, group, validate, exclude, reloads, reload_unit))
+BOOST_DESCRIBE_STRUCT(SetSetup, (), (name, path, group, validate, exclude, reloads, reload_unit, addresses, mounts))
 BOOST_DESCRIBE_STRUCT(JobSetup, (), (state_directory, is_first_node, nodes, sets))
 BOOST_DESCRIBE_STRUCT(JobRoles, (), (session, owned))
 BOOST_DESCRIBE_STRUCT(Order, (), (name, from, paths, version, force, confirm))

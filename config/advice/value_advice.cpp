@@ -4,6 +4,7 @@
 #include "config/builder/problems.hpp"
 #include "config/secrets/secrets.hpp"
 #include "config/text/characters.hpp"
+#include "config/text/spelling.hpp"
 #include "config/text/values.hpp"
 
 #include <algorithm>
@@ -126,6 +127,9 @@ std::vector<std::string> value_warnings(Attribute const& row, std::string const&
     if (row.kind == AttributeKind::interface && value.find('@') != std::string::npos)
         add("contains @. In the output of 'ip link', the text after @ is the parent interface, not part of the name; write only " +
             value.substr(0, value.find('@')));
+    if (row.name == "exclude" && !separators_in_patterns(value).empty())
+        add("has a comma or semicolon that becomes part of a pattern. Separate the patterns with spaces, without braces; put a "
+            "pattern in quotes if the character belongs to it");
     if (row.kind == AttributeKind::environment) add(shell_habit_in_environment(value));
     if (row.kind == AttributeKind::command) {
         auto trap = command_trap(value);

@@ -61,6 +61,24 @@ std::string respell_list(std::string value, std::string (*respell_item)(std::str
     return list.empty() ? value : list;
 }
 
+// A comma in quotes, in brackets or after a backslash belongs to its pattern. So does that of "*,v", or all would be excluded.
+std::string respell_patterns(std::string const& value) {
+    if (value.find('&') != std::string::npos) return value;  // An entity may stand for a quote.
+    std::string list = value;
+    auto const separators = separators_in_patterns(value);
+    for (auto at = separators.rbegin(); at != separators.rend(); ++at)
+        list.replace(*at, 1, *at + 1 == list.size() || list[*at + 1] == ' ' ? "" : " ");
+    bool const is_unclear = std::ranges::count(split_blanks(list), "*") != 0 || value.find('{') != std::string::npos;
+    return is_unclear ? value : list;
+}
+
+bool is_plain_list(Attribute const& row, std::string const& value) {
+    if (row.kind == AttributeKind::address_prefix || row.kind == AttributeKind::gateway) return !row.max.empty();
+    if (row.kind == AttributeKind::interface) return value.find('=') != std::string::npos;
+    if (row.kind != AttributeKind::text) return row.kind == AttributeKind::names;
+    return is_any_of(row.name, {"etcd", "on", "weights"}) && value.find('&') == std::string::npos;
+}
+
 // "a, b or c" could mean "a and (b or c)" as well as "a or b or c".
 std::string respell_depends(std::string const& value) {
     std::string list = respell_list(value), words = " " + list + " ";
@@ -161,7 +179,8 @@ bool keeps_outer_spaces(AttributeKind kind) {
 std::string standard_spelling(Attribute const& row, std::string_view value) {
     std::string written(value);
     if (row.name == "clients" && why_no_share({{"clients", written}}, "clients")) return respell_list(written, respell_prefix);
-    if (row.kind == AttributeKind::names && written.find_first_of(",;") != std::string::npos) return respell_list(written);
+    if (row.name == "exclude") return respell_patterns(written);
+    if (is_plain_list(row, written) && written.find_first_of(",;") != std::string::npos) return respell_list(written);
     std::string trimmed(without_outer_spaces(value));
     if (row.name == "device" && row.kind == AttributeKind::text && !trimmed.empty()) return respell_device(trimmed);
     if (keeps_outer_spaces(row.kind) || trimmed.empty()) return written;
@@ -171,6 +190,18 @@ std::string standard_spelling(Attribute const& row, std::string_view value) {
     // An error should quote what the user wrote. A duration is the exception: if it is out of range, that is the cause to report.
     std::string respelled = respell_by_kind(row, trimmed);
     return row.kind == AttributeKind::duration || !why_not(row, respelled) ? respelled : written;
+}
+
+std::vector<std::size_t> separators_in_patterns(std::string_view value) {
+    std::vector<std::size_t> found;
+    for (std::size_t at = 0; at < value.size(); ++at) {
+        char const character = value[at];
+        if (character == ',' || character == ';') found.push_back(at);
+        if (character == '\\') ++at;
+        if (character == '\'' || character == '"' || character == '[')
+            at = std::min(value.find(character == '[' ? ']' : character, at + 1), value.size());
+    }
+    return found;
 }
 
 bool may_be_empty(Attribute const& row) {

@@ -13,8 +13,8 @@ namespace clusterd {
 // For whoever reads a configuration from a file. Bytes that cannot be decoded, or that exceed config_max_bytes, are returned as
 // they are, and parse_config() then reports why.
 //
-// Never call this on a stored configuration. Two repairs change the meaning of valid text: spaces at the end of a path are dropped,
-// and a backslash at the end of a line continues a command.
+// Never call this on a stored configuration. Three repairs change the meaning of valid text: spaces at the end of a path are
+// dropped, a backslash at the end of a line continues a command, and commas separate the items of a list.
 std::string standard_text(std::string_view bytes);
 
 // The second half of standard_text(), for text that is UTF-8 already.

@@ -153,6 +153,10 @@ await step("root edits and removes a resource with the forms", async () => {
 await step("root resolves a conflict between the nodes' files", async () => {
   await sh("beta", "echo '# changed on the standby' >>/etc/nginx/nginx.conf");
   await visit(root, "");
+  await region(root, "Summary").getByText("which is the standby").waitFor({ state: "attached" });
+  await region(root, "Summary")
+    .locator("details")
+    .evaluateAll((notes) => notes.forEach((each) => (each.open = true)));
   await follow(root, "Open the files");
   await see(region(root, "Comparison"), "-# changed on the standby");
   await inspect(root, "files");

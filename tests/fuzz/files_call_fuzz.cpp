@@ -1,7 +1,8 @@
 // Whatever the other node sends about files, the receiver does not crash and changes nothing outside its tree.
 //
-// The input is used as a parcel, as a call, and as a script of well-formed changes, which get past the hashes: lines of "f PATH",
-// "d PATH", "l PATH TARGET" or "x PATH", with an empty line after each change.
+// The input is used as a parcel, as a call, as PEM, and as a script of well-formed changes, which get past the hashes: lines of "f
+// PATH", "d PATH", "l PATH TARGET" or "x PATH", with an empty line after each change.
+#include "clusterd/adapters/files/model/pem.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "tests/unit/files/file_pair.hpp"
 
@@ -49,6 +50,7 @@ void receive_in(fs::path const& base, std::string const& input) {
     replica.refresh();
     play_script(replica, input);
     send(replica, input);
+    pem_state(input);
     if (auto const parcel = parcel_of_text(input)) send(replica, parcel->bytes);
 
     for (auto const& each : fs::directory_iterator(base))

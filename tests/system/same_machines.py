@@ -161,6 +161,16 @@ def clients_get(version):
     return has(answer, "42s" if version == "second" else "no pg_hba.conf entry")
 
 
+def standby_stays_startable(world):
+    site = "/etc/nginx/conf.d/blog.conf"
+    world.shell("alpha", f"mkdir /var/log/blog; echo 'server {{ listen {WEB}:81; access_log /var/log/blog/log; }}' >{site}")
+    status_has(world, "beta is behind")
+    world.shell("beta", f"test ! -e {site}; nginx -t; mkdir /var/log/blog")
+    wait_for("beta to catch up", lambda: world["beta"].run(["test", "-e", site]), limit=90, every=1)
+    world.shell("alpha", f"rm {site}")
+    no_problem(world)
+
+
 def change_and_cut_power(world):
     clients_get("first")
     world.shell("alpha", f"""N=second; {CERTIFICATES}sed -i s/first/second/ /etc/nginx/conf.d/shop.conf /etc/haproxy/haproxy.cfg
@@ -177,6 +187,7 @@ STEPS = [
     ("Only alpha has the sites and the certificates", prepare),
     ("A failed setup restores beta's files, and keeps an edit", failed_setup),
     ("Set up four servers", set_up),
+    ("The standby keeps files that it can start with", standby_stays_startable),
     ("ALTER SYSTEM on the replica is reported, and can be acknowledged", alter_system),
     ("Web content on one node is reported", web_content),
     ("Packages, units, users, routes, kernel settings and firewalls", other_kinds),

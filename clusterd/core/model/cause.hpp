@@ -80,6 +80,7 @@ enum class Cause : std::uint8_t {
     files_outdated,
     files_failing,
     files_rejected,
+    files_behind,
     files_conflict,
     failover_limit,
     node_flapping,
@@ -118,6 +119,7 @@ enum class Cause : std::uint8_t {
     // Information only.
     config_file_outdated,
     files_separate,
+    files_pending,
     restart_pending,
     recent_failovers,
     resource_message,

@@ -35,7 +35,7 @@ TEST(InterfaceAttribute, MistakesInThePerNodeFormAreExplained) {
     expect_error(with("alpha=eth0 bta=ens18"), "\"bta\" is not a node; name each node once");
     expect_error(with("alpha=eth0 alpha=ens18"), "is named twice");
     expect_warning(with("alpha=eth0"), "is read as the name of one interface");
-    for (char const* value : {"eth0 ens18", "alpha:eth0 beta:ens18", "alpha=eth0, beta=ens18", "alpha= beta=ens18"})
+    for (char const* value : {"eth0 ens18", "alpha:eth0 beta:ens18", "alpha= beta=ens18"})
         expect_error(with(value), "such as alpha=eth0 beta=ens18");
 }
 

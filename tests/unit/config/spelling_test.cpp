@@ -37,6 +37,27 @@ TEST(Spellings, OfYesAndNo) {
     expect_spellings("<dummy name='d' isolate='%'/>", {{"false", "no"}, {"False", "no"}, {"NO", "no"}, {"off", "no"}, {"0", "no"}});
 }
 
+TEST(Spellings, OfListsWithCommas) {
+    expect_spellings("<ip-address name='i' address='%' interface='eth0'/>",
+                     {{"10.0.0.8/24, 10.0.0.9/24", "10.0.0.8/24 10.0.0.9/24"}});
+    expect_spellings("<dummy name='d'/><hook command='/bin/true' on='%'/>", {{"start,stop", "start stop"}});
+    expect_spellings("<route name='r' destination='10.1.0.0/16' interface='eth0' %/>",
+                     {{"gateway='10.0.0.8, 10.0.0.9' weights='1,2'", "gateway='10.0.0.8 10.0.0.9' weights='1 2'"}});
+    EXPECT_EQ(respell_config("<quorum etcd='http://a:1,http://b:1'/>"), "<quorum etcd='http://a:1 http://b:1'/>");
+    EXPECT_EQ(respell_config("<ip-address interface='a=eth0,b=eth1'/>"), "<ip-address interface='a=eth0 b=eth1'/>");
+}
+
+TEST(Spellings, OfExcludedPatterns) {
+    std::string const files = "<dummy name='d'/><files name='f' path='/etc/nginx' exclude='%'/>";
+    for (char const* typed : {"local/*, *.log", "local/*,*.log", "local/*; *.log;"})
+        EXPECT_EQ(standard_text(with_value(files, typed)), with_value(files, "local/* *.log"));
+    for (char const* literal : {"\"a,b\"", "a\\,b", "[,;]x"}) {
+        EXPECT_EQ(standard_text(with_value(files, literal)), with_value(files, literal));
+        expect_no_problem(with_value(files, literal));
+    }
+    for (char const* unclear : {"*,v", "*.{log,tmp}"}) expect_warning(with_value(files, unclear), "becomes part of a pattern");
+}
+
 TEST(Spellings, OfKeywords) {
     expect_spellings("<process name='p' command='x' stop-signal='%'/>", {{"SIGQUIT", "QUIT"}, {"term", "TERM"}});
     expect_spellings("<process name='p' command='x' ready='%'/>", {{"TCP: 80", "tcp:80"}, {"HTTP:80/Up", "http:80/Up"}});

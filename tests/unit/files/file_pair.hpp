@@ -78,6 +78,8 @@ struct FilePair {
     std::string base;
     std::array<FailingDisk, 2> disks;
     std::array<std::unique_ptr<Replica>, 2> replicas;
+    std::array<Replica::Hooks, 2> hooks;
+    FileSet compared{.files = {.path = "/etc/web"}, .group = "web"};
     std::size_t owner = 0;
     int messages_left = -1;
 
@@ -111,10 +113,10 @@ struct FilePair {
     }
 
     void boot(std::size_t node) {
-        auto const validate = [this, node] { return Rejection{fs::exists(tree(node) / "typo") ? "there is a typo" : ""}; };
+        hooks[node].validate = [this, node] { return Rejection{fs::exists(tree(node) / "typo") ? "there is a typo" : ""}; };
         replicas[node].reset();
         replicas[node] = std::make_unique<Replica>(FilesSpec{.path = tree(node), .exclude = {"local/*"}}, archive(node),
-                                                   disks[node], Replica::Hooks{.validate = validate});
+                                                   disks[node], hooks[node]);
         replicas[node]->finish_writing();
         tell_role(node);
     }
@@ -135,7 +137,7 @@ struct FilePair {
                 return reply;
             });
         };
-        return {{.group = "web"}, {"alpha", "beta"}, {here, there}, replicas[0]->ledger().common};
+        return {compared, {"alpha", "beta"}, {here, there}, replicas[0]->ledger().common};
     }
 
     std::map<std::string, Obstruction> exchange() {

@@ -67,7 +67,7 @@ Ledger Archive::load() const {
     return unpacked<Ledger>(body);
 }
 
-void Archive::save(Ledger const& ledger) {
+void Archive::make_contents_durable() {
     if (added_.size() < files_in_a_batch || !disk_.sync_filesystem(directory_.get(), path_))
         for (Hash const& content : added_) disk_.sync(open(file_name(content), O_RDONLY).get(), path_);
     while (!added_.empty()) {
@@ -75,6 +75,10 @@ void Archive::save(Ledger const& ledger) {
         durable_.insert(added_.extract(added_.begin()));
     }
     disk_.sync(directory_.get(), path_);
+}
+
+void Archive::save(Ledger const& ledger) {
+    make_contents_durable();
     std::string const body = packed(ledger);
     UniqueFd const file = open("new-ledger", O_WRONLY | O_CREAT | O_TRUNC);
     disk_.write(file.get(), hex_text(hash_of(body)) + "\n" + body, path_);

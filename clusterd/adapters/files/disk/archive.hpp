@@ -13,9 +13,11 @@ public:
     // Waits until no other process uses the folder.
     Archive(std::string path, Disk& disk);
 
+    std::string const& path() const { return path_; }
     Ledger load() const;
     // The contents that were added before become durable first.
     void save(Ledger const& ledger);
+    void make_contents_durable();
     void keep_only(std::set<Hash> const& needed);
 
     bool has(Hash const& content) const { return durable_.contains(content) || added_.contains(content); }

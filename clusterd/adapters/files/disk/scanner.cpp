@@ -71,6 +71,8 @@ Scan Scanner::scan() {
         if (is_mount_point(parent.get())) walk.found.mounts.insert(path);
     }
     visit(walk, root.directory.get(), root.name, "");
+    std::string const directory = entry_at(walk.found.manifest, "").is_directory() ? files_.path : parent_of(files_.path) + "/.";
+    if (Tree const real(directory); real.real_path() != plain_path(directory)) walk.found.linked_directory = real.real_path();
     // Contents are read last, so that a tree above the limits takes no room in the archive.
     for (auto& [path, known] : walk.unread) {
         known.entry = read_entry(tree.place(path), walk.metadata, archive_);

@@ -15,6 +15,7 @@ struct Scan {
     Manifest manifest = {};
     Paths mounts = {};
     std::vector<Entry> parents = {};
+    std::string linked_directory = {};  // The real directory of the set, if a symbolic link leads to it.
 };
 
 // Called for each directory before it is listed.

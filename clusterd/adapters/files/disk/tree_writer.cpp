@@ -4,12 +4,23 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 namespace clusterd::files {
 namespace {
 
 std::string temporary_name(Place const& place) {
     return std::string(temporary_prefix) + hex_text(hash_of(place.name)).substr(0, 24);
+}
+
+void check_replaceable(std::string const& path, Entry const& entry) {
+    struct statx status{};
+    if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) return;
+    if ((status.stx_attributes & (STATX_ATTR_IMMUTABLE | STATX_ATTR_APPEND)) != 0)
+        throw Failure(path + " is immutable or append-only; remove that attribute with chattr, or exclude the path");
+    if ((status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 && !S_ISDIR(status.stx_mode) && entry.exists())
+        throw Failure(path + " is a mount point; unmount it, or exclude it");
 }
 
 }  // namespace
@@ -29,6 +40,30 @@ void TreeWriter::create_parents(std::vector<Entry> const& models) {
         create_temporary(place, models[index]);
         disk_.rename(place.directory.get(), temporary_name(place), place.name, path);
         sync_directory(parent_of(path));
+    }
+}
+
+void TreeWriter::check_writable(Changes const& changes) const {
+    struct Need {
+        std::uint64_t blocks = 0, inodes = 0;
+    };
+    std::map<dev_t, Need> needs;
+    for (auto const& [path, entry] : changes) {
+        std::string const whole = joined(tree_.real_path(), path);
+        check_replaceable(whole, entry);
+        std::string above = entry.is_directory() ? whole : parent_of(whole);
+        UniqueFd directory = open_real_directory(above);
+        while (!directory && !above.empty()) directory = open_real_directory(above = parent_of(above));
+        struct stat status{};
+        struct statvfs space{};
+        if (::faccessat(directory.get(), ".", W_OK, AT_EACCESS) != 0 || ::fstat(directory.get(), &status) != 0)
+            fail_to("change", whole);
+        if (!entry.exists() || ::fstatvfs(directory.get(), &space) != 0 || space.f_blocks == 0 || space.f_frsize == 0) continue;
+        Need& need = needs[status.st_dev];
+        need.blocks += entry.size / space.f_frsize + 1;
+        if (need.blocks > (::geteuid() == 0 ? space.f_bfree : space.f_bavail) ||
+            (space.f_files != 0 && ++need.inodes > space.f_ffree))
+            throw Failure("the filesystem of " + whole + " has no room for the whole change; free some space there");
     }
 }
 

@@ -12,6 +12,8 @@ public:
 
     // Creates the missing directories above the set like the other node's, which may be all that protects a key.
     void create_parents(std::vector<Entry> const& models);
+    // Throws if write() would stop halfway, because a filesystem is full or read-only, or a path is immutable.
+    void check_writable(Changes const& changes) const;
     // Returns what is now at the changed paths. That differs from `changes` where somebody else has written in the meantime.
     Changes write(Changes const& changes);
 

@@ -104,6 +104,38 @@ struct ConcludeCall {
 };
 BOOST_DESCRIBE_STRUCT(ConcludeCall, (), (is_final, equal, lacks))
 
+// Version 0.3.0 knows none of the following calls. This one never fails in later versions, so it tells them apart.
+struct GreetCall {
+    static constexpr char letter = 'G';
+    using Answer = std::string;  // The set's real directory if a symbolic link leads to it. Otherwise it is empty.
+};
+BOOST_DESCRIBE_STRUCT(GreetCall, (), ())
+
+// A commit that returns the target's rejection. A plain CommitCall reports it as a failure, and cannot be forced.
+struct SubmitCall {
+    static constexpr char letter = 'U';
+    using Answer = Rejection;
+    CommitCall commit = {};
+    bool force = false;
+};
+BOOST_DESCRIBE_STRUCT(SubmitCall, (), (commit, force))
+
+// See tied_paths().
+struct TiesCall {
+    static constexpr char letter = 'T';
+    using Answer = Paths;
+    Paths held = {}, ready = {};
+};
+BOOST_DESCRIBE_STRUCT(TiesCall, (), (held, ready))
+
+// Returns those of the files that are as a package installed them.
+struct PackagedCall {
+    static constexpr char letter = 'K';
+    using Answer = Paths;
+    Paths paths = {};
+};
+BOOST_DESCRIBE_STRUCT(PackagedCall, (), (paths))
+
 // Takes a request, and returns the packed answer or throws Failure.
 using CallLine = std::function<std::string(std::string const& request)>;
 

@@ -19,21 +19,30 @@ public:
     void run(bool scan_first);
     // Only plans. Without `force`, it refuses a tree that is emptied or unmounted, and validates the source.
     void plan_push(PushOrder const& order, bool force);
-    void carry_out(std::string const& origin);
+    // Returns false if the target could not start with the changes, and has kept its files.
+    bool carry_out(std::string const& origin);
 
     FileSet const& set() const { return set_; }
     NodeNames const& nodes() const { return nodes_; }
     bool exists_nowhere() const { return !view(0).exists() && !view(1).exists(); }
     CopyPlan const& plan() const { return plan_; }
     View const& view(std::size_t node) const { return comparison_.views[node]; }
+    bool is_harmless(std::string const& path, Difference const& difference) const;
     Rejection const& rejection(std::size_t node) const { return rejections_[node]; }
+    // Why the other node has refused this node's changes.
+    Rejection const& refusal(std::size_t node) const { return refusals_[node]; }
+    bool peer_is_older() const { return peer_is_older_; }
     // The content of a file of at most `bytes_in_a_call`.
     std::string content(std::size_t node, Entry const& entry) const;
 
 private:
     template <class Call>
     typename Call::Answer ask(std::size_t node, Call const& call) const;
+    void greet();
     void look(bool scan_first);
+    void check_links() const;
+    void plan_whole_changes();
+    void recognise_packaged_files();
     bool source_is_valid();
     void transfer() const;
     void conclude(bool is_final) const;
@@ -44,7 +53,9 @@ private:
     Manifest const& common_;
     Comparison comparison_;
     CopyPlan plan_;
-    std::array<Rejection, 2> rejections_;
+    std::array<Rejection, 2> rejections_, refusals_;
+    std::array<std::string, 2> linked_directories_;
+    bool peer_is_older_ = false, is_forced_ = false;
 };
 
 // "/etc/a, /etc/b, /etc/c and 2 more"

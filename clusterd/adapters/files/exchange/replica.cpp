@@ -1,6 +1,8 @@
 #include "clusterd/adapters/files/exchange/replica.hpp"
 
 #include "clusterd/adapters/files/disk/tree_writer.hpp"
+#include "clusterd/adapters/files/model/pem.hpp"
+#include "clusterd/adapters/files/model/ties.hpp"
 #include "config/file_sets.hpp"
 
 #include <algorithm>
@@ -39,7 +41,22 @@ Replica::Replica(FilesSpec files, std::string const& archive_path, Disk& disk, H
     common_id_ = hash_of(packed(ledger_.common));
 }
 
+void Replica::take_due_change() {
+    auto const due = hooks_.admission != nullptr ? hooks_.admission->due(files_.path) : std::nullopt;
+    if (!due) return;
+    auto const is_usable = [this](auto const& write) {
+        return !is_excluded(files_, write.first) && (!write.second.is_file() || archive_.has(write.second.content));
+    };
+    if (ledger_.unwritten.empty() && due->version == ledger_.version() && std::ranges::all_of(due->writes, is_usable)) {
+        ledger_.unwritten = due->writes;
+        ledger_.unwritten_origin = due->origin;
+        save();
+    }
+    hooks_.admission->settle(files_.path);
+}
+
 void Replica::finish_writing() {
+    take_due_change();
     if (ledger_.unwritten.empty()) return;
     if (hooks_.writing) hooks_.writing(true);
     Changes result;
@@ -67,6 +84,8 @@ void Replica::refresh() {
     Scan scan = scanner_.scan();
     mounts_ = std::move(scan.mounts);
     parents_ = std::move(scan.parents);
+    linked_directory_ = std::move(scan.linked_directory);
+    if (judged_directory_.empty()) judged_directory_ = linked_directory_;
     is_scanned_ = true;
     Changes const changes = changes_between(ledger_.current, scan.manifest);
     if (changes.empty() && ledger_.owner == owner_ && std::ranges::includes(ledger_.mounts, mounts_)) return;
@@ -133,7 +152,7 @@ TreeState Replica::tree_state() const {
 
 std::string Replica::serve(std::string_view request) {
     using Calls = boost::mp11::mp_list<LookCall, ValidateCall, LackCall, ReadCall, StoreCall, ProposeCall, CommitCall, AdoptCall,
-                                       ConcludeCall>;
+                                       ConcludeCall, GreetCall, SubmitCall, TiesCall, PackagedCall>;
     std::string result;
     boost::mp11::mp_for_each<Calls>([&]<class Call>(Call const&) {
         if (request.starts_with(Call::letter)) result = packed(this->answer(unpacked<Call>(request.substr(1))));
@@ -155,11 +174,40 @@ View Replica::answer(LookCall const& call) {
 }
 
 Rejection Replica::answer(ValidateCall const& call) {
-    // The second scan also keeps the first part of an `rm -r` from being copied.
-    if (!hooks_.validate && !call.deletes) return {};
+    check_link();
     Rejection rejection = hooks_.validate ? hooks_.validate() : Rejection{};
+    for (auto const& [path, entry] : changes_between(ledger_.common, ledger_.current))
+        if (rejection.why.empty() && !ledger_.is_original(path))
+            rejection = damaged_pem(path, entry_at(ledger_.common, path), entry);
+    // The second scan also keeps the first part of an `rm -r` from being copied.
+    if (hooks_.validate || call.deletes || !rejection.why.empty()) check_unchanged(call.version);
+    return rejection;
+}
+
+std::string Replica::small_content(Entry const& entry) const {
+    bool const is_readable = entry.is_file() && entry.size <= largest_pem && archive_.has(entry.content);
+    return is_readable ? archive_.read(entry.content, 0, entry.size) : "";
+}
+
+Rejection Replica::damaged_pem(std::string const& path, Entry const& before, Entry const& after) const {
+    std::string const shown = joined(files_.path, path), content = small_content(after);
+    if (!after.is_file() || content.size() != after.size || !damages_pem(shown, small_content(before), content) ||
+        is_by_product(shown))
+        return {};
+    return {"the certificate or key in " + shown + " is incomplete"};
+}
+
+// This protects a pair in which one node cannot tell where its link leads.
+void Replica::check_link() const {
+    if (linked_directory_.empty() || linked_directory_ == judged_directory_) return;
+    throw Failure(
+        "a symbolic link was switched to " + linked_directory_ +
+        "; install the same files on the other node, or set 'path' to the directory that contains the link and its targets");
+}
+
+void Replica::check_unchanged(std::uint64_t version) {
     Changes const since = changes_between(ledger_.current, scanner_.scan().manifest);
-    if (since.empty() && call.version == ledger_.version()) return rejection;
+    if (since.empty() && version == ledger_.version()) return;
     throw Interrupted(joined(files_.path, since.empty() ? "" : since.begin()->first) + " keeps changing");
 }
 
@@ -196,17 +244,74 @@ Hash Replica::answer(ProposeCall const& call) {
 }
 
 bool Replica::answer(CommitCall const& call) {
+    Rejection const refusal = answer(SubmitCall{call});
+    if (refusal.why.empty()) return true;
+    throw Failure("the previous files are kept, because with the new ones " + refusal.why);
+}
+
+Rejection Replica::answer(SubmitCall const& submitted) {
+    CommitCall const& call = submitted.commit;
     check_agreement(call.agreement);
     if (!call.replaced.empty()) {
         refresh();
         Changes writes = checked_writes(call);
-        TreeWriter(files_.path, ledger_.current, archive_, disk_).create_parents(call.parents);
+        if (!submitted.force) check_link();
+        TreeWriter writer(files_.path, ledger_.current, archive_, disk_);
+        writer.check_writable(writes);
+        writer.create_parents(call.parents);
+        Rejection refusal = submitted.force || is_first_copy(call) ? Rejection{} : admit(writes, call.origin);
+        is_refusing_ = !refusal.why.empty();
+        if (is_refusing_) return refusal;
         ledger_.unwritten = std::move(writes);
         ledger_.unwritten_origin = call.origin;
     }
     set_common(ledger_.common_after(call.agreement));
     finish_writing();
-    return true;
+    return {};
+}
+
+// The files that a new standby came with are not worth keeping, and its other sets may not have arrived yet.
+bool Replica::is_first_copy(CommitCall const& call) const {
+    auto const was_never_common = [this](auto const& each) {
+        return entry_at(ledger_.common, each.first).kind == EntryKind::unknown && ledger_.is_original(each.first);
+    };
+    return !owner_ && (call.agreement.from_nothing || std::ranges::any_of(call.replaced, was_never_common));
+}
+
+Rejection Replica::admit(Changes const& writes, std::string const& origin) {
+    std::set<Hash> contents;
+    for (auto const& [path, entry] : writes) {
+        contents.insert(entry.content);
+        if (!ledger_.current.contains(path)) continue;
+        if (Rejection damage = damaged_pem(path, ledger_.current.at(path), entry); !damage.why.empty()) return damage;
+    }
+    if (!hooks_.test) return {};
+    bool const is_new = arrived_ != contents;
+    if (is_new) hooks_.admission->withdraw(files_.path);
+    archive_.make_contents_durable();
+    Rejection refusal = hooks_.admission->admit({files_.path, archive_.path(), ledger_.version(), writes, origin}, hooks_.test);
+    arrived_ = std::move(contents);
+    if (refusal.why.empty()) {
+        check_unchanged(ledger_.version());
+    } else if (is_new) {
+        has_garbage_ = true;
+        save();
+    }
+    return refusal;
+}
+
+std::string Replica::answer(GreetCall const& /*call*/) {
+    return judged_directory_ = linked_directory_;
+}
+
+Paths Replica::answer(TiesCall const& call) const {
+    return tied_paths(ledger_, call.held, call.ready, [this](Entry const& file) { return small_content(file); });
+}
+
+Paths Replica::answer(PackagedCall const& call) const {
+    Paths present = call.paths;
+    std::erase_if(present, [this](std::string const& path) { return !entry_at(ledger_.current, path).is_file(); });
+    return hooks_.packaged && !present.empty() ? hooks_.packaged(present) : Paths();
 }
 
 bool Replica::answer(AdoptCall const& call) {
@@ -216,6 +321,9 @@ bool Replica::answer(AdoptCall const& call) {
 }
 
 bool Replica::answer(ConcludeCall const& call) {
+    if (call.is_final && !std::exchange(is_refusing_, false) && hooks_.admission != nullptr)
+        hooks_.admission->withdraw(files_.path);
+    if (call.equal) judged_directory_ = linked_directory_;
     bool const accepts_mounts = call.equal && is_scanned_ && !ledger_.current.empty() && ledger_.mounts != mounts_;
     if (accepts_mounts) ledger_.mounts = mounts_;
     if (std::exchange(ledger_.lacks, call.lacks) != call.lacks || accepts_mounts) save();
@@ -243,7 +351,7 @@ Changes Replica::checked_writes(CommitCall const& call) {
             throw Failure("the other node sent an incomplete change");
         Entry const& entry = change->second;
         if (entry_at(ledger_.current, path) != replaced) throw Interrupted(shown + " keeps changing");
-        if (entry.is_file() && !archive_.has(entry.content)) throw Interrupted("a transfer was interrupted");
+        if (entry.is_file() && !archive_.verify(entry.content)) throw Interrupted("a transfer was interrupted");
         if (entry.exists()) metadata.check_accounts(entry, shown);
         writes[path] = entry;
     }
@@ -275,7 +383,10 @@ void Replica::save() {
     is_spoiled_ = true;
     archive_.save(ledger_);
     is_spoiled_ = false;
-    if (std::exchange(has_garbage_, false)) archive_.keep_only(ledger_.needed_contents());
+    if (!std::exchange(has_garbage_, false)) return;
+    std::set<Hash> needed = ledger_.needed_contents();
+    needed.insert(arrived_.begin(), arrived_.end());
+    archive_.keep_only(needed);
 }
 
 }  // namespace clusterd::files

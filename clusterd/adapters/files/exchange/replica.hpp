@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/adapters/files/disk/scanner.hpp"
+#include "clusterd/adapters/files/exchange/admission.hpp"
 #include "clusterd/adapters/files/exchange/calls.hpp"
 
 namespace clusterd::files {
@@ -15,11 +16,14 @@ public:
         std::function<void(bool begins)> writing = {};
         std::function<void(Changes const& changes, std::string const& origin)> written = {};
         std::function<void()> concluded = {};
+        std::function<Paths(Paths const&)> packaged = {};
+        Admission* admission = nullptr;
+        Admission::Test test = {};  // It needs `admission`.
     };
 
     Replica(FilesSpec files, std::string const& archive_path, Disk& disk, Hooks hooks);
 
-    // Completes a change that was interrupted.
+    // Completes a change that was interrupted, or that was admitted together with another set's.
     void finish_writing();
     // Scans the tree, and records what has changed as a version.
     void refresh();
@@ -51,7 +55,18 @@ private:
     bool answer(CommitCall const& call);
     bool answer(AdoptCall const& call);
     bool answer(ConcludeCall const& call);
+    std::string answer(GreetCall const& call);
+    Rejection answer(SubmitCall const& submitted);
+    Paths answer(TiesCall const& call) const;
+    Paths answer(PackagedCall const& call) const;
 
+    void take_due_change();
+    bool is_first_copy(CommitCall const& call) const;
+    Rejection admit(Changes const& writes, std::string const& origin);
+    void check_unchanged(std::uint64_t version);
+    void check_link() const;
+    std::string small_content(Entry const& entry) const;
+    Rejection damaged_pem(std::string const& path, Entry const& before, Entry const& after) const;
     void check_agreement(Agreement const& agreement) const;
     Changes checked_writes(CommitCall const& call);
     void set_common(Manifest common);
@@ -68,6 +83,10 @@ private:
     bool owner_;
     Paths mounts_;
     std::vector<Entry> parents_;
+    // As of the last scan, and as of the last time that a comparison has judged the link. See GreetCall.
+    std::string linked_directory_, judged_directory_;
+    std::set<Hash> arrived_;    // The contents of the change that was tested last.
+    bool is_refusing_ = false;  // A change was refused in the current exchange.
     bool is_scanned_ = false;
     bool has_garbage_ = true;
     bool is_spoiled_ = false;

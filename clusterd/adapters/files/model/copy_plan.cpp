@@ -1,5 +1,6 @@
 #include "clusterd/adapters/files/model/copy_plan.hpp"
 
+#include <fnmatch.h>
 #include <algorithm>
 
 namespace clusterd::files {
@@ -15,6 +16,13 @@ Entry entry_on(Comparison const& given, std::size_t node, std::string const& pat
     return changed != changes.end() ? changed->second : common_entry(given, path);
 }
 
+Obstruction judge_offer(Comparison const& given, std::size_t node, std::string const& path) {
+    if (!given.views[node].offered.contains(path)) return Obstruction::not_by_owner;
+    if (given.tied.contains(path)) return Obstruction::tied;
+    if (given.rejected[node]) return Obstruction::rejected;
+    return given.refused[node] ? Obstruction::refused : Obstruction::next_turn;
+}
+
 // `next_turn` means that the change may be copied.
 Difference judge_difference(Comparison const& given, std::string const& path, std::array<Entry, 2> const& entries) {
     for (std::size_t node = 0; node < 2; ++node)
@@ -23,11 +31,14 @@ Difference judge_difference(Comparison const& given, std::string const& path, st
         if (given.is_secret && given.views[1 - node].version == 0) return {Obstruction::next_turn, node, entries};
     Entry const common = common_entry(given, path);
     if (given.common == nullptr || common.kind == EntryKind::unknown) return {Obstruction::never_equal, 0, entries};
+    // Even `git status` rewrites the index, and the standby needs the one that matches the owner's checkout.
+    std::size_t const owner = given.views[0].owner ? 0 : 1;
+    if (("/" + path).ends_with("/.git/index") && given.views[owner].offered.contains(path))
+        return {judge_offer(given, owner, path), owner, entries};
     if (entries[0] != common && entries[1] != common)
         return {common.exists() ? Obstruction::both_changed : Obstruction::never_equal, 0, entries};
     std::size_t const node = entries[0] == common ? 1 : 0;
-    if (!given.views[node].offered.contains(path)) return {Obstruction::not_by_owner, node, entries};
-    return {given.rejected[node] ? Obstruction::rejected : Obstruction::next_turn, node, entries};
+    return {judge_offer(given, node, path), node, entries};
 }
 
 bool is_pushed(PushOrder const& push, std::string const& path, Difference const& difference) {
@@ -97,6 +108,16 @@ CopyPlan plan_copies(Comparison const& comparison) {
     }
     for (auto const& [path, copy] : plan.copies) plan.agreed[path] = copy.entries[plan.source];
     return plan;
+}
+
+bool is_by_product(std::string const& path) {
+    auto const records = {
+        "*/.git",           "*/.hg", "*/.svn", "*/__pycache__", "*/letsencrypt/csr", "*/letsencrypt/keys", "*_csr-certbot.pem",
+        "*_key-certbot.pem"};
+    auto const backups = {"*.dpkg-*", "*.ucf-*", "*.rpmnew", "*.rpmsave", "*.rpmorig", "*.bak", "*.orig", "*~"};
+    auto const matches = [&path](char const* pattern) { return ::fnmatch(pattern, path.c_str(), FNM_LEADING_DIR) == 0; };
+    // Debian's nginx reads every file in sites-enabled, whatever its name.
+    return std::ranges::any_of(records, matches) || (std::ranges::any_of(backups, matches) && !matches("*/sites-enabled"));
 }
 
 }  // namespace clusterd::files

@@ -35,10 +35,23 @@ struct Comparison {
     std::array<View, 2> views = {};
     bool is_secret = false;  // A node that has never had the file gets it.
     std::array<bool, 2> rejected = {};
+    std::array<bool, 2> refused = {};  // The other node could not start with this node's changes.
+    Paths tied = {};                   // They belong to the same change as a path that cannot be copied.
     std::optional<PushOrder> push = {};
 };
 
-enum class Obstruction : std::uint8_t { not_by_owner, both_changed, never_equal, directory, tree_gone, rejected, next_turn };
+enum class Obstruction : std::uint8_t {
+    not_by_owner,
+    both_changed,
+    never_equal,
+    directory,
+    tree_gone,
+    rejected,
+    refused,
+    tied,
+    packaged,  // Each node has the file as its own version of a package installed it.
+    next_turn
+};
 
 struct Difference {
     Obstruction why = {};
@@ -55,5 +68,8 @@ struct CopyPlan {
 };
 
 CopyPlan plan_copies(Comparison const& comparison);
+
+// Whether this absolute path is a tool's record or backup, which no service reads. A conflict in it is harmless.
+bool is_by_product(std::string const& path);
 
 }  // namespace clusterd::files

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace clusterd::files {
 
 bool Ledger::add_version(Changes const& changes, std::string const& origin, std::int64_t wall_ms) {
@@ -31,6 +33,11 @@ Manifest Ledger::manifest_of(std::uint64_t number) const {
         apply_changes(manifest, each->undo);
     }
     throw Failure(fmt::format("this node has no version {}; 'clusterctl files log' lists its versions", number));
+}
+
+bool Ledger::is_original(std::string const& path) const {
+    return (versions.empty() || versions.front().number == 1) &&
+           std::ranges::none_of(versions, [&path](Version const& each) { return each.undo.contains(path); });
 }
 
 Manifest Ledger::common_after(Agreement const& agreement) const {

@@ -42,6 +42,8 @@ struct Ledger {
     // Changes `current`. Returns whether old versions were dropped.
     bool add_version(Changes const& changes, std::string const& origin, std::int64_t wall_ms);
     Manifest manifest_of(std::uint64_t number) const;
+    // Whether the node has had the path like this ever since it first saw the set.
+    bool is_original(std::string const& path) const;
     Manifest common_after(Agreement const& agreement) const;
     std::set<Hash> needed_contents() const;
 };

@@ -90,6 +90,14 @@ PushOrder push_order(Exchange const& exchange, Order const& order) {
     return push;
 }
 
+std::string other_way_back(Ledger const& ledger, SetReport const& report) {
+    if (!ledger.lacks.empty()) return fmt::format(". To undo the other node's change of {}, run this command there", ledger.lacks);
+    if (!ledger.owner) return ". To undo a change that both nodes have, run this command on the group's owner";
+    if (ledger.versions.size() < 2) return {};
+    return fmt::format(". To undo the last change on both nodes, run: clusterctl files revert {} {}", report.name,
+                       ledger.version() - 1);
+}
+
 }  // namespace
 
 void report_differences(Exchange const& finished, SetReport& report) {
@@ -98,10 +106,17 @@ void report_differences(Exchange const& finished, SetReport& report) {
     report.state = SetState::equal;
     DifferenceList list = list_towards(finished, owner, report);
     for (auto const& [path, difference] : finished.plan().remaining)
-        list.add(path, reason_in_words(finished, difference), {difference.entries[1 - owner], difference.entries[owner]});
+        list.add(path,
+                 reason_in_words(finished, difference) +
+                     (finished.is_harmless(path, difference) ? " (a tool's record or backup, which blocks nothing)" : ""),
+                 {difference.entries[1 - owner], difference.entries[owner]});
     for (std::size_t node = 0; node < 2; ++node)
         if (Rejection const& rejection = finished.rejection(node); !rejection.why.empty())
             report.message = fmt::format("on {}, {}\n{}", finished.nodes()[node], rejection.why, rejection.output);
+    for (std::size_t node = 0; node < 2; ++node)
+        if (Rejection const& refusal = finished.refusal(node); !refusal.why.empty())
+            report.message =
+                fmt::format("with the new files on {}, {}\n{}", finished.nodes()[1 - node], refusal.why, refusal.output);
 }
 
 void report_versions(Ledger const& ledger, SetReport& report) {
@@ -134,7 +149,9 @@ void push_set(Exchange& exchange, JobRequest const& request, SetReport& report) 
         return;
     }
     std::uint64_t const kept = exchange.view(1 - order.source).version;
-    exchange.carry_out(fmt::format("pushed from {} by {}", source, request.user));
+    if (!exchange.carry_out(fmt::format("pushed from {} by {}", source, request.user)))
+        throw Failure(fmt::format("{} keeps its files, because with the new ones {}; remove the cause there, or add --force\n{}",
+                                  target, exchange.refusal(order.source).why, exchange.refusal(order.source).output));
     exchange.run(false);
     for (auto const& [path, entry] : written)
         if (exchange.plan().remaining.contains(path))
@@ -155,6 +172,7 @@ void revert_set(Replica& replica, JobRequest const& request, SetReport& report) 
     if (written.empty()) {
         report.state = SetState::done;
         report.message = fmt::format("this node has no change since {}; 'clusterctl files log' lists other versions", goal);
+        if (version == 0) report.message += other_way_back(replica.ledger(), report);
     } else if (is_confirmed(request, report, replaced, written)) {
         report.message = fmt::format("reverted to {}; the previous files are kept as version {}", goal, replica.ledger().version());
         replica.revert(written, fmt::format("reverted to {} by {}", goal, request.user));

@@ -24,7 +24,10 @@ struct Situation {
 // Another set of the group has changed, which may make this one valid.
 struct NeighbourChanged {};
 
-using Letter = std::variant<Situation, Parcel, JobRequest, NeighbourChanged>;
+// A change of this set was admitted together with a change of another set.
+struct ChangeAdmitted {};
+
+using Letter = std::variant<Situation, Parcel, JobRequest, NeighbourChanged, ChangeAdmitted>;
 
 class Mailbox {
 public:

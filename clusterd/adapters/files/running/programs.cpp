@@ -14,14 +14,15 @@
 namespace clusterd::files {
 namespace {
 
-Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {}) {
+Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {},
+                                  std::size_t max_output = os::RunOptions{}.max_output) {
     std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"};
     return os::run_child({.argv = std::move(argv),
                           .environment = std::move(environment),
                           .descriptors = std::move(descriptors),
                           .own_process_group = true,
                           .parent_death_signal = SIGKILL},
-                         {.timeout = std::chrono::seconds(30), .kill_leftovers = true});
+                         {.timeout = std::chrono::seconds(30), .max_output = max_output, .kill_leftovers = true});
 }
 
 // A path may be a part of an argument, as in --config=/etc/app.conf or in a shell's command.
@@ -61,12 +62,31 @@ Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_r
     auto argv = split_words(files.validate);
     if (!argv || argv->empty()) return {"the validate command is empty"};
     std::string const program = "the validate command " + argv->front();
+    // Without -z, BIND's test reads no zone file.
+    if (name_of(argv->front()) == "named-checkconf") argv->insert(argv->begin() + 1, "-z");
     std::string const account = ::geteuid() == 0 ? drop_validation_rights(*argv, std::move(also_read)) : "";
     auto const ran = run_program(*argv);
     if (!ran) return {fmt::format("{} cannot be run: {}", program, ran.error())};
     if (ran->success()) return {};
     return {fmt::format("{} {}{}", program, ran->end == os::RunEnd::timed_out ? "did not end within 30 s" : "failed", account),
             std::string(trim(ran->output))};
+}
+
+Paths packaged_files(std::string const& root, Paths const& paths) {
+    constexpr std::size_t most_checked = 200, longest_listing = 16U << 20U;
+    if (!root.starts_with("/etc/") || paths.size() > most_checked) return {};
+    // Each line is " PATH MD5".
+    auto const listed = run_program({"dpkg-query", "--show", "--showformat=${Conffiles}\\n"}, {}, longest_listing);
+    if (!listed || !listed->success()) return {};
+    Paths packaged;
+    for (std::string const& path : paths) {
+        std::string const file = joined(root, path), start = " " + file + " ";
+        if (listed->output.find(start) == std::string::npos) continue;
+        auto const sum = run_program({"md5sum", "--", file});
+        if (sum && sum->success() && listed->output.find(start + sum->output.substr(0, 32)) != std::string::npos)
+            packaged.insert(path);
+    }
+    return packaged;
 }
 
 std::string reload_unit(std::string const& unit, std::string& invocation) {

@@ -20,6 +20,8 @@ using std::chrono::seconds;
 constexpr Duration handover_time = seconds(5);
 constexpr Duration retry_period = seconds(15);
 constexpr Duration longest_call = minutes(3);
+// A change normally arrives within 2 s. Status shows one that cannot.
+constexpr Duration usual_lag = std::chrono::milliseconds(1500);
 
 bool has_come(Instant& due) {
     if (due > boot_now()) return false;
@@ -29,7 +31,7 @@ bool has_come(Instant& due) {
 
 }  // namespace
 
-SetKeeper::SetKeeper(JobSetup const& job, SetSetup const& setup, Outputs outputs)
+SetKeeper::SetKeeper(JobSetup const& job, SetSetup const& setup, Admission& admission, Outputs outputs)
     : set_{{.name = setup.name, .path = setup.path, .validate = setup.validate, .exclude = setup.exclude}, setup.group},
       key_(hash_of(packed(setup.path) + packed(setup.group) + packed(setup.exclude))),
       nodes_{job.nodes.at(0), job.nodes.at(1)},
@@ -38,10 +40,14 @@ SetKeeper::SetKeeper(JobSetup const& job, SetSetup const& setup, Outputs outputs
           fmt::format("{}/files/{:.100}-{:.16}", job.state_directory, name_of(setup.path), hex_text(hash_of(setup.path)))),
       reload_unit_(setup.reload_unit),
       reloads_(setup.reloads),
+      validator_(job, setup),
+      admission_(admission),
       outputs_(std::move(outputs)),
-      watcher_(set_.files) {
-    for (SetSetup const& other : job.sets)
-        if (other.name != setup.name && other.validate == setup.validate) validated_together_.push_back(other.path);
+      watcher_(set_.files) {}
+
+void SetKeeper::write_admitted_change() {
+    note(NoteKind::writing);
+    post(ChangeAdmitted{});
 }
 
 void SetKeeper::run() {
@@ -55,17 +61,23 @@ void SetKeeper::run() {
         watcher_.read_events();
         read_one_letter();
         if (!mailbox_.has<Situation>()) do_what_is_due();
+        Instant const lag = lag_due() > boot_now() ? lag_due() : forever;
         publish_findings();
         if (mailbox_.is_empty())
-            mailbox_.wait(std::min({watcher_.scan_due(), compare_due_, retry_due_, withdraw_due_, reload_due_}), watcher_.fd());
+            mailbox_.wait(std::min({watcher_.scan_due(), compare_due_, retry_due_, withdraw_due_, reload_due_, lag}),
+                          watcher_.fd());
     }
 }
 
 Replica& SetKeeper::replica() {
     if (replica_ && !replica_->is_spoiled()) return *replica_;
     Replica::Hooks hooks;
-    if (!set_.files.validate.empty())
-        hooks.validate = [this] { return rejection_ = run_validation(set_.files, validated_together_); };
+    if (!set_.files.validate.empty()) {
+        hooks.validate = [this] { return rejection_ = validator_.run(); };
+        hooks.test = [this](std::vector<Arrival> const& arrivals) { return test_arrivals(arrivals); };
+    }
+    hooks.admission = &admission_;
+    hooks.packaged = [this](Paths const& paths) { return packaged_files(set_.files.path, paths); };
     hooks.visit = [this](int directory, std::string const& path) { watcher_.watch_directory(directory, path); };
     hooks.writing = [this](bool begins) { note(begins ? NoteKind::writing : NoteKind::whole); };
     hooks.written = [this](Changes const& changes, std::string const& origin) {
@@ -85,6 +97,21 @@ Replica& SetKeeper::replica() {
     return *replica_;
 }
 
+// Another set's thread may call this.
+Rejection SetKeeper::test_arrivals(std::vector<Arrival> const& arrivals) const {
+    try {
+        return validator_.run_after(arrivals);
+    } catch (Failure const& error) {
+        note(NoteKind::event,
+             fmt::format("the new files in {} cannot be validated on {}: {}", set_.files.path, nodes_[self_], error.what()));
+        return {};
+    }
+}
+
+Instant SetKeeper::lag_due() const {
+    return watcher_.waiting_since() == forever ? forever : watcher_.waiting_since() + usual_lag;
+}
+
 void SetKeeper::attempt(std::function<void()> const& work) {
     try {
         work();
@@ -95,13 +122,17 @@ void SetKeeper::attempt(std::function<void()> const& work) {
 }
 
 void SetKeeper::read_one_letter() {
+    if (mailbox_.take<ChangeAdmitted>()) {
+        attempt([this] { replica().finish_writing(); });
+        note(NoteKind::whole);
+    }
     if (auto const situation = mailbox_.take<Situation>())
         attempt([&] { follow(*situation); });
     else if (auto const parcel = mailbox_.take<Parcel>())
         take(*parcel);
     else if (auto const request = mailbox_.take<JobRequest>())
         answer(*request);
-    else if (mailbox_.take<NeighbourChanged>() && !rejection_.why.empty())
+    else if (mailbox_.take<NeighbourChanged>() && (!rejection_.why.empty() || refused_since_ != forever))
         compare_due_ = boot_now();
 }
 
@@ -131,11 +162,14 @@ void SetKeeper::follow(Situation const& next) {
     if (!situation_ || situation_->session != next.session) {
         current_until_ = std::min(current_until_, now);
         interrupted_since_ = forever;
+        peer_is_older_ = true;
         if (self_ == 1 && next.session != 0) {
             compared_.clear();
             outputs_.parcel({.set = key_, .kind = ParcelKind::hello});
         }
     }
+    recent_edits_.lose_track();
+    admission_.withdraw(set_.files.path);
     situation_ = next;
     compare_due_ = now;
     withdraw_due_ = forever;
@@ -159,6 +193,7 @@ void SetKeeper::take(Parcel const& parcel) {
         outputs_.parcel(server_.answer(parcel, [this](std::string const& request) {
             if (!has_peer()) throw Interrupted("clusterd is not ready");
             if (request.starts_with(LookCall::letter)) delivery_is_seen_ = true;
+            if (request.starts_with(GreetCall::letter)) peer_is_older_ = false;
             return replica().serve(request);
         }));
     }
@@ -183,18 +218,33 @@ void SetKeeper::compare() {
     try {
         Exchange exchange = new_exchange();
         exchange.run(false);
-        compared_ = findings_of(exchange);
-        interrupted_since_ = forever;
+        take_result(exchange);
     } catch (Interrupted const& error) {
+        interruption_ = error.what();
         interrupted_since_ = std::min(interrupted_since_, boot_now());
         bool const lasts = boot_now() > interrupted_since_ + seconds(45);
         if (lasts) compared_ = {failure_finding(set_, error.what())};
         pause = lasts ? retry_period : seconds(1);
     } catch (Failure const& error) {
         compared_ = {failure_finding(set_, error.what())};
+        interrupted_since_ = forever;
         pause = retry_period;
     }
     compare_due_ = std::min(compare_due_, boot_now() + pause);
+}
+
+void SetKeeper::take_result(Exchange const& finished) {
+    Instant const now = boot_now();
+    Paths const in_progress = recent_edits_.in_progress(finished.plan(), now);
+    compared_ = findings_of(finished, in_progress);
+    peer_is_older_ = finished.peer_is_older();
+    interrupted_since_ = forever;
+    if (!in_progress.empty()) compare_due_ = std::min(compare_due_, now + retry_period);
+    bool const is_refused = !finished.refusal(0).why.empty() || !finished.refusal(1).why.empty();
+    refused_since_ = is_refused ? std::min(refused_since_, now) : forever;
+    // The cause may be anywhere on the other machine, and is most often removed right away.
+    if (is_refused)
+        compare_due_ = std::min(compare_due_, now + std::clamp<Duration>((now - refused_since_) / 4, seconds(3), seconds(30)));
 }
 
 void SetKeeper::validate_alone() {
@@ -202,7 +252,7 @@ void SetKeeper::validate_alone() {
     std::erase_if(compared_, [](Finding const& finding) { return finding.cause != Cause::files_conflict; });
     rejection_ = {};
     if (!replica_ || replica_->ledger().offered.empty() || set_.files.validate.empty()) return;
-    rejection_ = run_validation(set_.files, validated_together_);
+    rejection_ = validator_.run();
     if (rejection_.why.empty()) return;
     compared_.push_back(rejection_finding(set_, nodes_[self_], replica_->ledger().offered, rejection_));
     compare_due_ = boot_now() + minutes(1);
@@ -211,7 +261,7 @@ void SetKeeper::validate_alone() {
 // A forced push, a revert or a partial copy may leave files that the serving node must not load.
 void SetKeeper::reload() {
     if (!reloads_) return;
-    reload_error_ = situation_->owner && !set_.files.validate.empty() ? run_validation(set_.files, validated_together_).why : "";
+    reload_error_ = situation_->owner && !set_.files.validate.empty() ? validator_.run().why : "";
     if (reload_error_.empty() && reload_unit_.empty()) note(NoteKind::reload);
     if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_, reloaded_invocation_);
     if (!reload_error_.empty()) reload_due_ = boot_now() + retry_period;
@@ -290,7 +340,7 @@ void SetKeeper::answer_with_peer(JobRequest const& request, SetReport& report) {
         return;
     }
     exchange.run(true);
-    compared_ = findings_of(exchange);
+    take_result(exchange);
     report_differences(exchange, report);
 }
 
@@ -305,6 +355,14 @@ void SetKeeper::publish_findings() {
         if (!has_peer() && (took_over_blindly_ || !lacks.empty()))
             findings.push_back(outdated_finding(set_, nodes_[self_], nodes_[1 - self_], lacks));
     }
+    if (has_peer() && situation_->owner && lag_due() <= boot_now())
+        findings.push_back(lag_finding(set_, fmt::format("on {}, {} is still being written, which delays each change by up to 10 s",
+                                                         nodes_[self_], joined(set_.files.path, watcher_.busy_path()))));
+    else if (has_peer() && interrupted_since_ < boot_now() - usual_lag)
+        findings.push_back(lag_finding(set_, interruption_));
+    // Version 0.3.0 shows a code that it does not know as a warning.
+    for (Finding& finding : findings)
+        if (peer_is_older_ && finding.cause == Cause::files_pending) finding.cause = Cause::resource_message;
     if (findings == published_) return;
     published_ = findings;
     outputs_.note({.kind = NoteKind::findings, .name = set_.files.name, .findings = std::move(findings)});

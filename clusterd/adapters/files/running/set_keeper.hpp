@@ -5,6 +5,8 @@
 #include "clusterd/adapters/files/exchange/exchange.hpp"
 #include "clusterd/adapters/files/exchange/replica.hpp"
 #include "clusterd/adapters/files/running/mailbox.hpp"
+#include "clusterd/adapters/files/running/recent_edits.hpp"
+#include "clusterd/adapters/files/running/validator.hpp"
 #include "clusterd/adapters/files/running/watcher.hpp"
 
 #include <memory>
@@ -20,10 +22,11 @@ public:
         std::function<void()> changed;
     };
 
-    SetKeeper(JobSetup const& job, SetSetup const& setup, Outputs outputs);
+    SetKeeper(JobSetup const& job, SetSetup const& setup, Admission& admission, Outputs outputs);
     [[noreturn]] void run();
 
-    // These three are for any thread.
+    // These four are for any thread.
+    void write_admitted_change();
     void post(Letter letter) { mailbox_.post(std::move(letter)); }
     FileSet const& set() const { return set_; }
     Hash const& key() const { return key_; }  // It is equal on nodes that agree on what belongs to the set.
@@ -37,6 +40,9 @@ private:
     void take(Parcel const& parcel);
     void scan();
     void compare();
+    void take_result(Exchange const& finished);
+    Rejection test_arrivals(std::vector<Arrival> const& arrivals) const;
+    Instant lag_due() const;
     void validate_alone();
     void reload();
     Exchange new_exchange();
@@ -55,26 +61,29 @@ private:
     std::size_t const self_;
     std::string const archive_path_, reload_unit_;
     bool const reloads_;
-    std::vector<std::string> validated_together_;
+    Validator const validator_;
+    Admission& admission_;
     Outputs const outputs_;
     Mailbox mailbox_;
     Watcher watcher_;
     Disk disk_;
     std::unique_ptr<Replica> replica_;
     ParcelServer server_;
+    RecentEdits recent_edits_;
 
     std::optional<Situation> situation_;  // It is empty until the worker knows the group's owner.
     std::uint64_t announced_version_ = 0;
     Instant compare_due_ = forever, retry_due_ = forever, withdraw_due_ = forever, reload_due_ = forever;
     Instant read_all_due_ = long_ago;
-    Instant interrupted_since_ = forever;
+    Instant interrupted_since_ = forever, refused_since_ = forever;
+    bool peer_is_older_ = true;
     Instant current_until_ = long_ago;  // Forever while the session of the last comparison lasts.
     bool took_over_ = false, took_over_blindly_ = false;
 
     std::optional<std::int64_t> delivery_;  // The request that waits until the peer has this node's changes.
     bool delivery_is_seen_ = false;         // The next comparison to end includes these changes.
 
-    std::string error_, reload_error_, reloaded_invocation_;
+    std::string error_, interruption_, reload_error_, reloaded_invocation_;
     std::vector<Finding> compared_;
     std::optional<std::vector<Finding>> published_;
     Rejection rejection_;

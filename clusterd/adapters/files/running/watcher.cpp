@@ -47,6 +47,7 @@ void Watcher::take(inotify_event const& event) {
     if ((event.mask & IN_IGNORED) != 0) directories_.erase(event.wd);
     if (name.starts_with(temporary_prefix) || is_excluded(files_, path)) return;
     if (!is_inside && !name.empty() && !roots_.contains({event.wd, name})) return;
+    last_path_ = path;
     last_event_ = boot_now();
     first_event_ = std::min(first_event_, last_event_);
     if ((event.mask & IN_DELETE) != 0) last_removal_ = last_event_;

@@ -1,6 +1,7 @@
 #include "clusterd/programs/agent/files/files_job.hpp"
 
 #include "clusterd/adapters/files/running/set_keeper.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
 
 #include <sodium.h>
 
@@ -16,7 +17,7 @@ class FilesJob {
 public:
     FilesJob(JobChannel& channel, JobSetup const& setup) : channel_(channel) {
         for (SetSetup const& set : setup.sets)
-            keepers_.emplace_back(setup, set,
+            keepers_.emplace_back(setup, set, admission_of(setup, set.group),
                                   SetKeeper::Outputs{[this](JobNote const& note) { send(tag::note + json_of(note)); },
                                                      [this](Parcel const& parcel) { send(tag::peer + text_of_parcel(parcel)); },
                                                      [this, set] { tell_neighbours(set); }});
@@ -35,6 +36,14 @@ public:
     }
 
 private:
+    Admission& admission_of(JobSetup const& setup, std::string const& group) {
+        auto const announce = [this](std::string const& path) {
+            for (SetKeeper& keeper : keepers_)
+                if (keeper.set().files.path == path) keeper.write_admitted_change();
+        };
+        return admissions_.try_emplace(group, setup.state_directory + "/files/" + group + ".admitted", announce).first->second;
+    }
+
     void send(std::string line) {
         std::lock_guard const lock(sending_);
         channel_.send(std::move(line));
@@ -65,6 +74,7 @@ private:
 
     JobChannel& channel_;
     std::mutex sending_;
+    std::map<std::string, Admission> admissions_;  // By group.
     std::list<SetKeeper> keepers_;
     std::optional<JobRoles> roles_;
 };
@@ -76,6 +86,7 @@ void run_files_job(JobChannel& channel) {
     auto const setup = files::from_json<files::JobSetup>(channel.receive().substr(1));
     if (!setup) throw files::Failure(setup.error());
     if (sodium_init() < 0) throw files::Failure("libsodium cannot be initialised");
+    os::load_mount_library();
     // Each set keeps a batch of files open while it writes.
     if (rlimit open_files{}; ::getrlimit(RLIMIT_NOFILE, &open_files) == 0) {
         open_files.rlim_cur = std::min<rlim_t>(open_files.rlim_max, 32768);

@@ -8,6 +8,7 @@
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/wire/files_messages.hpp"
 #include "config/file_sets.hpp"
+#include "config/resource_types/address_lists.hpp"
 
 #include <fmt/format.h>
 
@@ -23,6 +24,19 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::size_t most_offered_secrets = 256;
+
+void add_what_a_standby_lacks(Spec const& spec, std::string const& node, SetSetup& set) {
+    set.addresses = set.mounts = std::vector<std::string>();
+    for (GroupSpec const& group : spec.groups) {
+        for (ResourceSpec const& resource : group.resources) {
+            if (resource.traits.floating_address)
+                set.addresses->push_back(without_prefix_lengths(addresses_on(resource.attributes.at("address"), node)));
+            auto const mount = resource.attributes.find("mount");
+            if (mount != resource.attributes.end() && mount->second.starts_with('/'))
+                set.mounts->push_back(plain_path(mount->second));
+        }
+    }
+}
 
 class FilesDuty final : public Duty {
 public:
@@ -139,6 +153,8 @@ private:
         for (auto const& [files, group] : wanted)
             sets.push_back({files.name, files.path, group, files.validate, files.exclude, !files.reload.empty(),
                             users_.unit_to_reload(files.name)});
+        for (SetSetup& set : sets)
+            if (!set.validate.empty()) add_what_a_standby_lacks(config_->spec, node_name(context_.self), set);
         std::ranges::sort(sets, {}, &SetSetup::name);
         if (sets == sets_) return;
         sets_ = std::move(sets);
