@@ -17,6 +17,7 @@ struct KnownServer {
     std::string_view file_option = {};
     std::vector<std::string_view> local = {};  // Patterns for the files below the first path that belong to one machine.
     bool safe_for_trial = false;
+    bool reload_closes_connections = false;  // A reload ends keep-alive connections between two requests.
 };
 
 std::vector<KnownServer> const& known_servers();

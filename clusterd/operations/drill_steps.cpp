@@ -63,8 +63,14 @@ Verdict measure_leg(Turn const& turn, GroupSpec const& group) {
 Verdict settle_group(Turn const& turn, GroupSpec const& group) {
     std::string obstacle = pair_obstacle(turn.view);
     if (obstacle.empty()) obstacle = copies_obstacle(turn.view, group.name);
-    return turn.is_calm(obstacle, std::chrono::seconds(replicated_resource(group) != nullptr ? 1 : 0)) ? Next{}
-                                                                                                       : turn.wait(obstacle);
+    if (obstacle.empty()) obstacle = turn.unfinished_connections();
+    bool const lags = replicated_resource(group) != nullptr || group.finish_connections != Duration{0};
+    if (!turn.is_calm(obstacle, std::chrono::seconds(lags ? 1 : 0))) return turn.wait(obstacle);
+    // No command has checked the result of a hard drill's takeover.
+    for (FailoverRecord const& record : turn.view.failovers())
+        if (record.outcome == MoveOutcome::failed && may_belong_to(turn.operation, record))
+            return TaskResult{State::failed, record.problem};
+    return Next{};
 }
 
 }  // namespace

@@ -40,13 +40,10 @@ void add_node_update(Operation& update, std::string const& node, std::string con
 }
 
 std::string update_obstacle(View const& view, std::string const& first) {
-    for (std::string const& obstacle : {sparing_obstacle(view, first), copies_obstacle(view), clones_obstacle(view)})
+    for (std::string const& obstacle : {sparing_obstacle(view, first), copies_obstacle(view)})
         if (!obstacle.empty()) return obstacle;
     if (view.node(first).paused) return first + " is paused";
     if (!view.synced) return view.peer().name + " runs an older clusterd. Install this version there first";
-    for (NodeStatus const& node : view.status.nodes)
-        if (auto const readiness = view.readiness_of(node.name); readiness && !readiness_obstacle(*readiness).empty())
-            return readiness_obstacle(*readiness);
     return {};
 }
 

@@ -99,4 +99,11 @@ std::vector<Move> moves_during(Operation const& operation, View const& view) {
     return moves;
 }
 
+void count_resets(Operation& operation, View const& view) {
+    if (operation.moves.empty()) return;
+    for (FailoverRecord const& record : view.failovers())
+        for (Move& move : operation.moves)
+            if (move.failover == record.id && record.reset_connections > 0) move.reset_connections = record.reset_connections;
+}
+
 }  // namespace clusterd::ops

@@ -23,5 +23,7 @@ bool supersedes(Operation const& one, Operation const& another);
 bool may_belong_to(Operation const& operation, FailoverRecord const& record);
 // The moves in the history since the operation began, at most 100.
 std::vector<Move> moves_during(Operation const& operation, View const& view);
+// Connections may be reset long after their move was measured.
+void count_resets(Operation& operation, View const& view);
 
 }  // namespace clusterd::ops

@@ -1,6 +1,7 @@
 // See runner.hpp.
 #include "clusterd/operations/runner.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/operations/record.hpp"
 
 #include <fmt/format.h>
@@ -164,6 +165,7 @@ std::vector<Command> Runner::undoing_commands(Turn const& current) const {
         commands.push_back(current.command(Verb::resume, operation_.paused));
         commands.back().failback =
             operation_.ending == State::stopped && std::ranges::count(operation_.updated, operation_.paused) == 0;
+        commands.back().force = commands.back().failback;  // The node may be needed, so nothing must refuse this.
     }
     return commands;
 }
@@ -210,7 +212,7 @@ void Runner::fail(View const& view, TaskResult const& failure) {
     // An earlier worker may have given the same order with success.
     if (kind == StepKind::stop && (failure.state != State::refused || inherited_))
         return begin_ending(failure.state, failure.message);
-    if (kind == StepKind::start && holds_offline(operation_)) {
+    if (kind == StepKind::start && holds_offline(operation_) && failure.code != reason_name(ReasonCode::service_did_not_stay_up)) {
         // The order to start may have been lost with the leader or with the quorum.
         if (failure.state == State::refused || !pair_obstacle(view).empty()) return begin_ending(failure.state, failure.message);
         operation_.next = fmt::format("{} may now be offline. To start the resource or group, run: clusterctl start {}",
@@ -235,6 +237,7 @@ void Runner::end(View const& view, State state) {
     operation_.waiting.clear();
     operation_.next = advice_after(operation_, view);
     if (operation_.kind != Kind::drill) operation_.moves = moves_during(operation_, view);
+    count_resets(operation_, view);
     ++operation_.revision;
 }
 

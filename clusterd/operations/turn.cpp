@@ -15,6 +15,8 @@ Command Turn::command(Verb verb, std::string const& target, std::string const& t
     made.verb = verb;
     made.target = target;
     made.to = to;
+    made.force = is_forced() && (verb == Verb::move || verb == Verb::pause);
+    made.prove = verb == Verb::online && operation.ending == State::running;
     made.user = operation.order.user;
     made.reason = operation.order.reason;
     if (made.reason.empty()) made.reason = operation.kind == Kind::drill ? "drill" : title_of(operation);
@@ -41,6 +43,15 @@ Verdict Turn::retry(Duration at_most) const {
 bool Turn::is_calm(std::string const& obstacle, Duration time) const {
     attempt.calm_since = obstacle.empty() ? std::min(attempt.calm_since, view.now.mono) : forever;
     return obstacle.empty() && view.now.mono - attempt.calm_since >= time;
+}
+
+std::string Turn::unfinished_connections() const {
+    if (operation.step + 1 != operation.steps.size() || elapsed() >= limit()) return {};
+    for (GroupStatus const& group : view.status.groups)
+        if (group.finishing && (operation.group.empty() || group.name == operation.group))
+            return fmt::format("connections to {} are still finishing on {}", group.name,
+                               view.status.nodes[at(group.finishing->node)].name);
+    return {};
 }
 
 bool Turn::awaits_replica() const {

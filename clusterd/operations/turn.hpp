@@ -46,6 +46,7 @@ struct Turn {
     View const& view;
 
     bool has_asked() const { return attempt.asked != forever; }
+    bool is_forced() const { return operation.order.force.value_or(false); }
     Duration elapsed() const { return view.now.mono - attempt.began; }
     Duration limit() const { return std::chrono::milliseconds(operation.order.wait_ms); }
     Command command(Verb verb, std::string const& target, std::string const& to = {}) const;
@@ -60,6 +61,8 @@ struct Turn {
     bool is_calm(std::string const& obstacle, Duration time) const;
     // A move waits briefly for what a primary has not yet passed on to its replica.
     bool awaits_replica() const;
+    // An obstacle for the last step, which waits for a while so that the summary can count the connections that were reset.
+    std::string unfinished_connections() const;
 };
 
 Verdict update_step(Turn const& turn);

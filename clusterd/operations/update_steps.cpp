@@ -1,4 +1,5 @@
 // The steps of `clusterctl update`. The node that is being updated performs them.
+#include "clusterd/operations/evidence.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/turn.hpp"
 #include "clusterd/wire/trial.hpp"
@@ -72,9 +73,10 @@ Verdict inspect_node(Turn const& turn, std::string const& node, std::string cons
         if (readiness) turn.attempt.round = readiness->round;
         return Task(Inspect{});
     }
-    bool const is_fresh = readiness && readiness->round != turn.attempt.round;
-    std::string const lack = is_fresh ? readiness_obstacle(*readiness) : node + " has not checked whether it could take over";
-    return lack.empty() ? Next{} : turn.wait(lack, short_patience);
+    bool const is_fresh = readiness && readiness->round != 0 && readiness->round != turn.attempt.round;
+    if (!is_fresh) return turn.wait(node + " has not checked whether it could take over", short_patience);
+    auto const failures = weigh_evidence(turn.view, {{.node = node, .alone = true}}).failures;
+    return failures.empty() || turn.is_forced() ? Next{} : turn.wait(failures.front().message, short_patience);
 }
 
 Verdict drain_node(Turn const& turn) {
@@ -132,6 +134,7 @@ Verdict reboot_node(Turn const& turn) {
 Verdict await_whole_pair(Turn const& turn) {
     std::string obstacle = pair_obstacle(turn.view);
     if (obstacle.empty()) obstacle = services_obstacle(turn.view);
+    if (obstacle.empty()) obstacle = turn.unfinished_connections();
     if (obstacle.empty()) obstacle = copies_obstacle(turn.view);
     return turn.is_calm(obstacle, std::chrono::seconds(1)) ? Next{} : turn.wait(obstacle);
 }
@@ -146,7 +149,10 @@ Verdict try_services(Turn const& turn) {
     for (GroupTrial const& group : report->groups)
         for (TrialStatus const& trial : group.trials) {
             std::string const text = fmt::format("the trial start of {} on {}", trial.resource, turn.step.node);
-            if (trial.outcome == trial_outcome::failed) return TaskResult{State::failed, text + " failed: " + trial.message};
+            if (trial.outcome == trial_outcome::failed && !turn.is_forced())
+                return TaskResult{State::failed, text + " failed: " + trial.message};
+            if (trial.outcome == trial_outcome::failed)
+                add_progress(turn.operation, turn.view.now, text + " failed: " + trial.message);
             if (trial.outcome == trial_outcome::inconclusive || trial.outcome == trial_outcome::not_run)
                 add_progress(turn.operation, turn.view.now, text + " proved nothing: " + trial.message);
         }
@@ -193,7 +199,7 @@ Verdict update_step(Turn const& turn) {
         case StepKind::trial:
             return try_services(turn);
         case StepKind::ready:
-            return inspect_node(turn, turn.step.node, clones_obstacle(turn.view));
+            return inspect_node(turn, turn.step.node, pair_obstacle(turn.view));
         case StepKind::resume:
             return resume_node(turn);
         case StepKind::home:

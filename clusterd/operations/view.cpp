@@ -117,19 +117,6 @@ std::string services_obstacle(View const& view) {
     return {};
 }
 
-std::string clones_obstacle(View const& view) {
-    for (GroupStatus const& group : view.status.groups)
-        for (ResourceStatus const& resource : group.resources) {
-            if (!resource.on_standby || resource.report.state != ResourceState::online) continue;
-            if (resource.on_standby->state == ResourceState::online && resource.on_standby->health != Health::failed) continue;
-            Found const spec = find_by_name(view.spec, resource.name);
-            if (can_move(*spec.group) && spec.resource->possible[0] && spec.resource->possible[1])
-                return with_detail(fmt::format("{} does not work on {}", resource.name, view.other_than(view.owner_of(group.name))),
-                                   resource.on_standby->message);
-        }
-    return {};
-}
-
 std::string sparing_obstacle(View const& view, std::string const& node) {
     for (std::string const& obstacle : {pair_obstacle(view), vote_obstacle(view)})
         if (!obstacle.empty()) return obstacle;
@@ -141,14 +128,6 @@ std::string sparing_obstacle(View const& view, std::string const& node) {
     for (Finding const& warning : view.status.typed_warnings)
         if (warning.cause == Cause::next_start_at_risk) return with_detail("clusterd might not start again", warning.message);
     return services_obstacle(view);
-}
-
-std::string readiness_obstacle(Readiness const& readiness) {
-    for (Finding const& lack : readiness.lacks)
-        if (lack.cause != Cause::node_paused)
-            return fmt::format("{} could not take over{}: {}", readiness.node, lack.resource.empty() ? "" : " " + lack.resource,
-                               lack.message);
-    return {};
 }
 
 bool peer_is_lost(View const& view) {

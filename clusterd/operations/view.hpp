@@ -41,12 +41,8 @@ std::string pair_obstacle(View const& view);
 std::string copies_obstacle(View const& view, std::string const& group = {});
 // Everything that is wanted runs and is healthy.
 std::string services_obstacle(View const& view);
-// What runs on both nodes also runs on the standby.
-std::string clones_obstacle(View const& view);
 // The services would go on without this node.
 std::string sparing_obstacle(View const& view, std::string const& node);
-// The node could take over, if it were not paused.
-std::string readiness_obstacle(Readiness const& readiness);
 
 // Why this node must not stay paused, or nothing.
 std::string need_for_this_node(View const& view);

@@ -50,9 +50,9 @@ std::string name_of(Fields const& in, std::string_view field) {
 
 Command read_command(Fields const& in) {
     for (auto const& [key, value] : in.raw()) {
-        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms"};
+        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms", "force"};
         if (std::find(known.begin(), known.end(), std::string_view(key)) == known.end()) {
-            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms)");
+            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms, force)");
         }
     }
     Command c;
@@ -71,6 +71,8 @@ Command read_command(Fields const& in) {
     if (!c.to.empty() && c.verb != Verb::move && c.verb < Verb::outdate) throw Bad("to: only `move`, `outdate` and the commands about a copy take this field");
     if (c.drain && c.verb != Verb::pause) throw Bad("drain: only `pause` takes this field");
     if (c.failback && c.verb != Verb::resume) throw Bad("failback: only `resume` takes this field");
+    if (in.has("force")) c.force = in.flag("force");
+    if (c.force && !c.moves_groups()) throw Bad("force: only `move`, `pause` with `drain` and `resume` with `failback` take this field");
     if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes these fields");
     if (in.has("on")) c.on = in.flag("on");
     if (in.has("for_ms")) c.for_ms = in.integer("for_ms");
@@ -151,6 +153,7 @@ json::object failover_object(FailoverRecord const& f) {
             {"client_ms", f.client_ms < 0 ? json::value(nullptr) : json::value(f.client_ms)}};
     if (f.outcome != MoveOutcome::unknown) record["outcome"] = spell(f.outcome);
     if (!f.problem.empty()) record["problem"] = f.problem;
+    if (f.reset_connections > 0) record["reset_connections"] = f.reset_connections;
     add_decision(record, f.decision);
     return record;
 }
@@ -166,6 +169,7 @@ FailoverRecord read_failover(Fields const& in) {
     read_value(in.at("phases"), in.path("phases"), f.phases);
     if (in.has("client_ms")) f.client_ms = in.integer("client_ms");
     f.outcome = parse_word<MoveOutcome>(move_outcomes, in.text_or_null("outcome")).value_or(MoveOutcome::unknown);
+    if (in.has("reset_connections")) f.reset_connections = std::max<std::int64_t>(in.integer("reset_connections"), 0);
     f.problem = in.text_or_null("problem");
     f.decision = decision_in(in);
     return f;
@@ -212,6 +216,7 @@ std::string command_json(Command const& c) {
     if (!c.to.empty()) out["to"] = c.to;
     if (c.drain) out["drain"] = true;
     if (c.failback) out["failback"] = true;
+    if (c.force) out["force"] = true;
     if (!c.user.empty()) out["user"] = c.user;
     if (!c.reason.empty()) out["reason"] = c.reason;
     if (c.verb == Verb::outdate) out["on"] = c.on;

@@ -9,6 +9,7 @@
 namespace clusterd::json_fields {
 
 // "what" is the message, and "todo" is the next step. An unknown or absent code is read as Cause::other.
+// All forms but start_check also have "definite" if it is true.
 enum class FindingForm : std::uint8_t {
     duty,         // code, message, next, group, resource, hinders, and requests_fail if it is true
     file_set,     // code, message, next, hinders

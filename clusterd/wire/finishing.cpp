@@ -5,7 +5,7 @@
 
 namespace clusterd::finishing {
 
-BOOST_DESCRIBE_ENUM(Step, places, open, ready, arrived, count, ended)
+BOOST_DESCRIBE_ENUM(Step, places, open, ready, arrived, count, ended, broke)
 BOOST_DESCRIBE_STRUCT(Place, (), (floating, mac, address))
 BOOST_DESCRIBE_STRUCT(Message, (), (step, group, ticket, connections, text, lists, places))
 

@@ -17,6 +17,7 @@ enum class Step : std::uint8_t {
     arrived,  // The new owner accepts connections to the address in `text`.
     count,    // The old owner still has `connections`.
     ended,    // The old owner needs no more packets. It has reset `connections`.
+    broke,    // The old owner, after any move: the move whose id is `text` has reset `connections`.
 };
 
 // The sender's own addresses in the subnet of a floating address.

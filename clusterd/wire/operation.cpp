@@ -14,10 +14,10 @@ BOOST_DESCRIBE_ENUM(Kind, update, restart, rolling_restart, drill)
 BOOST_DESCRIBE_ENUM(State, running, stopped, done, failed, refused, timed_out, aborted)
 BOOST_DESCRIBE_ENUM(StepKind, fetch, spare, drain, finish, install, reboot, rejoin, trial, ready, resume, home, settle, stop, start,
                     reload, choose_order, restart_replica, restarted, probe, move, freeze, arrive, measure)
-BOOST_DESCRIBE_STRUCT(Order, (), (id, target, user, reason, rolling, wait_ms, command, packages, reboot, failback, trial))
+BOOST_DESCRIBE_STRUCT(Order, (), (id, target, user, reason, rolling, wait_ms, command, packages, reboot, failback, trial, force))
 BOOST_DESCRIBE_STRUCT(Step, (), (kind, node, text, names))
 BOOST_DESCRIBE_STRUCT(ProgressLine, (), (n, time_ms, text))
-BOOST_DESCRIBE_STRUCT(Move, (), (group, from, to, failover, client_ms, timeline_ms))
+BOOST_DESCRIBE_STRUCT(Move, (), (group, from, to, failover, client_ms, timeline_ms, reset_connections))
 BOOST_DESCRIBE_STRUCT(Operation, (),
                       (id, kind, order, group, steps, notes, started_ms, ended_ms, state, step, waiting, progress, message, next,
                        command, reason_code, moves, updated, holder, epoch, revision, ending, abort_wanted, boot, memo, paused,
@@ -77,8 +77,11 @@ std::string_view word_for(State state) {
     return state == State::timed_out ? "timed-out" : boost::describe::enum_to_string(state, "");
 }
 
+// Version 0.3.0 refuses an order with a member that it does not know.
 std::string order_json(Order const& order) {
-    return json_fields::write(json_fields::object_of(order));
+    boost::json::object members = json_fields::object_of(order);
+    if (!order.force) members.erase("force");
+    return json_fields::write(members);
 }
 
 std::string operation_json(Operation const& operation) {

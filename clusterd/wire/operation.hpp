@@ -5,6 +5,7 @@
 #include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,7 @@ struct Order {
     std::string reboot = "auto";
     bool failback = true;
     bool trial = true;
+    std::optional<bool> force = {};  // A failure that is known in advance only causes a warning.
     bool operator==(Order const&) const = default;
 };
 
@@ -77,6 +79,7 @@ struct Move {
     std::string failover = {};    // Its id in the history, if it is known.
     std::int64_t client_ms = -1;  // -1 means not measured.
     std::int64_t timeline_ms = -1;
+    std::optional<std::int64_t> reset_connections = {};
 };
 
 struct Operation {

@@ -51,8 +51,9 @@ void write(Writer& w, sync::CommandForward const& m) {
     w.enumeration(m.command.verb);
     w.string(clip(m.command.target, max_name));
     w.string(clip(m.command.to, max_name));
-    w.boolean(m.command.drain);
-    w.boolean(m.command.failback);
+    // `force` is sent in the flag that the verb does not use, which version 0.3.0 ignores.
+    w.boolean(m.command.drain || (m.command.force && m.command.verb == Verb::resume));
+    w.boolean(m.command.failback || (m.command.force && m.command.verb != Verb::resume));
     w.string(clip(m.command.user, max_name));
     if (m.command.verb == Verb::maintenance) w.boolean(m.command.on), w.i64(m.command.for_ms);
     if (m.command.verb == Verb::outdate) w.boolean(m.command.on);
@@ -125,6 +126,8 @@ void read(Reader& r, sync::CommandForward& m, DecodedSync&) {
     m.command.to = r.string(max_name);
     m.command.drain = r.boolean();
     m.command.failback = r.boolean();
+    if (m.command.verb == Verb::move || m.command.verb == Verb::pause) std::swap(m.command.force, m.command.failback);
+    if (m.command.verb == Verb::resume) std::swap(m.command.force, m.command.drain);
     m.command.user = r.string(max_name);
     if (m.command.verb == Verb::maintenance) {
         m.command.on = r.boolean();

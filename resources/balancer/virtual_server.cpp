@@ -114,8 +114,8 @@ void check_virtual_server_readiness(ReadinessCheck& check) {
     ServerPool const pool(check.resource);
     std::string const setting = pool.id().endpoint.address.v6 ? "net/ipv6/conf/all/forwarding" : "net/ipv4/ip_forward";
     if (check.attribute("method") == "nat" && read_inspected_file("/proc/sys/" + setting) == "0\n")
-        check.fail("IP forwarding is disabled, so the replies of the real servers would not reach the clients",
-                   "run 'sysctl " + setting + "=1', and add the setting to /etc/sysctl.d");
+        check.doubt("IP forwarding is disabled, so the replies of the real servers would not reach the clients",
+                    "run 'sysctl " + setting + "=1', and add the setting to /etc/sysctl.d");
     for (ServerPool::Server const& server : pool.servers()) {
         if (!server.check || server.check->type != "command") continue;
         auto const words = split_words(server.check->attributes.at("command"));

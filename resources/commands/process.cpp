@@ -8,6 +8,7 @@
 #include "resources/commands/daemon_watch.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
+#include "resources/common/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -275,7 +276,10 @@ private:
                 return ready_.kind == ReadyWhen::Kind::http ? http_answers(address, ready_.port, ready_.path) : port_answers(address, ready_.port);
             });
         };
-        return at_any(ready_loopback_) || at_any(present_among(ready_addresses_));
+        if (at_any(ready_loopback_)) return true;
+        if (auto const present = present_among(ready_addresses_); !present.empty()) return at_any(present);
+        // A warm start may listen only on an address that has not arrived, where nobody can connect yet.
+        return std::ranges::any_of(ready_addresses_, [this](IpAddress const& address) { return has_tcp_listener(address, ready_.port); });
     }
 
     bool is_ready(FileSeen const& before) const {

@@ -24,15 +24,15 @@ std::vector<std::string> collect_unit_accounts(SystemdManager& manager, std::str
 void check_unit_can_start(SystemdManager& manager, std::string const& unit, ReadinessCheck& check) {
     auto const state = manager.state(unit);
     if (!state)
-        return check.fail(fmt::format("the state of unit {} cannot be read: {}", unit, state.error()), "systemctl status " + unit);
+        return check.doubt(fmt::format("the state of unit {} cannot be read: {}", unit, state.error()), "systemctl status " + unit);
     if (state->load == "not-found")
         return check.fail(fmt::format("unit {} isn't installed", unit), "install the unit's package, or correct the name");
     if (state->load == "masked") return check.fail(fmt::format("unit {} is masked", unit), "systemctl unmask " + unit);
     if (state->load != "loaded")
         return check.fail(fmt::format("unit {} can't be loaded ({})", unit, state->load), "systemctl status " + unit);
     if (unit_is_enabled(*state))
-        check.fail(fmt::format("unit {} is enabled: systemd starts the unit at boot, outside the cluster's control", unit),
-                   how_to_disable_unit(*state));
+        check.doubt(fmt::format("unit {} is enabled: systemd starts the unit at boot, outside the cluster's control", unit),
+                    how_to_disable_unit(*state));
     for (Finding& problem : unit_problems(manager, *state)) check.found.lacks.push_back(std::move(problem));
     for (std::string const& account : collect_unit_accounts(manager, unit, check.found))
         check.fail(fmt::format("unit {} runs as {}, which does not exist", unit, account),
@@ -48,7 +48,7 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
 
 void check_service_readiness(ReadinessCheck& check) {
     auto manager = SystemdManager::connect(boot_now() + readiness_query_timeout);
-    if (!manager) return check.fail("systemd does not respond: " + manager.error(), "systemctl status");
+    if (!manager) return check.doubt("systemd does not respond: " + manager.error(), "systemctl status");
     (*manager)->deadline(boot_now() + readiness_query_timeout);
     if (check.request.runs_here)
         collect_unit_accounts(**manager, check.attribute("unit"), check.found);

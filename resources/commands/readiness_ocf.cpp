@@ -75,7 +75,8 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     std::string const path = fmt::format("{}/resource.d/{}/{}", root, provider, type);
     if (access(path.c_str(), X_OK) != 0)
         return found.lacks.push_back({.message = path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " does not exist"),
-                                      .next = "install the package resource-agents as on the other node"});
+                                      .next = "install the package resource-agents as on the other node",
+                                      .definite = true});
     if (ocf_is_promotable(resource)) return;  // The agent runs on the standby anyway, and its probe would change its score.
     auto const environment = ocf_probe_environment(resource, root, provider, type);
     if (!environment) {

@@ -15,6 +15,10 @@ std::string ReadinessCheck::attribute(std::string const& name) const {
 }
 
 void ReadinessCheck::fail(std::string problem, std::string next_step) {
+    found.lacks.push_back({.message = std::move(problem), .next = std::move(next_step), .definite = true});
+}
+
+void ReadinessCheck::doubt(std::string problem, std::string next_step) {
     found.lacks.push_back({.message = std::move(problem), .next = std::move(next_step)});
 }
 

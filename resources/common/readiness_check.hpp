@@ -27,8 +27,10 @@ struct ReadinessCheck {
 
     // Empty if the resource does not have the attribute.
     std::string attribute(std::string const& name) const;
-    // Reports that a start would fail. `next_step` may be empty.
+    // Reports that a start would fail, which cancels a planned move. `next_step` may be empty.
     void fail(std::string problem, std::string next_step);
+    // Reports a problem with which a start may still succeed.
+    void doubt(std::string problem, std::string next_step);
     void require_program(std::string const& program, std::string const& package);
     // `role` starts the message, as in "the working directory".
     void require_directory(std::string const& path, std::string const& role);

@@ -8,6 +8,8 @@
 #include <linux/inet_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <algorithm>
+#include <cstring>
 
 namespace clusterd {
 
@@ -26,6 +28,17 @@ std::vector<TcpListener> list_tcp_listeners() {
         listeners.push_back({address, ntohs(entry.id.idiag_sport), entry.idiag_inode});
     });
     return listeners;
+}
+
+bool has_tcp_listener(IpAddress const& address, int port) {
+    std::string words;
+    for (std::size_t offset = 0; offset < (address.v6 ? 16U : 4U); offset += 4) {
+        std::uint32_t word = 0;
+        std::memcpy(&word, address.bytes.data() + offset, sizeof word);
+        words += fmt::format("{:08X}", word);
+    }
+    return std::ranges::any_of(list_tcp_listeners(),
+                               [&](TcpListener const& each) { return each.port == port && each.address == words; });
 }
 
 }  // namespace clusterd

@@ -1,6 +1,8 @@
 // The listening TCP sockets. Reading /proc/net/tcp instead would make the kernel walk its whole table of connections.
 #pragma once
 
+#include "config/text/values.hpp"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,5 +17,7 @@ struct TcpListener {
 
 // Empty if the kernel lacks tcp_diag.
 std::vector<TcpListener> list_tcp_listeners();
+// Whether a socket is bound to exactly this address, which need not be on this machine.
+bool has_tcp_listener(IpAddress const& address, int port);
 
 }  // namespace clusterd

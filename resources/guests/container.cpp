@@ -144,13 +144,13 @@ void check_container_readiness(ReadinessCheck& check) {
     if (check.found.lacks.size() > problems_before) return;
     ToolRunner const tool = inspecting_tools(engine_environment());
     auto const id = read_container_id(tool, engine, name);
-    if (!id) return check.fail(id.error(), engine == "docker" ? "systemctl enable --now docker" : "see podman info");
+    if (!id) return check.doubt(id.error(), engine == "docker" ? "systemctl enable --now docker" : "see podman info");
     if (image.empty()) {
         if (auto problem = id->empty() ? missing_container(engine, name) : existing_container_problem(tool, engine, name))
             check.found.lacks.push_back(std::move(*problem));
     } else if (!tool({engine, "image", "inspect", "--format", "{{.Id}}", image})) {
-        check.fail("the image " + image + " is not on this node, so a failover would depend on the registry",
-                   engine + " pull " + image);
+        check.doubt("the image " + image + " is not on this node, so a failover would depend on the registry",
+                    engine + " pull " + image);
     }
 }
 

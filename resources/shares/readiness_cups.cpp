@@ -56,11 +56,12 @@ void inspect_print_server(ResourceSpec const& resource, InspectionRequest const&
     for (char const* program : {"lpadmin", "lpstat", "cupsenable", "cupsaccept"})
         if (find_program(program).empty())
             return found.lacks.push_back(
-                {.message = std::string(program) + " isn't installed", .next = "install the package cups"});
+                {.message = std::string(program) + " isn't installed", .next = "install the package cups", .definite = true});
     std::string const socket = attributes.text("cups-socket", usual_cups_socket);
     if (!request.provided && !cups_is_listening(socket))
-        found.lacks.push_back(
-            {.message = "CUPS is not running: nothing listens on " + socket, .next = "systemctl enable --now cups"});
+        found.lacks.push_back({.message = "CUPS is not running: nothing listens on " + socket,
+                               .next = "systemctl enable --now cups",
+                               .definite = true});
     if (std::string const ppd = attributes.text("ppd");
         !ppd.empty() && !comes_with_group(ppd, request) && access(ppd.c_str(), R_OK) != 0)
         found.lacks.push_back({.message = ppd + " cannot be read", .next = "let a <files> element copy the file"});

@@ -46,7 +46,8 @@ void check_running_ganesha(ResourceSpec const& resource, InspectionRequest const
     if (!bus) return found.lacks.push_back({.message = bus.error(), .next = "systemctl status dbus"});
     if (auto const runs = (*bus)->runs(); !runs || !*runs) {
         if (!request.provided)
-            found.lacks.push_back({.message = "nfs-ganesha is not running", .next = "systemctl enable --now nfs-ganesha"});
+            found.lacks.push_back(
+                {.message = "nfs-ganesha is not running", .next = "systemctl enable --now nfs-ganesha", .definite = true});
         return;
     }
     auto const exports = (*bus)->exports();
@@ -63,15 +64,17 @@ void check_running_ganesha(ResourceSpec const& resource, InspectionRequest const
 
 void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
     if (find_program("ganesha.nfsd").empty())
-        return found.lacks.push_back(
-            {.message = "nfs-ganesha isn't installed", .next = "install the packages nfs-ganesha and nfs-ganesha-vfs"});
+        return found.lacks.push_back({.message = "nfs-ganesha isn't installed",
+                                      .next = "install the packages nfs-ganesha and nfs-ganesha-vfs",
+                                      .definite = true});
     std::string const configuration = path_for_tests_or("CLUSTERD_GANESHA_CONF", "/etc/ganesha/ganesha.conf");
     std::string const scope = ganesha_server_scope(configuration);
     if (!scope.empty() || request.runs_here) found.settings.push_back({Setting::server, "nfs-ganesha's Server_Scope", scope});
     if (request.runs_here) return;
     if (!ganesha_may_have_vfs())
-        found.lacks.push_back(
-            {.message = "nfs-ganesha's VFS backend isn't installed", .next = "install the package nfs-ganesha-vfs"});
+        found.lacks.push_back({.message = "nfs-ganesha's VFS backend isn't installed",
+                               .next = "install the package nfs-ganesha-vfs",
+                               .definite = true});
     check_running_ganesha(resource, request, found);
     if (!scope.empty()) return;
     // Without a grace period no lock is reclaimed anyway.
@@ -87,10 +90,12 @@ void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& requ
 void inspect_kernel_nfs(ResourceSpec const& /*resource*/, InspectionRequest const& request, Inspection& found) {
     if (request.runs_here) return;
     if (find_program("exportfs").empty())
-        return found.lacks.push_back({.message = "exportfs isn't installed", .next = "install the package nfs-kernel-server"});
+        return found.lacks.push_back(
+            {.message = "exportfs isn't installed", .next = "install the package nfs-kernel-server", .definite = true});
     std::string const threads = read_inspected_file(path_for_tests_or("CLUSTERD_NFSD", "/proc/fs/nfsd") + "/threads").value_or("");
     if (std::strtol(threads.c_str(), nullptr, 10) == 0 && !request.provided)
-        found.lacks.push_back({.message = "the kernel's NFS server is not running", .next = "systemctl enable --now nfs-server"});
+        found.lacks.push_back(
+            {.message = "the kernel's NFS server is not running", .next = "systemctl enable --now nfs-server", .definite = true});
 }
 
 }  // namespace clusterd

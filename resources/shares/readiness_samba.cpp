@@ -127,18 +127,21 @@ void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& re
 }  // namespace
 
 void inspect_samba(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
+    auto const fail = [&found](std::string what, std::string todo) {
+        found.lacks.push_back({.message = std::move(what), .next = std::move(todo), .definite = true});
+    };
     auto const lack = [&found](std::string what, std::string todo) {
         found.lacks.push_back({.message = std::move(what), .next = std::move(todo)});
     };
     for (char const* program : {"smbd", "smbcontrol", "testparm", "smbstatus"})
-        if (find_program(program).empty()) return lack(std::string(program) + " isn't installed", "install the package samba");
+        if (find_program(program).empty()) return fail(std::string(program) + " isn't installed", "install the package samba");
     SambaFacts const facts = current_samba_facts();
     if (facts.testparm.exit_code != 0)
-        return lack("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
+        return fail("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
                     "see testparm -s " + facts.configuration);
     add_samba_settings(facts, found);
     if (request.runs_here) return;
-    if (!facts.responds && !request.provided) lack("smbd is not running, or does not respond", "systemctl enable --now smbd");
+    if (!facts.responds && !request.provided) fail("smbd is not running, or does not respond", "systemctl enable --now smbd");
     std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
     if (!comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
         !samba_includes(facts.configuration, include))

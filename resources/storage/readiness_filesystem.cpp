@@ -97,6 +97,9 @@ public:
     }
 
 private:
+    void fail(std::string what, std::string todo) {
+        found_.lacks.push_back({.message = std::move(what), .next = std::move(todo), .definite = true});
+    }
     void lack(std::string what, std::string todo) { found_.lacks.push_back({.message = std::move(what), .next = std::move(todo)}); }
 
     std::optional<DiskIdentity> read_identity() {
@@ -124,18 +127,18 @@ private:
                  "see lsblk " + device_);
         if (number.major == drbd_major) return;  // A reader on the secondary would keep DRBD 9 from promoting the peer.
         if (!error && read_inspected_file(sysfs / "ro") == "1\n" && !is_read_only())
-            lack(device_ + " is read-only on this node",
+            fail(device_ + " is read-only on this node",
                  "check how the storage exports the device; see blockdev --getro " + device_);
         if (type_ == "btrfs") return check_btrfs_signature();
         auto const identity = read_identity();
         if (identity && identity->kind != (type_ == "xfs" ? "xfs" : "ext"))
-            lack(fmt::format("{} holds no {} filesystem", device_, type_),
+            fail(fmt::format("{} holds no {} filesystem", device_, type_),
                  "check the device's name and the type with blkid " + device_);
     }
     void check_btrfs_signature() {
         InspectionOutput const found = run_for_inspection({"blkid", "--probe", "--match-types", "btrfs", device_});
         if (found.exit_code == 2)  // blkid has found nothing of that type.
-            lack(device_ + " holds no btrfs filesystem", "check the device's name and the type with blkid " + device_);
+            fail(device_ + " holds no btrfs filesystem", "check the device's name and the type with blkid " + device_);
     }
     bool is_held(std::filesystem::path const& sysfs) const {
         std::error_code error;
@@ -151,9 +154,9 @@ private:
         struct stat point{};
         struct stat parent{};
         if (stat(point_.c_str(), &point) != 0)
-            return lack(fmt::format("the mount point {} does not exist", point_), "mkdir -p " + point_);
+            return fail(fmt::format("the mount point {} does not exist", point_), "mkdir -p " + point_);
         if (!S_ISDIR(point.st_mode))
-            return lack(fmt::format("the mount point {} isn't a directory", point_),
+            return fail(fmt::format("the mount point {} isn't a directory", point_),
                         "replace the file with a directory, as on the other node");
         std::error_code error;
         if (std::string const real = std::filesystem::canonical(point_, error); !error && real != point_)
@@ -168,7 +171,7 @@ private:
     void check_kernel() {
         if (read_inspected_file("/proc/filesystems").value_or("").find("\t" + type_ + "\n") != std::string::npos) return;
         if (run_for_inspection({"modprobe", "--dry-run", "fs-" + type_}).exit_code != 0)
-            lack(fmt::format("the running kernel does not support {}, and has no module for this filesystem type", type_),
+            fail(fmt::format("the running kernel does not support {}, and has no module for this filesystem type", type_),
                  "install the kernel's modules, or reboot if the kernel was upgraded");
     }
 

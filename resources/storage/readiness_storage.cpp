@@ -70,22 +70,22 @@ void check_mirror_is_synchronized(std::string const& name, ReadinessCheck& check
     MirrorState const state = read_mirror_state(run_for_inspection({"drbdsetup", "events2", "--now", "--statistics", name}).output);
     if (!state.there) {
         if (!check.request.provided)
-            check.fail(
+            check.doubt(
                 fmt::format("DRBD resource {} is not up on this node", name),
                 "clusterctl mirror restore. If you configured DRBD by hand: systemctl enable --now drbd, or drbdadm up " + name);
         return;
     }
     if (state.connection == "Connected" && state.disk == "UpToDate") return;
     if (state.disk == "Diskless")
-        return check.fail(fmt::format("the mirror {} has no disk on this node", name),
-                          "see dmesg. After replacing the disk: clusterctl mirror restore");
-    check.fail(fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
-               state.connection == "StandAlone"
-                   ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its "
-                                 "disk first. To discard them, run: drbdadm disconnect {0}; "
-                                 "drbdadm connect --discard-my-data {0}",
-                                 name)
-                   : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
+        return check.doubt(fmt::format("the mirror {} has no disk on this node", name),
+                           "see dmesg. After replacing the disk: clusterctl mirror restore");
+    check.doubt(fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
+                state.connection == "StandAlone"
+                    ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its "
+                                  "disk first. To discard them, run: drbdadm disconnect {0}; "
+                                  "drbdadm connect --discard-my-data {0}",
+                                  name)
+                    : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
 }
 
 }  // namespace

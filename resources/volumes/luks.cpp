@@ -120,10 +120,10 @@ void check_luks_readiness(ReadinessCheck& check) {
     std::string const mapping = check.attribute("mapping");
     Mapping const state = look_at_mapping(mapping, device);
     if (state == Mapping::foreign) check.fail(mapping_is_taken(mapping), "choose another mapping");
-    if (state == Mapping::open) check.fail("the volume is open on this node, outside the cluster", "cryptsetup close " + mapping);
+    if (state == Mapping::open) check.doubt("the volume is open on this node, outside the cluster", "cryptsetup close " + mapping);
     if (crypttab_opens_at_boot(mapping))
-        check.fail("/etc/crypttab opens " + mapping + " at boot, outside the cluster",
-                   "on both nodes, remove the line from /etc/crypttab, or add the option noauto");
+        check.doubt("/etc/crypttab opens " + mapping + " at boot, outside the cluster",
+                    "on both nodes, remove the line from /etc/crypttab, or add the option noauto");
     std::string const node = block_node_of(device);
     if (!check.found.lacks.empty() || node.starts_with("drbd") || (node.empty() && check.request.provided)) return;
     if (node.empty())

@@ -228,11 +228,11 @@ void check_lvm_readiness(ReadinessCheck& check) {
     auto const active = mapped_devices(guard::ObjectKind::volume_group, device_mapper_spelling(name));
     if (auto const use = system_use_of(active)) return check.fail(holds_the_system(*use), use_a_dedicated_volume_group);
     if (!active.empty())
-        check.fail("the volume group " + name + " is active on this node, outside the cluster", "vgchange --activate n " + name);
+        check.doubt("the volume group " + name + " is active on this node, outside the cluster", "vgchange --activate n " + name);
     ToolRunner const tool = inspecting_tools({"LVM_SUPPRESS_FD_WARNINGS=1"});
     auto const found = read_volume_group(tool, name);
     auto const local_id = read_local_system_id(tool);
-    if (!found || !local_id) return check.fail(found ? local_id.error() : found.error(), "");
+    if (!found || !local_id) return check.doubt(found ? local_id.error() : found.error(), "");
     if (!*found) {
         Finding invisible{.message = "the volume group " + name + " is not visible on this node",
                           .next = check_the_volume_group_disks};

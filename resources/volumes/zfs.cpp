@@ -150,7 +150,7 @@ void check_zfs_readiness(ReadinessCheck& check) {
     auto const health = read_pool_health(inspecting_tools(), pool);
     if (!health) return check.fail(health.error(), "check that the ZFS module is built for the running kernel and is loaded");
     if (!health->empty())
-        return check.fail("the pool " + pool + " is imported on this node, outside the cluster", "zpool export " + pool);
+        return check.doubt("the pool " + pool + " is imported on this node, outside the cluster", "zpool export " + pool);
     // Without the name of a pool, this command only reads the labels of the disks.
     auto const importable = inspect_with_tool(zpool_import_command(check.resource));
     auto const rows = tool_records(importable ? *importable : "", ':', "pool", 2);

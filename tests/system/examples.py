@@ -372,7 +372,7 @@ class Ocf(PostgreSQL):
         there = world[world.other(web_owner)]
         there.run(["chmod", "-x", "/usr/lib/ocf/resource.d/heartbeat/nginx"])
         client = Client(self.question)
-        done = node.run(["clusterctl", "move", "web"], check=False)
+        done = node.run(["clusterctl", "move", "web", "--force"], check=False)
         online(world, "web", web_owner)
         said = [str(each["MESSAGE"]) for each in there.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server" and "is not executable; run: chmod +x" in str(each["MESSAGE"])]
         expect(said, "the journal says that the agent can't be run there", there.journal("-n", "20"))

@@ -15,7 +15,7 @@ def exits_after_its_start(world):
     owner = world["alpha"]
     owner.run(["sh", "-c", 'printf %s "$1" >"$0"', DROP_IN, FAILS_ONCE])
     owner.systemctl("daemon-reload")
-    owner.run(["clusterctl", "restart", "web-server"])
+    owner.run(["clusterctl", "restart", "web-server"], check=False)  # It reports the exit as a failure.
     reason = "last failure: unit nginx.service: the unit's main process exited with status 1 (the unit logged: "
     for node in world.nodes.values():
         wait_for(f"the unit's error line on {node.name}", every=0.3,

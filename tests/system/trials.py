@@ -183,7 +183,7 @@ def package_run(world):
 
 def failed_move(world):
     with with_line(world["beta"], NGINX, "mistyped on;"):
-        world["alpha"].run(["clusterctl", "move", "web", "--to", "beta"], check=False, timeout=300)
+        world["alpha"].run(["clusterctl", "move", "web", "--to", "beta", "--force"], check=False, timeout=300)
         settled(world, "alpha")
         await_outcomes(world, nginx="failed", haproxy="started")
         expect("start-failed" in json.dumps(world["alpha"].status()), "the failed start to be remembered", world["alpha"].status())

@@ -102,7 +102,7 @@ void ConnectionKeeper::online(std::string const& resource, bool here) {
     if (here)
         address_came(found->second);
     else
-        address_left(found->second);
+        address_left(found->second, watcher_ && !spared_.contains(found->second) ? watcher_(resource) : nullptr);
 }
 
 void ConnectionKeeper::nothing_online() {
@@ -127,12 +127,16 @@ void ConnectionKeeper::address_came(IpAddress const& address) {
     look_after(between_looks);
 }
 
-void ConnectionKeeper::address_left(IpAddress const& address) {
+void ConnectionKeeper::address_left(IpAddress const& address, std::function<void(std::size_t)> counted) {
     if (served_.erase(address) == 0) return;
-    with_lists([this, address](Lists& lists) -> Completion {
+    with_lists([this, address, counted = std::move(counted)](Lists& lists) -> Completion {
         auto const current = connections::list_connections({address});
         auto const last = lists.sent.end(address, current ? *current : connections::ConnectionsByAddress{});
-        return [this, updates = encode_all(last)] { send(updates); };
+        std::size_t const open = current && current->contains(address) ? current->at(address).size() : 0;
+        return [this, updates = encode_all(last), counted, open] {
+            send(updates);
+            if (counted) counted(open);
+        };
     });
 }
 

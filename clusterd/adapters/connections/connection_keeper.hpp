@@ -33,6 +33,9 @@ public:
     void configure(std::map<std::string, IpAddress> addresses_by_resource);
     void online(std::string const& resource, bool here);
     void nothing_online();
+    // `watcher` is called when an address that is not spared is stopped. Its result later gets the number of open connections.
+    using Watcher = std::function<std::function<void(std::size_t)>(std::string const& resource)>;
+    void watch_departures(Watcher watcher) { watcher_ = std::move(watcher); }
     // While an address is spared, this node's sockets on it stay open although the peer has the address.
     void spare(IpAddress const& address, bool spared);
 
@@ -70,7 +73,7 @@ private:
     void with_lists(std::function<Completion(Lists&)> job);
     void at_time(Loop::HandlePtr& timer, Duration delay, Completion work);
     void address_came(IpAddress const& address);
-    void address_left(IpAddress const& address);
+    void address_left(IpAddress const& address, std::function<void(std::size_t)> counted = {});
     void look_after(Duration delay);
     void look();
     Completion look_when_changed(Lists& lists, std::set<IpAddress> const& addresses);
@@ -82,6 +85,7 @@ private:
 
     Loop& loop_;
     Callbacks const callbacks_;
+    Watcher watcher_;
     std::map<std::string, IpAddress> addresses_;
     std::map<IpAddress, Loop::HandlePtr> served_;  // The addresses that are online here, each with the timer of its next tickles.
     std::set<IpAddress> spared_, postponed_;

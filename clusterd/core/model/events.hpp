@@ -38,6 +38,9 @@ struct Command {
     Hash base{};            // apply: the configuration it was compared with when the operator agreed; zero: whichever
     std::int64_t confirm_ms = 0;  // apply: the configuration before comes back after that, unless it is confirmed; 0 = it stays
     std::string reason = {};  // the operator's own words, for the record; may be empty
+    bool force = false;       // A command that moves groups: it is not cancelled for a failure that is known on the target.
+    bool prove = false;       // online: the worker reports success only if the services stay up. It is not sent anywhere.
+    bool moves_groups() const { return verb == Verb::move || drain || failback; }
     bool operator==(Command const&) const = default;
 };
 
@@ -73,6 +76,7 @@ struct FailoverRecord {
     MoveOutcome outcome = MoveOutcome::unknown;
     std::string problem = {};  // Why the outcome is not `completed`.
     DecisionId decision = {};  // The decision that began the move.
+    std::int64_t reset_connections = 0;  // As far as the old owner has counted them. The shell adds them afterwards.
     bool may_have_succeeded() const { return outcome <= MoveOutcome::completed; }
     bool operator==(FailoverRecord const&) const = default;
 };
@@ -171,6 +175,11 @@ struct ChangeFacts {
     std::vector<LinkEnds> working_links = {};  // They are tested only while the links change.
     bool operator==(ChangeFacts const&) const = default;
 };
+// For each node, the groups that must not fail back to it now, each with the cause. The shell reports every change.
+struct FailbackObjections {
+    std::array<std::map<std::string, std::string>, 2> by_node;
+    bool operator==(FailbackObjections const&) const = default;
+};
 struct Measured { std::uint32_t scheduling_delay_us = 0; };
 struct FenceDone { std::uint64_t id = 0; std::string device; bool ok = false; std::string message; };  // ok: the node is certainly off
 struct GatewayAnswered { Instant sent; };  // The gateway has answered the ping that was sent then.
@@ -186,7 +195,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
-                           event::ReplicaRestartOrdered,
+                           event::ReplicaRestartOrdered, event::FailbackObjections,
                            event::FinishingChanged>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------

@@ -22,6 +22,7 @@ struct Finding {
     std::string group = {};                 // It is empty unless the finding is about one group.
     std::string resource = {};              // It is empty unless the finding is about one resource.
     std::optional<NodeIndex> hinders = {};  // A takeover by this node would fail, which `check-standby` then reports too.
+    bool definite = false;                  // It is a current failure and no mere doubt, so it cancels a planned move.
 
     bool requests_fail = false;  // The group is online, but the last request to one of its services has failed.
 

@@ -1,6 +1,7 @@
 // See warm.hpp.
 #include "clusterd/core/model/warm.hpp"
 
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/names.hpp"
 
 #include <algorithm>
@@ -45,6 +46,23 @@ bool warmed_up(GroupSpec const& group, Report const& here, Report const& there) 
         if (!runs || !r.possible[at(there.node)] || other_one == there.resources.end()) return true;
         return other_one->second.state == ResourceState::online || other_one->second.state == ResourceState::failed;
     });
+}
+
+ResourceSpec const* failed_warm_start(GroupSpec const& group, Report const& here, Report const& there) {
+    auto const found = std::ranges::find_if(group.resources, [&](ResourceSpec const& r) {
+        auto const is = [&r](Report const& report, ResourceState state) { return report.resources.contains(r.name) && report.resources.at(r.name).state == state; };
+        return r.affects_group && is_warm(r) && is(here, ResourceState::online) && is(there, ResourceState::failed);
+    });
+    return found == group.resources.end() ? nullptr : &*found;
+}
+
+// Only the companion that has caused the move records its cause.
+std::vector<GroupSpec const*> optional_move_of(Spec const& spec, Decision const& decision, GroupSpec const& group, CauseTest is_optional) {
+    std::vector<GroupSpec const*> moving = companions_of(spec, group);
+    auto const to = decision.groups.at(group.name).draining_to;
+    std::erase_if(moving, [&](GroupSpec const* g) { return !to || !decision.groups.contains(g->name) || decision.groups.at(g->name).draining_to != to; });
+    if (std::ranges::none_of(moving, [&](GroupSpec const* g) { return is_optional(decision.groups.at(g->name).cause); })) moving.clear();
+    return moving;
 }
 
 }  // namespace clusterd

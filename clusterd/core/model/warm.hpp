@@ -4,6 +4,7 @@
 // the address, and for nothing else. What of this a node does: reconciler_warm.cpp.
 #pragma once
 
+#include "clusterd/core/model/decision.hpp"
 #include "clusterd/core/model/report.hpp"
 #include "clusterd/core/model/spec.hpp"
 
@@ -20,5 +21,11 @@ ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec c
 
 // What is warm and online by `here` is online by `there` as well, or has failed to be: nothing is to be waited for.
 bool warmed_up(GroupSpec const& group, Report const& here, Report const& there);
+// A warm resource that the group needs, and that is online by `here` but has failed by `there`; null: none.
+ResourceSpec const* failed_warm_start(GroupSpec const& group, Report const& here, Report const& there);
+
+using CauseTest = bool (*)(std::string const& stored_cause);
+// The moving group and the companions that go with it. The list is empty unless a failed warm start may cancel their move.
+std::vector<GroupSpec const*> optional_move_of(Spec const& spec, Decision const& decision, GroupSpec const& group, CauseTest is_optional);
 
 }  // namespace clusterd

@@ -35,6 +35,7 @@ PlanView Leader::plan_view(Now now) const {
     view.released = &handover_.released_here();
     view.networks = node_.networks_up();
     view.failback_holds = &failback_holds_;
+    view.failback_objections = &failback_objections_;
     view.forced = node_.membership.forced();
     view.apart = node_.membership.on_gateway_vote();
     view.unanswered = node_.membership.groups_to_take_by_gateway(now);
@@ -54,6 +55,7 @@ void Leader::note_resource_news(Report const& report, std::string const& group, 
         if (known && known->failed_groups.contains(group)) return plan_again();
     if (adopted && adopted->groups.contains(group) && adopted->groups.at(group).away_by_failure) return plan_again();
     if (handover_.is_moving(group) && all_stopped(*node_.groups.at(group), report)) return plan_again();
+    if (handover_.is_moving(group) && report.resources.at(resource).state == ResourceState::failed) return plan_again();
     if (change_.pending() && report.resources.at(resource).state == ResourceState::failed) plan_again();
 }
 

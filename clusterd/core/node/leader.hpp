@@ -40,6 +40,7 @@ public:
     void note_resource_news(Report const& report, std::string const& group, std::string const& resource, Decision const* adopted);
     void plan_again() { settled_.forget(); }
     void note(event::ChangeFacts const& facts) { change_.note(facts); }
+    void note(event::FailbackObjections const& objections) { failback_objections_ = objections; }
 
     BrokenInvariant broken_invariant() const {
         CLUSTERD_INVARIANT((answers_.empty() && events_.empty()) || proposal_.exists());
@@ -88,6 +89,7 @@ private:
     std::vector<PlannedEvent> events_;  // These are recorded when it is committed.
     Settled settled_;
     FailbackHolds failback_holds_;
+    event::FailbackObjections failback_objections_;
     Reconfiguration change_;
     RollbackTimer rollback_;
 };

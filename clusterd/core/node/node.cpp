@@ -60,6 +60,7 @@ Rights Node::Impl::rights(Now now) const {
     r.peer_takes = leave.peer_takes_groups();
     r.leaving_now = leave.requested() && !r.peer_takes;
     r.joined = joined();
+    r.is_optional_move = is_optional_move;
     r.fenced_in_vain = fencing.in_vain();
     r.peer = view.known_reports()[at(peer())];
     r.networks_down = networks.mask_of(NetworkStates::State::down);
@@ -449,6 +450,11 @@ ResumeState Node::resume_state() const {
     r.acted_in = impl_->entitled.term;
     r.entitled = impl_->entitled.what;
     return r;
+}
+bool Node::would_refuse(Now now, Command const& command) const {
+    if (!decision()) return true;
+    Decision tried = *decision();
+    return !apply_command(impl_->leader.plan_view(now), command, tried).accepted;
 }
 Spec const& Node::spec() const { return impl_->spec(); }
 Timing const& Node::timing() const { return impl_->membership.surroundings().timing; }

@@ -48,6 +48,7 @@ public:
     ResumeState resume_state() const;
     Status status(Now now) const;
     ForecastInput forecast_input(Now now) const;  // for "what would happen if" (forecast.hpp), of what this node knows now
+    bool would_refuse(Now now, Command const& command) const;  // By the placement rules, as far as this node knows.
     Spec const& spec() const;      // of the configuration that counts now
     ConfigPtr config() const;
     Timing const& timing() const;  // in force; it differs from spec().timing while the timing changes

@@ -124,6 +124,7 @@ struct Node::Impl {
     void on(Now now, event::LeaveRequested const&, Effects& out);
     void on(Now now, event::Forced const& e, Effects& out);
     void on(Now now, event::Measured const& e, Effects& out);
+    void on(Now, event::FailbackObjections const& e, Effects&) { leader.note(e); }
     void on(Now, event::ChangeFacts const& e, Effects&) { leader.note(e); }
     void on(Now now, event::FenceDone const& e, Effects& out);
     void on(Now now, event::GatewayAnswered const& e, Effects& out) { membership.on_gateway_answer(now, e.sent, out); }

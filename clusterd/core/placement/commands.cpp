@@ -40,6 +40,9 @@ private:
     static CommandVerdict nothing(Reason const& why) { return {true, false, text_of(why), why.code}; }
     static CommandVerdict changed() { return {true, true, {}}; }
     std::string const& name(NodeIndex n) const { return name_of(view_.spec, n); }
+    std::string cause_of_move(GroupCause const& usual) const {
+        return encode_cause(c_.force ? GroupCause{.kind = GroupCause::Kind::moved_by_force, .subject = c_.user.empty() ? "an operator" : c_.user} : usual);
+    }
     CommandVerdict refuse_unknown_node(std::string const& node) const {
         return refuse(reasons::no_such_node(node, name(NodeIndex::a), name(NodeIndex::b)));
     }
@@ -184,7 +187,7 @@ private:
         if (!g.possible[at(to)]) return refuse(reasons::move_not_possible(g.name, name(to)));
         if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
         if (!g.follows_replica.empty()) return refuse(reasons::move_of_following_group(g.name, g.follows_replica));
-        if (ResourceSpec const* r = failed_clone(g, view_.reports[at(to)])) return refuse(reasons::move_to_failed_clone(g.name, name(to), r->name));
+        if (ResourceSpec const* r = failed_clone(g, view_.reports[at(to)]); r && !c_.force) return refuse(reasons::move_to_failed_clone(g.name, name(to), r->name));
         if (!view_.member(to)) return refuse(reasons::move_target_down(name(to)));
         if (d_.paused[at(to)]) return refuse(reasons::move_target_paused(name(to)));
         if (ResourceSpec const* r = d.draining_to ? nullptr : blocked_only_on(view_.spec, g, d, view_.facts(to), view_.facts(d.owner)))
@@ -194,7 +197,7 @@ private:
         d.away_by_failure = d.away_by_failure && g.preferred == to;  // until it is home: the move may be called off
         d.drained_from.reset();
         d.draining_to = to;
-        d.cause = encode_cause({.kind = c_.user.empty() ? GroupCause::Kind::moved : GroupCause::Kind::moved_by_user, .subject = c_.user});
+        d.cause = cause_of_move({.kind = c_.user.empty() ? GroupCause::Kind::moved : GroupCause::Kind::moved_by_user, .subject = c_.user});
         return changed();
     }
 
@@ -241,7 +244,7 @@ private:
                 }
                 it->second.draining_to = to;
                 it->second.drained_from = node;
-                it->second.cause = encode_cause({GroupCause::Kind::node_drained, name(node)});
+                it->second.cause = cause_of_move({GroupCause::Kind::node_drained, name(node)});
                 any = true;
             }
         }
@@ -263,7 +266,7 @@ private:
                 GroupSpec const* g = find_group(view_.spec, group);
                 if (d.drained_from != node || d.owner == node || d.draining_to || d.maintenance_until != 0 || !g || !possible_now(*g, d_, node)) continue;
                 d.draining_to = node;  // drained_from stays until it is home: then a second try finds it
-                d.cause = encode_cause({GroupCause::Kind::node_resumed, name(node)});
+                d.cause = cause_of_move({GroupCause::Kind::node_resumed, name(node)});
                 any = true;
             }
         }

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/obstacles.hpp"
 #include "clusterd/core/placement/check_rules.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 
 #include <algorithm>
 
@@ -34,8 +35,13 @@ Reason failback_note(PlanView const& view, GroupSpec const& g, GroupDecision con
         std::int64_t const left = failure->wall_ms + to_ms(g.failover_period) - view.now.wall_ms;
         return reasons::failback_delayed_by_failure(g.name, node, rounded_wait(left), failure->resource);
     }
-    if (Duration const hold = view.failback_hold(g); hold > Duration{0})
+    if (std::string const* const objection = view.failback_objection(g, home))
+        return reasons::failback_awaits_target(g.name, node, *objection);
+    if (Duration const hold = view.failback_hold(g); hold > Duration{0}) {
+        if (decode_cause(d.cause).kind == GroupCause::Kind::warm_start_failed)
+            return reasons::failback_delayed_by_warm_start(g.name, node, rounded_wait(to_ms(hold)));
         return reasons::failback_delayed_by_flapping(g.name, node, rounded_wait(to_ms(hold)));
+    }
     if (failback_open(g.failback, view.now.local_minute)) return {};
     return reasons::failback_scheduled(g.name, node, time_of_day(g.failback.from_minute));
 }

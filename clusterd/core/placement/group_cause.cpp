@@ -23,6 +23,7 @@ struct StoredCauseForm {
 constexpr StoredCauseForm stored_cause_forms[] = {
     {GroupCause::Kind::first_start, "first start"},
     {GroupCause::Kind::moved, "moved by an operator"},
+    {GroupCause::Kind::moved_by_force, "moved by %s with --force"},  // Version 0.3.0 reads it as the next form.
     {GroupCause::Kind::moved_by_user, "moved by %s"},
     {GroupCause::Kind::node_lost, "%n is gone"},
     {GroupCause::Kind::newest_replica_lost,
@@ -43,6 +44,7 @@ constexpr StoredCauseForm stored_cause_forms[] = {
     {GroupCause::Kind::follows_primary, "follows the primary of %r to %n"},
     {GroupCause::Kind::checks_fail, "check %r is failing on %n"},
     {GroupCause::Kind::stays_with, "stays with %r"},
+    {GroupCause::Kind::warm_start_failed, "%r did not start on %n (%d)"},
     {GroupCause::Kind::unknown, "%d"},
 };
 
@@ -152,6 +154,10 @@ Reason reason_for(GroupCause const& cause) {
             return reasons::cause_moved();
         case Kind::moved_by_user:
             return reasons::cause_moved_by_user(cause.subject);
+        case Kind::moved_by_force:
+            return reasons::cause_moved_by_force(cause.subject);
+        case Kind::warm_start_failed:
+            return reasons::move_start_failed(cause.subject, cause.node, cause.detail);
         case Kind::node_drained:
             return reasons::cause_node_drained(cause.node);
         case Kind::node_resumed:
@@ -170,10 +176,14 @@ std::string describe_cause(std::string_view stored) {
 }
 
 bool is_planned_move(std::string const& cause) {
+    GroupCause::Kind const kind = decode_cause(cause).kind;
+    return kind == GroupCause::Kind::node_stopping || kind == GroupCause::Kind::moved_by_force || is_optional_move(cause);
+}
+
+bool is_optional_move(std::string const& cause) {
     switch (decode_cause(cause).kind) {
         case GroupCause::Kind::moved:
         case GroupCause::Kind::moved_by_user:
-        case GroupCause::Kind::node_stopping:
         case GroupCause::Kind::node_drained:
         case GroupCause::Kind::node_resumed:
         case GroupCause::Kind::failback_to_preferred:

@@ -31,13 +31,15 @@ struct GroupCause {
         resource_failed,          // node; subject: the resource
         resource_failed_counted,  // node; subject: the resource; failovers; failover_limit
         moved,
-        moved_by_user,    // subject: the user
-        node_drained,     // node
-        node_resumed,     // node
-        follows_replica,  // node; subject: the replicated resource
-        follows_primary,  // node; subject: the replicated resource
-        checks_fail,      // node; subject: the labels of the checks
-        stays_with,       // subject: the group that it moved with
+        moved_by_user,      // subject: the user
+        node_drained,       // node
+        node_resumed,       // node
+        follows_replica,    // node; subject: the replicated resource
+        follows_primary,    // node; subject: the replicated resource
+        checks_fail,        // node; subject: the labels of the checks
+        stays_with,         // subject: the group that it moved with
+        moved_by_force,     // subject: the user
+        warm_start_failed,  // node: where the group was to go; subject: the resource; detail: its message
     };
 
     Kind kind = Kind::unknown;
@@ -65,5 +67,7 @@ std::string describe_cause(std::string_view stored);
 
 // The stored cause is an order or a failback, so the group still works where it is.
 bool is_planned_move(std::string const& cause);
+// It is also neither forced nor part of a shutdown, so a failure on the target cancels it.
+bool is_optional_move(std::string const& cause);
 
 }  // namespace clusterd

@@ -232,6 +232,8 @@ Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
         if (owner_is_away(view, l.report, o)) return {Outcome::failed, reasons::move_owner_unreachable(o.command.to)};
         return {};
     }
+    if (GroupCause const cause = l.decision->draining_to ? GroupCause{} : decode_cause(l.decision->cause); cause.kind == GroupCause::Kind::warm_start_failed)
+        return {Outcome::failed, reasons::move_cancelled_by_warm_start(o.command.target, name_of(view.spec, l.decision->owner), reason_for(cause))};
     if (l.decision->draining_to != to) return {Outcome::failed, reasons::move_cancelled(describe_cause(l.decision->cause))};
     return {};
 }

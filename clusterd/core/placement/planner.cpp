@@ -44,6 +44,14 @@ std::uint64_t hash_of_check_states(Report const& report) {
 }
 }  // namespace
 
+std::string const* PlanView::failback_objection(GroupSpec const& group, NodeIndex to) const {
+    if (!failback_objections) return nullptr;
+    auto const& objections = failback_objections->by_node[at(to)];
+    for (GroupSpec const* companion : companions_of(spec, group))
+        if (auto const found = objections.find(companion->name); found != objections.end()) return &found->second;
+    return nullptr;
+}
+
 bool permits_are_over(PlanView const& view, GroupSpec const& g) {
     if (among(view.unanswered, g)) return true;
     return view.may_take_over && (!waits_for_fence(g) || view.peer_stopped);
@@ -331,16 +339,32 @@ private:
         because(Severity::critical, g, reason, EventKind::old_copy);
     }
 
-    // A clone that was still starting on the target has failed. Only an operator's move ends for that: the others would begin again.
-    bool moves_to_failed_clone(GroupSpec const& g, GroupDecision const& d) const {
-        if (!failed_clone(g, view_.reports[at(*d.draining_to)])) return false;
-        Why const why = decode_cause(d.cause).kind;
-        return why == Why::moved || why == Why::moved_by_user;
+    // The owner keeps the group and its companions running until this is decided: see Reconciler::awaits_warm_starts().
+    bool cancel_for_warm_start(GroupSpec const& g, GroupDecision const& seen) {
+        NodeIndex const to = *seen.draining_to;
+        Report const *const here = view_.reports[at(seen.owner)], *const there = view_.reports[at(to)];
+        if (!here || !there || there->under != plan_.next.id || here->leaving || here->giving_up) return false;
+        ResourceSpec const* const failed = failed_warm_start(g, *here, *there);
+        if (!failed) return false;
+        auto const groups = optional_move_of(view_.spec, decision(), g, is_optional_move);
+        auto const can_stay = [&](GroupSpec const* c) { return may_stay(*c, *decided(*c)) && !here->failed_groups.contains(c->name); };
+        if (groups.empty() || !std::ranges::all_of(groups, can_stay)) return false;
+        GroupCause const cause{Why::warm_start_failed, name(to), failed->name, there->resources.at(failed->name).message.substr(0, 500)};
+        for (GroupSpec const* c : groups) {
+            GroupDecision& d = edit(*c);
+            d.draining_to.reset();
+            d.cause = encode_cause(cause);
+            taken_along_.insert(c);
+            because(Severity::warning, *c, reasons::group_stays_after_warm_start(name(d.owner), reason_for(cause)), EventKind::move_called_off);
+            plan_.reasons.back().for_obstacle = d.away_by_failure;  // A failback is repeated, with growing delays.
+        }
+        return true;
     }
 
     void finish_draining(GroupSpec const& g, GroupDecision const& seen) {
         NodeIndex const to = *seen.draining_to;
-        if ((!able(g, to) || moves_to_failed_clone(g, seen)) && may_stay(g, seen)) return call_off(g, to, edit(g));
+        if (!able(g, to) && may_stay(g, seen)) return call_off(g, to, edit(g));
+        if (cancel_for_warm_start(g, seen)) return;
         if (!view_.member(to)) return;
         // The report counts only for the very decision that says so: an older one may be from before a restart.
         Report const* r = view_.reports[at(seen.owner)];
@@ -421,6 +445,7 @@ private:
             if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(g, to)) drain(g, edit(g), to, Severity::info, *cause);
         } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
                    view_.failback_hold(g) == Duration{0} && checks_allow_failback(g, to) && !failed_there(g, to) && !flaps(decision(), to, view_.now.wall_ms)) {
+            if (view_.failback_objection(g, to)) return;
             GroupCause const cause{g.preferred ? Why::failback_to_preferred : Why::failback_to_keep_apart, name(to)};
             drain(g, edit(g), to, Severity::info, cause, EventKind::failback);
         }
@@ -495,7 +520,7 @@ private:
     PlanView const& view_;
     Decision const& current_;
     Plan plan_;
-    std::set<GroupSpec const*> taken_along_;  // by take_companions()
+    std::set<GroupSpec const*> taken_along_;  // This plan has begun or cancelled their move together with that of a companion.
     mutable std::optional<bool> any_apart_;
 };
 

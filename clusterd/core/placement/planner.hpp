@@ -32,6 +32,9 @@ struct PlanView {
     // Can `n` be given a group now?
     bool member(NodeIndex n) const { return joined || n == self; }
     bool peer_reported_stop = false;  // The peer's last process has written the stop mark. This only selects the message.
+    event::FailbackObjections const* failback_objections = nullptr;
+    // Why the group, or one that stays with it, must not fail back to the node now; null: nothing is known.
+    std::string const* failback_objection(GroupSpec const& group, NodeIndex to) const;
 };
 
 struct PlannedEvent {

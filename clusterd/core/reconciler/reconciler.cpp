@@ -49,6 +49,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
     for (Local* l : g.members) {
         bool const serves = l->state == ResourceState::online || l->state == ResourceState::unknown;
         any_clone = any_clone || l->clone;
+        if (!soon && l->warm.failed_ahead() && l->state == ResourceState::offline) l->message.clear();
         if (l->clone) l->warm.follow_group();
         else if (soon) l->warm.group_is_arriving();
         else if (stays && serves) l->warm.stay_for_peer();

@@ -37,6 +37,7 @@ struct Rights {
     Report const* peer = nullptr;  // what it says it runs; null: nothing yet
     Duration peer_unheard{0};      // for how long it has been known that only its heartbeats come, and no report
     std::uint32_t networks_down = 0, peer_networks_up = ~0U;  // One bit for each <network>.
+    bool (*is_optional_move)(std::string const& cause) = nullptr;  // See placement/group_cause.hpp.
 };
 
 class Reconciler {
@@ -209,6 +210,8 @@ private:
     bool lacks_companion(Group const& group, Decision const& decision) const;
 
     // reconciler_warm.cpp
+    std::vector<GroupSpec const*> optional_warm_move(Group const& g, Rights const& rights) const;
+    bool awaits_warm_starts(Group const& g, Rights const& rights) const;
     bool stays_yet(Now now, Group& g, Rights const& rights, GroupDecision const* d);
     bool comes(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
     static bool clones_run_here(Rights const& rights, GroupDecision const* d);

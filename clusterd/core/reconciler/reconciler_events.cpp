@@ -63,7 +63,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     if (asked && (kind == ActionKind::stop || kind == ActionKind::kill)) {
         if (e.state == ResourceState::offline) {
             l.attempts.forget_failed_stops();
-            set_state(now, l, ResourceState::offline, l.restarts.gave_up() ? l.message : "", out);
+            set_state(now, l, ResourceState::offline, l.restarts.gave_up() || l.warm.failed_ahead() ? l.message : "", out);
             if (!why.empty()) out.push_back(record_of(Severity::warning, EventKind::offline_but, reasons::resource_stopped_with_warning(why), subject(l)));
             return;
         }

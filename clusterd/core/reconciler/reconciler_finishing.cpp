@@ -68,7 +68,7 @@ void Reconciler::follow_finishing(Now now, Group& group, Rights const& rights, G
     finishing = {};
     if (!leaves || !has_addresses || group.stays_until == long_ago || rights.peer == nullptr) return;
     // An older report may show a server that has been stopped since, because its own connections had finished.
-    if (rights.peer->under != under_.id || !warmed_up(*group.spec, report(), *rights.peer)) {
+    if (rights.peer->under != under_.id || !warmed_up(*group.spec, report(), *rights.peer) || awaits_warm_starts(group, rights)) {
         finishing.phase = Phase::awaiting_peer;
     } else if (servers_run_on_peer(*group.spec, report(), *rights.peer)) {
         finishing = {Phase::preparing, next_action_++, now.mono + longest_finishing_preparation, decided->held_offline};

@@ -38,6 +38,7 @@ std::vector<std::string> compare_fixed_settings(Spec const& before, Spec const& 
 // ---- one step ----------------------------------------------------------------------------------------------------------------
 
 void Worker::step(Event const& event) {
+    if (duties_.withholds(event)) return;
     Now const now = loop_.now();
     observe(now, event);
     Effects const effects = node_.step(now, event);
@@ -54,6 +55,7 @@ void Worker::step(Event const& event) {
     for (Effect const& effect : effects) {
         breathe();
         if (auto const* permit = std::get_if<effect::Permit>(&effect)) counts_.permit_set(now.mono, permit->end, node_.timing().permit);
+        if (duties_.withholds(effect)) continue;
         duties_.before(effect);
         effects_->run(effect);
     }
@@ -370,8 +372,16 @@ void Worker::create_duties() {
         if (auto const* given = std::get_if<event::CommandGiven>(&event)) api_->server().expect_command(given->command.id);
         queue_.dispatch(std::move(event));
     };
+    auto const readiness = [this] {  // The duties' findings count even before a node's first inspection.
+        Readinesses const both = standby_->both();
+        return duties_.with_findings({both.own.value_or(Readiness{}), both.peer.value_or(Readiness{})});
+    };
+    auto const tell = [this](effect::CommandUpdate const& update) {
+        duties_.before(update);
+        api_->server().command_update(update);
+    };
     DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); },
-                              [this] { return duties_.with_findings(standby_->both()); }, order};
+                              readiness, order, tell};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }

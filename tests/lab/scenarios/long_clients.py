@@ -84,7 +84,8 @@ def checks_on_localhost(run):
     run.alpha.ctl("restart", "web-server", check=True)
     with firewall(run.beta, "udp dport 53 drop"):
         reported(run, ("service-unreachable", "listens only on 127.0.0.1"), ("standby-firewall", "UDP port 53"))
-    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+        run.expect(run.alpha.ctl("move", "web").returncode == 5, "the move behind a closed firewall was not refused")
+    run.alpha.ctl("move", "web", "--to", "beta", "--force", check=True)
     reported(run, limit=20)
 
 

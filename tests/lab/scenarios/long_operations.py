@@ -93,6 +93,21 @@ def postgres_drilled_and_rolled(run):
 
 
 @scenario(daemons=False, fresh=True)
+def postgres_restart_with_a_typo(run):
+    """A restart is refused while the primary could not read its configuration, and works after the correction."""
+    with Pair(run, PostgresAdapter()) as pair:
+        primary = pair.settle()
+        settings = f"{pair.adapter.data}/postgresql.conf"
+        primary.run(["sed", "-i", "$a mistyped = 1", settings])
+        refused = primary.ctl("restart", "db")
+        run.step(refused.stderr)
+        run.expect(refused.returncode == 5 and "mistyped" in refused.stderr, "the restart was not refused")
+        primary.run(["sed", "-i", "/^mistyped/d", settings])
+        primary.ctl("restart", "db", check=True, timeout=300)
+        pair.settle()
+
+
+@scenario(daemons=False, fresh=True)
 def mariadb_drilled_and_rolled(run):
     """A drill and a rolling restart of MariaDB lose no write."""
     with Pair(run, MariadbAdapter()) as pair:

@@ -11,7 +11,7 @@ from scenarios.reservations import begin, data, online_on
 from tools import wait_for
 
 NEEDS_A_FILE = """  <group name="job" preferred="alpha">
-    <process name="job-runner" command="/bin/sleep infinity" working-directory="/run/lab/only-alpha"/>
+    <process name="job-runner" command="/bin/sleep infinity"><health type="exec" command="/run/lab/only-alpha"/></process>
   </group>
 """
 
@@ -34,16 +34,18 @@ def moves(node):
 
 @scenario(fresh=True, extra=NEEDS_A_FILE, **config.PATIENT)
 def move_to_a_standby_that_is_not_ready(run):
-    """On a terminal, `move` names what the standby is missing and asks first. It does not ask about a group that can move."""
-    os.mkdir(os.path.join(run.alpha.directory, "only-alpha"))
+    """`move` names what the standby is missing, and is refused until that is fixed. It does not ask about a group that can move."""
+    os.symlink("/bin/true", os.path.join(run.alpha.directory, "only-alpha"))
     run.start_both()
     wait_for("the standby's inspection", lambda: "only-alpha" in run.alpha.ctl("check-standby").stdout, limit=60)
     done = on_a_terminal(run.alpha, ["move", "job"], "n\n")
-    run.expect(done.returncode == 1 and "beta is not ready to start job-runner" in done.stdout, done.stdout)
+    run.expect(done.returncode == 5 and "beta is not ready to start job-runner" in done.stdout, done.stdout)
     run.expect(not moves(run.alpha), "the group was moved")
     done = on_a_terminal(run.alpha, ["move", "web"], "n\n")
     run.expect(done.returncode == 0 and "anyway" not in done.stdout, done.stdout)
     run.settled("beta")
+    os.symlink("/bin/true", os.path.join(run.beta.directory, "only-alpha"))
+    run.alpha.ctl("move", "job", check=True)
     run.alpha.ctl("offline", "job", check=True)
 
 

@@ -55,6 +55,8 @@ mutant("warm-group-started-again",
 mutant("warm-not-waited-for", "A moving group is stopped before its warm resources are online on the next owner.",
        (AHEAD, "bool const ready = «rights.joined && rights.peer && known && !prepares && warmed_up(*g.spec, report(), *rights.peer)»;",
         "true"))
+mutant("failed-warm-start-ignored", "The owner stops a group although its warm start has failed on the next owner.",
+       (AHEAD, "«!awaits_warm_starts(g, rights)»", "true"))
 mutant("all-is-warm", "Every resource is treated as warm.",
        (WARM, "return («it != resource.attributes.end() && it->second == \"yes\"») ||", "true"))
 

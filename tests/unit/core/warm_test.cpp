@@ -1,6 +1,7 @@
-// What may run on both nodes (warm="yes") starts on the next owner before the present one lets go of the address, and is never more than a favour.
+// What may run on both nodes (warm="yes") starts on the next owner before the present one lets go of the address.
 #include "tests/unit/core/pair.hpp"
 
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/warm.hpp"
 
 #include <gtest/gtest.h>
@@ -22,7 +23,11 @@ ConfigPtr with_warm_server() {
 }
 
 struct Warm : Pair {
-    Warm() : Pair(with_warm_server()) {}
+    explicit Warm(ConfigPtr const& made = with_warm_server()) : Pair(made) {}
+    bool keeps_serving(NodeIndex n, Ns time) {
+        for (; time > 0 && ip_on(n) && server_on(n); time -= ms) run(ms);
+        return time <= 0;
+    }
     bool ip_on(NodeIndex n) { return on(n, "web-ip"); }
     bool server_on(NodeIndex n) { return on(n, "web-server"); }
     void begin_move() { order(a, {"", Verb::move, "web", "beta"}, 0); }
@@ -50,10 +55,53 @@ TEST(Warm, StartsOnTheNextOwnerWhileThisOneServes) {
     EXPECT_TRUE(w.nothing_on(a));
 }
 
-TEST(Warm, WhereItCanNotStartAheadItStartsWithItsGroup) {
-    Warm w;
+TEST(Warm, AFailedStartCancelsAMoveOrADrain) {
+    for (Command const& command : {Command{"", Verb::move, "web", "beta"}, Command{"", Verb::pause, "alpha", "", true}}) {
+        Warm w;
+        w.c.conditions.cannot_run[at(b)].insert("web-server");
+        w.order(a, command, 0);
+        EXPECT_TRUE(w.keeps_serving(a, 3 * s));
+        EXPECT_FALSE(w.web(a).draining_to);
+        EXPECT_TRUE(w.nothing_on(b));
+    }
+}
+
+TEST(Warm, AFailedStartAlsoKeepsTheCompanionsRunning) {
+    auto made = std::make_shared<Config>(*with_warm_server());
+    made->spec.groups.push_back(config()->spec.groups.at(1));
+    GroupSpec& companion = made->spec.groups[1];
+    companion.with = "web";
+    companion.preferred.reset();
+    link_companions(made->spec);
+    Warm w(made);
+    w.c.conditions.start = {200 * ms, 200 * ms};
     w.c.conditions.cannot_run[at(b)].insert("web-server");
     w.begin_move();
+    for (int step = 0; step < 2000; ++step) ASSERT_TRUE(w.keeps_serving(a, ms) && w.on(a, companion.resources.back().name));
+    EXPECT_FALSE(w.web(a).draining_to);
+}
+
+TEST(Warm, AFailbackIsCancelledUntilTheStartSucceeds) {
+    auto made = std::make_shared<Config>(*with_warm_server());
+    made->spec.groups[0].failback.kind = FailbackSpec::Kind::immediate;
+    Warm w(made);
+    w.c.power_cut(a);
+    w.run(5 * s);
+    w.c.conditions.cannot_run[at(a)].insert("web-server");
+    w.c.power_on(a);
+    EXPECT_TRUE(w.keeps_serving(b, 20 * s));
+    EXPECT_LT(w.c.machine(b).node->decision()->id.index, 12U) << "the attempts are not delayed";
+    w.c.conditions.cannot_run[at(a)].clear();
+    w.run(30 * s);
+    EXPECT_TRUE(w.keeps_serving(a, s));
+}
+
+TEST(Warm, InAForcedMoveItStartsAgainWithItsGroup) {
+    Warm w;
+    w.c.conditions.cannot_run[at(b)].insert("web-server");
+    Command move{"", Verb::move, "web", "beta"};
+    move.force = true;
+    w.order(a, move, 0);
     while (w.ip_on(a)) w.run(ms);
     w.c.conditions.cannot_run[at(b)].clear();
     w.run(2 * s);
@@ -62,15 +110,15 @@ TEST(Warm, WhereItCanNotStartAheadItStartsWithItsGroup) {
     EXPECT_EQ(w.c.machine(b).node->status({w.c.clock(b), 0, 0}).groups[0].resources[1].report.restarts_in_window, 0) << "that was no failure of the group";
 }
 
-TEST(Warm, AStartThatHangsThereIsWaitedForAsLongAsAStartMayTake) {
+TEST(Warm, AStartThatHangsThereCancelsTheMove) {
     Warm w;
     w.c.conditions.start_hangs = 1;
     w.begin_move();
     w.run(5 * s);
     EXPECT_TRUE(w.ip_on(a) && w.server_on(a));
     w.c.conditions.start_hangs = 0;
-    w.run(4 * 60 * s);
-    EXPECT_TRUE(w.ip_on(b) && w.server_on(b));
+    EXPECT_TRUE(w.keeps_serving(a, 90 * s));
+    EXPECT_FALSE(w.web(a).draining_to);
 }
 
 TEST(Warm, AMoveThatIsCalledOffLeavesNothingThere) {

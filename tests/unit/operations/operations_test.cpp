@@ -48,9 +48,6 @@ TEST_F(Operations, NodesThatAreUpToDateAreLeftAlone) {
 }
 
 TEST_F(Operations, AnUpdateIsRefusedUnlessEachNodeCanBeSpared) {
-    readiness.lacks.push_back({Cause::node_paused, "a pause is no obstacle, whatever its words"});
-    readiness.lacks.push_back({.message = "a program is missing", .resource = "app"});
-    EXPECT_THAT(begin("update"), HasSubstr("a program is missing"));
     replicate().current = false;
     EXPECT_THAT(begin("update"), HasSubstr("not current"));
     status.replicated["app"].spec.mode = ReplicationMode::strict;

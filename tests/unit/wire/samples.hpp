@@ -55,7 +55,8 @@ inline Report sample_report() {
 // One of each alternative, in order.
 inline std::vector<SyncMessage> sample_messages() {
     auto const decision = std::make_shared<Decision const>(sample_decision());
-    Command command{"c1", Verb::pause, "beta", "alpha", true, true, "root"};
+    Command command{"c1", Verb::pause, "beta", "alpha", true, false, "root"};
+    command.force = true;
     FailoverRecord record{"f1", "web", "alpha", "beta", "alpha was lost", 1700000000000, {{"detect", 301}, {"commit", -1}}};
     return {sync::FollowerState{5, {3, 9}, decision, 77},
             sync::StoreDecision{7, decision},

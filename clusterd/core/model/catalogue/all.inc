@@ -12,6 +12,7 @@
 #include "clusterd/core/model/catalogue/membership.inc"
 #include "clusterd/core/model/catalogue/node.inc"
 #include "clusterd/core/model/catalogue/placement.inc"
+#include "clusterd/core/model/catalogue/precautions.inc"
 #include "clusterd/core/model/catalogue/reconciler.inc"
 #include "clusterd/core/model/catalogue/tiebreakers.inc"
 #include "clusterd/core/model/catalogue/worker.inc"

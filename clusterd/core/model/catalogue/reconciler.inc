@@ -33,10 +33,9 @@ REASON(resource_failed_in_maintenance, "cause",
        "Repair the resource, or run `clusterctl maintenance off GROUP` so that the cluster restarts the resource.")
 
 REASON(warm_start_failed, "cause",
-       "could not be started in advance on the target node: {cause}. The move continues, and the start is tried again with the "
-       "group",
+       "could not be started in advance on the target node: {cause}",
        "A resource with `warm=\"yes\"` starts on the target node before its group moves to that node. This early start failed. "
-       "The cluster does not count a failed early start as a failure of the resource.",
+       "A planned move is then cancelled. In a failover, a shutdown or a forced move, the start is tried again with the group.",
        "If the early start fails at every move, check that the resource can start without the group's IP addresses.")
 
 REASON(resource_stopped_with_warning, "warning",

@@ -25,6 +25,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"adoption", run_adoption_job});
     all.push_back({"reload", run_reload_job});
     all.push_back({"preflight", run_preflight_job});
+    all.push_back({"restart-test", run_restart_test_job});
     all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});

@@ -8,6 +8,8 @@ namespace clusterd {
 
 // Reads a PreflightRequest and then the node's name, and sends a PreflightOfNode.
 void run_preflight_job(JobChannel& channel);
+// Reads a TrialOrder for resources that run on this node, and sends a TrialReport of those that could not start again.
+void run_restart_test_job(JobChannel& channel);
 // Reads a SelfCheckRequest, and sends a SelfCheckResult.
 void run_self_check_job(JobChannel& channel);
 // Reads a unit's name, and sends its clues (site_clues.hpp) as one line of text.

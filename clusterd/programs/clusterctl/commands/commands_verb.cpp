@@ -1,4 +1,5 @@
 // online, offline, move, fail, reset, pause, resume: gives the command, shows what happens and answers with what became of it.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
@@ -75,7 +76,9 @@ Ending wait_for(Daemon& daemon, Options const& options, std::string const& id) {
             seen = std::max(seen, u.n);
             last = u;
             bool const news = u.outcome == Outcome::running && !u.message.empty();
-            if (news && !options.json && !options.silent) {
+            if (u.code == reason_name(ReasonCode::start_in_doubt)) {
+                if (!options.json && !options.silent) print_doubt(u.message);
+            } else if (news && !options.json && !options.silent) {
                 std::printf("%s\n", printable(u.message).c_str());
                 std::fflush(stdout);
             }
@@ -179,8 +182,10 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
     auto const sub = app.add_subcommand(other_name.empty() ? std::string(spell(verb)) : other_name, help);
     sub.add_option(target, command->target, "The name of the group, resource or node, as written in the cluster's configuration").required();
     command->verb = verb;
+    if (verb == Verb::move || verb == Verb::pause || verb == Verb::resume) sub.add_flag("--force", command->force, force_help);
     sub.callback([&options, &chosen, command] {
         chosen = [&options, command] {
+            command->force = command->force && command->moves_groups();
             if (command->verb == Verb::move) confirm_risky_move(options, command->target, command->to);
             if (command->verb == Verb::move) await_database_handover(options, command->target);
             if (command->drain) await_handover_from(options, command->target);

@@ -1,4 +1,5 @@
 // `clusterctl events` and `clusterctl failovers`: what happened, and how long each part of a failover took.
+#include "clusterd/operations/proof.hpp"
 #include "clusterd/programs/clusterctl/client/history.hpp"
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -205,6 +206,7 @@ int one_failover(Daemon& daemon, Options const& options, Paint const& paint, std
                 printable(f->cause.empty() ? "(not recorded)" : f->cause).c_str());
     std::fputs(f->phases.empty() ? "  no phases are recorded\n" : time_line(*f, *all, paint).c_str(), stdout);
     if (f->client_ms >= 0) std::printf("\nClients got no response for %s.\n", for_people(f->client_ms).c_str());
+    if (f->reset_connections > 0) std::printf("%s.\n", ops::resets_in_words(f->reset_connections).c_str());
     return exit_done;
 }
 

@@ -1,6 +1,7 @@
 #include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/operations/evidence.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -21,34 +22,25 @@ namespace {
 constexpr auto inspection_timeout = std::chrono::seconds(2);
 
 // Falls back to the previous result if no new one arrives in time. A failed inspection must not prevent the move.
-std::optional<Readiness> new_inspection(Daemon& daemon, bool of_this_node) {
+Readinesses new_inspection(Daemon& daemon, bool of_this_node) {
     auto const has_arrived = [of_this_node](ReadinessPoll const& poll) {
         return of_this_node ? poll.own_is_new : poll.peer_is_new;
     };
     try {
-        Readinesses both = poll_readiness(daemon, inspection_timeout, has_arrived).latest;
-        return std::move(of_this_node ? both.own : both.peer);
+        return poll_readiness(daemon, inspection_timeout, has_arrived).latest;
     } catch (Stop const& stop) {
         if (stop.code == exit_interrupted) throw;
-        return std::nullopt;
+        return {};
     }
 }
 
-void add_standby_warnings(std::vector<std::string>& warnings, Readiness const& standby, GroupStatus const& group) {
-    for (Finding const& item : standby.lacks) {
-        auto const is_meant = [&](ResourceStatus const& resource) { return resource.name == item.resource; };
-        if (std::none_of(group.resources.begin(), group.resources.end(), is_meant)) continue;
-        std::string const advice = item.next.empty() ? "" : " (" + item.next + ")";
-        warnings.push_back(fmt::format("{} is not ready to start {}: {}{}.", standby.node, item.resource, item.message, advice));
-    }
-}
+bool has_shown_doubts = false;
 
-void add_working_directory_warning(std::vector<std::string>& warnings, Daemon& daemon, std::string const& group) {
+void add_working_directory_warning(std::vector<std::string>& warnings, Spec const& spec, std::string const& group) {
     std::error_code error;
     std::string const directory = std::filesystem::current_path(error).string() + "/";
-    auto const active = parse_config(daemon.get("/v1/config"), "the active configuration", Standing::counts);
-    if (error || !active.spec) return;
-    for (GroupSpec const& each : active.spec->groups) {
+    if (error) return;
+    for (GroupSpec const& each : spec.groups) {
         if (each.name != group) continue;
         for (ResourceSpec const& resource : each.resources) {
             auto const mount = resource.attributes.find("mount");
@@ -64,26 +56,34 @@ void add_working_directory_warning(std::vector<std::string>& warnings, Daemon& d
 bool print_move_warnings(Options const& options, std::vector<std::string> const& groups, std::string const& destination) {
     Daemon daemon(options.socket);
     auto const status = parse_status(daemon.get("/v1/status"));
-    if (!status) return false;
+    auto const active = parse_config(daemon.get("/v1/config"), "the active configuration", Standing::counts);
+    if (!status || !active.spec) return false;
     std::vector<std::string> warnings;
-    std::array<std::optional<Readiness>, 2> inspections;
+    std::optional<Readinesses> inspection;  // All the groups have the same standby.
     for (GroupStatus const& group : status->groups) {
         if (!group.owner || !group.wanted_online || std::find(groups.begin(), groups.end(), group.name) == groups.end()) continue;
         NodeIndex const standby = other(*group.owner);
         NodeStatus const& node = status->nodes[at(standby)];
         if (node.state != NodeState::up || (!destination.empty() && destination != node.name)) continue;
-        auto& inspection = inspections[at(standby)];
         if (!inspection) inspection = new_inspection(daemon, standby == status->self);
-        if (inspection) add_standby_warnings(warnings, *inspection, group);
+        ops::View const view{{}, *status, *active.spec, [&inspection] { return *inspection; }, {}};
+        ops::Evidence const evidence = ops::weigh_evidence(view, {ops::arrival_of(view, {group.name}, node.name)});
+        // The daemon checks the failures again, and then refuses the command.
+        for (Finding const& doubt : evidence.doubts) warnings.push_back(doubt.message);
+        has_shown_doubts = evidence.failures.empty();
         for (std::string& text : failing_check_texts(*status, group, standby)) warnings.push_back(std::move(text));
         if (standby != status->self && !options.socket.starts_with("https://"))
-            add_working_directory_warning(warnings, daemon, group.name);
+            add_working_directory_warning(warnings, *active.spec, group.name);
     }
     for (std::string const& warning : warnings) fmt::print(stderr, "warning: {}\n", printable(warning));
     return !warnings.empty();
 }
 
 }  // namespace
+
+void print_doubt(std::string const& warning) {
+    if (!has_shown_doubts) fmt::print(stderr, "{}\n", printable(warning));
+}
 
 bool warn_about_move(Options const& options, std::vector<std::string> const& groups) {
     return print_move_warnings(options, groups, "");

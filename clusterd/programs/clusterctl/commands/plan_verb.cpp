@@ -15,7 +15,7 @@ namespace clusterd::tool {
 namespace {
 
 // The forecast assumes that every start succeeds. Adds a remark for each reason to doubt that, and returns the groups in doubt.
-std::set<std::string> add_doubts(Forecast& forecast, Readinesses const& both) {
+std::set<std::string> add_doubts(Forecast& forecast, Readinesses const& both, Command const& command) {
     std::set<std::string> groups;
     for (auto const& node : {both.own, both.peer}) {
         if (!node) continue;
@@ -27,6 +27,7 @@ std::set<std::string> add_doubts(Forecast& forecast, Readinesses const& both) {
             groups.insert(step->group);
             std::string const what = item.message.substr(0, item.message.find_last_not_of('.') + 1);
             forecast.remarks.push_back(fmt::format("{} is not ready to start {}: {}", node->node, item.resource, what));
+            if (item.definite && command.moves_groups()) forecast.remarks.back() += ". The command may therefore need --force";
         }
     }
     return groups;
@@ -44,8 +45,8 @@ int plan(Options const& options, Command const& command, std::string const& ques
     if (!answer->typical.refused.empty())
         throw Stop{.code = exit_refused, .message = "the command would be refused, or the command's result cannot be predicted: " + answer->typical.refused, .result = json};
     auto const readiness = parse_readinesses(daemon.request("GET", "/v1/readiness", "", answer_within()).body);
-    auto const doubted = readiness ? add_doubts(answer->typical, *readiness) : std::set<std::string>();
-    if (readiness && answer->used_up) add_doubts(*answer->used_up, *readiness);
+    auto const doubted = readiness ? add_doubts(answer->typical, *readiness, command) : std::set<std::string>();
+    if (readiness && answer->used_up) add_doubts(*answer->used_up, *readiness, command);
     std::fputs((options.json ? plan_json(*answer) + "\n" : plan_text(*answer, question, stdout_paint(), doubted)).c_str(), stdout);
     return exit_done;
 }

@@ -1,6 +1,7 @@
 // `clusterctl drill GROUP [--hard]`. The steps are in operations/drill_steps.cpp.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/operations/plans.hpp"
+#include "clusterd/operations/proof.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
@@ -19,7 +20,7 @@ namespace {
 
 struct DrillRequest {
     std::string group;
-    bool hard = false, yes = false;
+    bool hard = false, yes = false, force = false;
 };
 
 std::optional<FailoverRecord> timeline_of(Daemon& daemon, ops::Move const& leg) {
@@ -31,9 +32,10 @@ std::optional<FailoverRecord> timeline_of(Daemon& daemon, ops::Move const& leg) 
 
 void print_leg(Daemon& daemon, ops::Move const& leg) {
     Paint const paint = stdout_paint();
-    std::string const seen =
-        leg.client_ms < 0 ? "client downtime was not measured, because no health check of the group names an address and port"
-                          : "a client got no response for " + for_people(leg.client_ms);
+    std::string seen = leg.client_ms < 0
+                           ? "client downtime was not measured, because no health check of the group names an address and port"
+                           : "a client got no response for " + for_people(leg.client_ms);
+    if (leg.reset_connections) seen += ", and " + ops::resets_in_words(*leg.reset_connections);
     std::printf("%s\n", paint(Tone::strong, fmt::format("{} -> {}: {}", leg.from, leg.to, seen)).c_str());
     if (auto const record = timeline_of(daemon, leg)) {
         std::int64_t total = 0;
@@ -104,6 +106,7 @@ int run_drill(Options const& options, DrillRequest const& asked) {
     PairSnapshot const pair(daemon);
     confirm_drill(options, asked, pair.view(daemon));
     ops::Order order = order_from(options, asked.group);
+    if (asked.force) order.force = true;
     order.wait_ms = to_ms(options.timeout);
     auto const begun = asked.hard ? ask_operations(daemon, "hard-drill", order) : try_operations(daemon, "drill", order);
     ops::Operation const drill = begun ? follow_drill(daemon, options, *begun, pair.spec.timing.permit)
@@ -127,6 +130,7 @@ void add_drill(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--hard", asked->hard,
                   "Simulate a hung node: freeze clusterd on this node until the node's permit to run resources expires. This node "
                   "must own GROUP. All groups on this node fail over, but only GROUP is moved back");
+    verb.add_flag("--force", asked->force, force_help);
     verb.add_flag("--yes", asked->yes, "Do not ask for confirmation");
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return run_drill(options, *asked); }; });
 }

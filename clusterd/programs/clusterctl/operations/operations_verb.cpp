@@ -1,6 +1,7 @@
 // See operations_verb.hpp.
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
 
+#include "clusterd/operations/proof.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
@@ -20,6 +21,8 @@ void print_what_clients_saw(std::vector<ops::Move> const& moves) {
         std::string seen =
             move.timeline_ms < 0 ? "not measured" : "a gap of up to " + for_people(move.timeline_ms) + " by the timeline";
         if (move.client_ms >= 0) seen = move.client_ms == 0 ? "no interruption" : "no response for " + for_people(move.client_ms);
+        if (move.reset_connections)
+            seen = (move.client_ms == 0 ? "" : seen + ", and ") + ops::resets_in_words(*move.reset_connections);
         table.add({{"  " + move.group}, {move.from + " -> " + move.to}, {seen}});
     }
     std::printf("\nWhat clients saw:\n%s\n", table.text(stdout_paint()).c_str());

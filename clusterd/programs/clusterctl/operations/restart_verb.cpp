@@ -1,4 +1,5 @@
 // `clusterctl restart NAME [--rolling]`. The steps are in operations/restart_steps.cpp.
+#include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
@@ -9,10 +10,11 @@
 namespace clusterd::tool {
 namespace {
 
-int restart_by_name(Options const& options, std::string const& name, bool rolling) {
+int restart_by_name(Options const& options, std::string const& name, bool rolling, bool force) {
     Daemon daemon(options.socket);
     ops::Order order = order_from(options, name);
     order.rolling = rolling;
+    if (force) order.force = true;
     order.wait_ms = std::max(order.wait_ms, to_ms(options.timeout));
     auto const enough = [&](ops::Operation const& now) {
         return options.no_wait && (rolling || (now.steps[now.step].kind == ops::StepKind::start && !now.command.empty()));
@@ -38,8 +40,10 @@ void add_restart(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--rolling", asked->rolling,
                   "For a replicated database: restart the replica, switch over, and restart the other server. If a lowered limit "
                   "requires it, the primary restarts first, in place");
-    verb.callback([&options, &chosen, asked] {
-        chosen = [&options, asked] { return restart_by_name(options, asked->target, asked->rolling); };
+    auto const force = std::make_shared<bool>();
+    verb.add_flag("--force", *force, force_help);
+    verb.callback([&options, &chosen, asked, force] {
+        chosen = [&options, asked, force] { return restart_by_name(options, asked->target, asked->rolling, *force); };
     });
 }
 

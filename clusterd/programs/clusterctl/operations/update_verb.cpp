@@ -1,6 +1,7 @@
 // `clusterctl update`: the plan and the question. The steps are in operations/update_steps.cpp.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -20,7 +21,7 @@ namespace {
 struct UpdateRequest {
     ops::Order order;
     std::string wait_limit = "20min";
-    bool yes = false, dry_run = false, resume = false, abort = false, no_failback = false, no_trial = false;
+    bool yes = false, dry_run = false, resume = false, abort = false, no_failback = false, no_trial = false, force = false;
 };
 
 ops::Order update_order(Options const& options, UpdateRequest const& asked) {
@@ -32,6 +33,7 @@ ops::Order update_order(Options const& options, UpdateRequest const& asked) {
     order.reason = options.reason;
     order.wait_ms = to_ms(*limit);
     order.failback = !asked.no_failback;
+    if (asked.force) order.force = true;
     order.trial = !asked.no_trial;
     if (auto const checked = ops::read_order(ops::order_json(order)); !checked) throw Stop{exit_usage, checked.error()};
     return order;
@@ -55,7 +57,8 @@ void add_expected_downtime(Table& table, Daemon& daemon, Spec const& spec, std::
         if (plan->measured == 0 || std::ranges::any_of(configured->resources, is_unmeasured))
             each = "not known until 'clusterctl drill " + group.name + "' has measured it";
         if (configured->finish_connections > Duration{0})
-            each = "none; open connections get " + for_people(to_ms(configured->finish_connections)) + " to finish";
+            each = "none; open connections get " + for_people(to_ms(configured->finish_connections)) +
+                   " to finish, and are then reset";
         table.add({{"  " + group.name}, {twice ? "2 moves" : "1 move"}, {each}});
     }
 }
@@ -127,6 +130,7 @@ void add_update(Syntax const& app, Options const& options, Chosen& chosen) {
             .capture_default_str(),
         verb.add_flag("--no-failback", asked->no_failback, "Do not move the groups back at the end")};
     verb.add_flag("--no-trial", asked->no_trial, "Do not try the services in a sandbox on an updated node");
+    verb.add_flag("--force", asked->force, force_help);
     Argument const resuming = verb.add_flag("--resume", asked->resume, "Continue the update that has stopped");
     Argument const aborting =
         verb.add_flag("--abort", asked->abort,

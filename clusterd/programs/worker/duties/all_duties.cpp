@@ -8,6 +8,7 @@
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
+#include "clusterd/programs/worker/moves/move_duties.hpp"
 #include "clusterd/programs/worker/operations/operations_duty.hpp"
 #include "clusterd/programs/worker/procedures/procedure_duty.hpp"
 #include "clusterd/programs/worker/servers/server_duties.hpp"
@@ -26,6 +27,9 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"procedure", make_procedure_duty});
     all.push_back({"operations", ops::make_operations_duty});
+    all.push_back({"moves", ops::make_checked_commands_duty});
+    all.push_back({"failbacks", ops::make_failbacks_duty});
+    all.push_back({"warm-starts", ops::make_warm_starts_duty});
     all.push_back({"adoption", make_adoption_duty});
     all.push_back({"servers", make_servers_duty});
     all.push_back({"role-ports", make_role_ports_duty});

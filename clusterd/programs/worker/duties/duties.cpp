@@ -1,6 +1,8 @@
 // See duties.hpp.
 #include "clusterd/programs/worker/duties/duties.hpp"
 
+#include "clusterd/core/model/cause.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -60,6 +62,16 @@ void Duties::later(std::function<void()> work) {
     loop_.post([alive = std::weak_ptr(alive_), work = std::move(work)] {
         if (!alive.expired()) work();
     });
+}
+
+bool Duties::withholds(Event const& event) {
+    return std::ranges::any_of(posts_, [&event](auto const& post) { return post->duty->withholds(event); });
+}
+
+bool Duties::withholds(Effect const& effect) {
+    auto const* const update = std::get_if<effect::CommandUpdate>(&effect);
+    return update != nullptr &&
+           std::ranges::any_of(posts_, [update](auto const& post) { return post->duty->withholds_update(*update); });
 }
 
 void Duties::see(Event const& event) {
@@ -222,7 +234,11 @@ void Duties::complete(Status& status) const {
 Readinesses Duties::with_findings(Readinesses both) const {
     for (Finding const& finding : findings()) {
         if (!finding.hinders) continue;
-        if (auto& node = *finding.hinders == self_ ? both.own : both.peer) node->lacks.push_back(finding);
+        // These are measured again and again. By contrast, the cause of an earlier failed start may be gone.
+        bool const is_measured = finding.cause == Cause::trial_failed || finding.cause == Cause::standby_firewall ||
+                                 finding.cause == Cause::client_route;
+        if (auto& node = *finding.hinders == self_ ? both.own : both.peer)
+            node->lacks.emplace_back(finding).definite = finding.definite || is_measured;
     }
     return both;
 }

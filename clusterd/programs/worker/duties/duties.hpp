@@ -23,6 +23,8 @@ public:
     ~Duties();
     void add(std::string name, Maker const& make);
 
+    bool withholds(Event const& event);
+    bool withholds(Effect const& effect);
     void see(Event const& event);
     void before(Effect const& effect);
     void after_step(ConfigPtr const& config, DecisionPtr const& decision);

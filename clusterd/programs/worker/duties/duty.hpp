@@ -72,6 +72,7 @@ struct DutyContext {
     std::function<Status()> status;          // As the API shows it. Its cost grows with the number of resources.
     std::function<Readinesses()> readiness;  // As the API shows it.
     std::function<void(Event)> order;  // Passes an operator's order to the core. Duty::before may be called before it returns.
+    std::function<void(effect::CommandUpdate const&)> tell = {};  // Reports on a command in place of the core.
 };
 
 class Duty {
@@ -86,6 +87,9 @@ public:
     // Each event before the core gets it, and each effect before it is performed. These are on the path of a failover.
     virtual void see(Event const& /*event*/) {}
     virtual void before(Effect const& /*effect*/) {}
+    // Nobody else sees what a duty withholds. The duty passes it on later, with DutyContext::order or DutyContext::tell.
+    virtual bool withholds(Event const& /*event*/) { return false; }
+    virtual bool withholds_update(effect::CommandUpdate const& /*update*/) { return false; }
     // Delays a start until DutyPost::release_starts. The duty must limit that time, because clients are waiting.
     virtual bool holds_back(effect::ResourceAction const& /*start*/) { return false; }
     // The role that a caller of the API needs. Without one, only duties may use the verb.

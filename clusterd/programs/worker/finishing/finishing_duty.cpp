@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/configuration/local_network.hpp"
 #include "clusterd/programs/worker/finishing/new_owner.hpp"
 #include "clusterd/programs/worker/finishing/old_owner.hpp"
+#include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <algorithm>
@@ -55,6 +56,7 @@ public:
     void from_peer(std::string_view payload) override {
         auto const message = parse_message(payload);
         if (!message) return;
+        if (message->step == Step::broke) return shared_.context.recorder.record_resets(message->text, message->connections);
         follow();
         if (message->step == Step::ready || message->step == Step::arrived) return old_owner_.take(*message);
         if (message->step != Step::places) return new_owner_.take(*message);

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/event_queue.hpp"
+#include "clusterd/programs/worker/finishing/graceful_close.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/permit/enforcement.hpp"
 
@@ -49,7 +50,7 @@ void OldOwner::perform(effect::FinishConnections const& order) {
         return is_unprepared ? fail(ticket, "the preparation was interrupted or took too long") : end(ticket);
     }
     FinishingGroup const& group = shared_.groups.at(order.group);
-    departures_.emplace(ticket, Departure{order.group, group});
+    departures_.emplace(ticket, Departure{order.group, group, shared_.context.recorder.history().failover_mark()});
     if (!shared_.post.has_peer()) return fail(ticket, "the other node is not connected");
     if (shared_.parts.enforcement.relies_on_lifetimes()) return fail(ticket, "the address firewall (nftables) is not available");
     shared_.with_relay([this, ticket, group, name = order.group](Relay& relay) -> Completion {
@@ -120,6 +121,9 @@ void OldOwner::counted(Ticket ticket, Result<std::size_t> const& open, Duration 
     if (std::exchange(departure->connections, connections) != connections)
         shared_.tell_peer({Step::count, departure->name, ticket, connections});
     if (*open == 0 && shared_.now() >= departure->earliest_end && departure->starts.empty()) return end(ticket);
+    bool const is_half_time = !departure->arrived.empty() && shared_.now() + departure->group.limit / 2 >= departure->until;
+    if (*open != 0 && is_half_time && departure->starts.empty() && !departure->reloads)
+        departure->reloads = ask_servers_to_close(shared_.context, departure->name);
     count_after(ticket, std::clamp(9 * took, between_counts, 10 * between_counts));
 }
 
@@ -161,6 +165,7 @@ void OldOwner::end(Ticket ticket) {
     // The gate normally stays open until the resets have been sent.
     if (shared_.context.node.resume_state().role != Role::joined) keep_open(entry.mapped().group.addresses(), false);
     entry.mapped().timer.reset();
+    entry.mapped().reloads.reset();
     auto const departure = std::make_shared<Departure const>(std::move(entry.mapped()));
     shared_.with_relay([this, ticket, departure](Relay& relay) -> Completion {
         return [this, ticket, departure, reset = relay.end_leaving(departure->group.addresses())] {
@@ -175,6 +180,7 @@ void OldOwner::ended(Ticket ticket, Departure const& departure, std::size_t rese
     if (departure.starts.empty() && departure.until != forever)
         reset = std::max(reset, static_cast<std::size_t>(departure.connections));
     auto const broken = departure.until == forever ? departure.connections : static_cast<std::int64_t>(reset);
+    resets_.add(departure.name, departure.history_mark, reset);
     shared_.tell_peer({Step::ended, departure.name, ticket, broken});
     std::string const counted = std::to_string(reset) + (reset == 1 ? " connection" : " connections");
     if (reset != 0 && shared_.now() >= departure.until)

@@ -1,6 +1,7 @@
 // The side of a move that serves the open connections until they have finished.
 #pragma once
 
+#include "clusterd/programs/worker/finishing/reset_counts.hpp"
 #include "clusterd/programs/worker/finishing/shared.hpp"
 
 namespace clusterd::finishing {
@@ -22,12 +23,14 @@ private:
     struct Departure {
         std::string name;
         FinishingGroup group;
+        std::uint64_t history_mark = 0;
         std::int64_t connections = 0;
         Instant until = forever;  // It is set when the peer is ready.
         Instant earliest_end = forever;
         Addresses arrived = {};
         std::set<std::uint64_t> starts = {};  // The actions that bring addresses back.
         Loop::HandlePtr timer = {};
+        std::optional<std::vector<std::unique_ptr<Job>>> reloads = {};  // It is set once the servers were asked to close.
     };
     using Ticket = std::int64_t;
 
@@ -45,6 +48,7 @@ private:
     std::string const& own_name() const;
 
     Shared& shared_;
+    ResetCounts resets_{shared_};
     std::map<Ticket, Departure> departures_;
 };
 

@@ -31,6 +31,7 @@ public:
     // Returns the record with its id, or nothing if the peer has sent it before.
     std::optional<FailoverRecord> record(effect::RecordFailover const& failover);
     void record(ClientAnswer const& answer);
+    void record_resets(std::string const& failover, std::int64_t connections) { history_.add_resets(failover, connections); }
     // `code` is the finding's. The receivers that ask for `audience` or less are alerted, whatever the event's own severity.
     void record_problem(effect::RecordEvent const& event, std::string const& code, Severity audience);
     void test_alerts(std::string const& user, std::function<void(AlertTest const&)> done);

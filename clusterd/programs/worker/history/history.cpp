@@ -95,6 +95,19 @@ void History::answered(ClientAnswer const& answer) {
     write(failover_file_, failover_json(*f));
 }
 
+void History::add_resets(std::string const& failover, std::int64_t connections) {
+    auto const f = std::find_if(failovers_.rbegin(), failovers_.rend(), [&](auto const& k) { return k.id == failover; });
+    if (f == failovers_.rend() || connections <= 0 || connections > INT64_MAX - f->reset_connections) return;
+    f->reset_connections += connections;
+    write(failover_file_, failover_json(*f));
+}
+
+std::string History::departure_since(std::uint64_t mark, std::string const& group) const {
+    auto const newer = static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(failovers_added_ - mark, failovers_.size()));
+    auto const f = std::find_if(failovers_.end() - newer, failovers_.end(), [&](auto const& k) { return k.group == group && k.from == node_; });
+    return f == failovers_.end() ? "" : f->id;
+}
+
 void History::keep(EventRecord const& e) {
     events_.push_back(e);
     if (events_.size() > events_kept) events_.pop_front();
@@ -102,6 +115,7 @@ void History::keep(EventRecord const& e) {
 }
 
 void History::keep(FailoverRecord const& f) {
+    ++failovers_added_;
     failovers_.push_back(f);
     if (failovers_.size() > failovers_kept) failovers_.pop_front();
     write(failover_file_, failover_json(f));

@@ -29,6 +29,10 @@ public:
     bool take(FailoverRecord const& failover);
     // How long clients waited, known a moment after the record was made.
     void answered(ClientAnswer const& answer);
+    void add_resets(std::string const& failover, std::int64_t connections);
+    // The id of the first move of the group from this node that was recorded after the call of failover_mark(), or nothing.
+    std::string departure_since(std::uint64_t mark, std::string const& group) const;
+    std::uint64_t failover_mark() const { return failovers_added_; }
 
     std::vector<EventRecord> events(std::string const& after_id, std::size_t limit) const;
     std::vector<FailoverRecord> failovers() const;
@@ -64,7 +68,7 @@ private:
     std::shared_ptr<Writing> writing_ = std::make_shared<Writing>();
     std::deque<EventRecord> events_;
     std::deque<FailoverRecord> failovers_;
-    std::uint64_t last_event_ = 0, last_failover_ = 0;
+    std::uint64_t last_event_ = 0, last_failover_ = 0, failovers_added_ = 0;
 };
 
 }  // namespace clusterd

@@ -1,6 +1,7 @@
 // See operation_driver.hpp.
 #include "clusterd/programs/worker/operations/operation_driver.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/operations/record.hpp"
@@ -70,6 +71,7 @@ void OperationDriver::perform(GiveCommands task) {
 
 void OperationDriver::command_updated(effect::CommandUpdate const& update) {
     if (!commands_.contains(update.id)) return;
+    if (update.code == ReasonCode::start_in_doubt) return;  // The doubts were shown before the operation began.
     if (update.outcome == Outcome::running) {
         if (operation_.kind == Kind::restart || operation_.kind == Kind::drill)
             add_progress(operation_, context_.loop.now(), update.message);

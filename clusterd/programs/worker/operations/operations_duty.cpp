@@ -9,6 +9,7 @@
 #include "clusterd/operations/record.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/programs/worker/moves/evidence_checks.hpp"
 #include "clusterd/programs/worker/operations/operation_driver.hpp"
 
 #include <fmt/format.h>
@@ -103,16 +104,30 @@ public:
         order->user = request.user;
         if (is_synced() && peer_decides(request.verb, *order))
             return post_.ask(other(context_.self), request, std::chrono::seconds(30), reply);
-        Result<std::string> result = respond(request.verb, *order);
-        if (!result && request.verb == "update") context_.recorder.record(Severity::warning, operation_event, result.error());
-        if (needs(request.verb) != api::Access::look) {
+        bool const is_update = request.verb == "update" || request.verb == "plan";
+        bool const begins = is_update ? open_update() == nullptr : request.verb == "restart" || request.verb.ends_with("drill");
+        if (!begins) return conclude(request.verb, *order, {}, reply);
+        Status const status = context_.status();
+        View const view = view_of(status);
+        auto const planned = plan_operation(is_update ? "update" : request.verb, *order, view);
+        auto const arrivals = planned ? arrivals_of(view, *planned) : std::vector<Arrival>();
+        checks_.run(view, arrivals, order->force.value_or(false),
+                    [this, verb = request.verb, asked = *order, reply](Evidence const& evidence) {
+                        conclude(verb, asked, evidence, reply);
+                    });
+    }
+
+private:
+    void conclude(std::string const& verb, Order const& order, Evidence const& evidence, DutyReply const& reply) {
+        Result<std::string> result = respond(verb, order, evidence);
+        if (!result && verb == "update") context_.recorder.record(Severity::warning, operation_event, result.error());
+        if (needs(verb) != api::Access::look) {
             publish(false);  // The peer must have the record before the reply.
             wake();
         }
         reply(std::move(result));
     }
 
-private:
     std::string const& own_name() const { return name_of(context_.node.spec(), context_.self); }
     bool is_synced() const { return peer_has_sent_ && post_.has_peer(); }
 
@@ -159,7 +174,7 @@ private:
         return entry != nullptr && entry->record.state == State::running && entry->record.holder != own_name();
     }
 
-    Result<std::string> respond(std::string const& verb, Order const& order) {
+    Result<std::string> respond(std::string const& verb, Order const& order, Evidence const& evidence) {
         if (verb == "list") {
             std::vector<std::string> all;
             for (OperationEntry const& entry : entries_) all.push_back(public_json(entry.record));
@@ -170,7 +185,7 @@ private:
             if (update == nullptr) return Error{"no update is running or stopped. 'clusterctl operations' lists the earlier ones"};
             return steer(verb, update->record, order);
         }
-        if (verb != "show" && verb != "cancel") return begin(verb, order);
+        if (verb != "show" && verb != "cancel") return begin(verb, order, evidence);
         OperationEntry* const entry = find(order.id);
         if (entry == nullptr) return Error{"there is no operation '" + order.id + "'. 'clusterctl operations' lists them"};
         if (verb == "show" || entry->record.is_over()) return public_json(entry->record);
@@ -187,6 +202,7 @@ private:
         } else if (operation.state == State::stopped) {
             if (!is_synced()) return Error{"the update cannot be resumed until " + view.peer().name + " is back"};
             operation.order.trial = operation.order.trial && order.trial;
+            if (order.force) operation.order.force = order.force;
             add_progress(operation, view.now, "resumed by " + order.user);
             resume_update(operation, view);
             record_event(Severity::info, operation, "was resumed by " + order.user);
@@ -205,7 +221,7 @@ private:
         return public_json(update);
     }
 
-    Result<std::string> begin(std::string const& verb, Order const& order) {
+    Result<std::string> begin(std::string const& verb, Order const& order, Evidence const& evidence) {
         bool const is_update = verb == "update" || verb == "plan";
         if (OperationEntry const* const update = is_update ? open_update() : nullptr) return join_update(update->record, order);
         Status const status = context_.status();
@@ -218,6 +234,12 @@ private:
                     fmt::format("the {} has not ended. See 'clusterctl operations {}'", title_of(entry.record), entry.record.id)};
             if (entry.driver && ++open == most_open_operations)
                 return Error{"too many operations are running. Wait until some have ended"};
+        }
+        if (Reason const refusal = evidence.refusal())
+            return Error{fmt::format("the {} is refused: {}", title_of(*planned), text_of(refusal))};
+        for (Reason const& warning : evidence.warnings()) {
+            if (planned->kind != Kind::drill) add_progress(*planned, context_.loop.now(), text_of(warning));
+            if (is_update) planned->notes.push_back(text_of(warning));
         }
         if (verb == "plan") return public_json(*planned);
         planned->id = random_id();
@@ -312,6 +334,7 @@ private:
     DutyPost& post_;
     std::string const boot_ = boot_id_of_machine();
     OperationFile file_;
+    EvidenceChecks checks_{context_, post_};
     std::list<OperationEntry> entries_;  // The oldest is first.
     bool peer_has_sent_ = false;
     Loop::HandlePtr timer_;

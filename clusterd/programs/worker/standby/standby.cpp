@@ -43,6 +43,8 @@ Standby::Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, 
 
 void Standby::take_inspection(std::string const& resource, Inspection found) {
     if (awaited_.erase(resource) == 0) return;  // too late
+    for (std::size_t i = 0; i < found.lacks.size(); ++i) found.lacks[i].definite = std::ranges::count(found.settings, Setting{Setting::definite, std::to_string(i), ""}) > 0;
+    std::erase_if(found.settings, [](Setting const& s) { return s.kind == Setting::definite; });
     if (!owned_.contains(resource)) {
         for (auto& l : found.lacks) next_.lacks.emplace_back(std::move(l)).resource = resource;
         for (auto& l : found.remarks) next_.remarks.emplace_back(std::move(l)).resource = resource;
@@ -146,6 +148,10 @@ void Standby::look_soon_if_lacking() {
 
 Readinesses Standby::both() const {
     Readinesses all = both_;
+    // What a node reports about itself, such as an unusable third vote, is a fact. Version 0.3.0 does not mark it as one.
+    for (auto* const node : {&all.own, &all.peer})
+        if (*node)
+            for (Finding& lack : (*node)->lacks) lack.definite = lack.definite || lack.resource.empty();
     DecisionPtr const decision = callbacks_.decision();
     if (!decision) return all;
     ConfigPtr const config = callbacks_.config();

@@ -50,9 +50,10 @@ public:
         update_ = context_.loop.at(context_.loop.now().mono, [this] { update(); });
     }
     void answer(DutyRequest const& request, DutyReply const& reply) override {
-        if (request.verb != "passed") return Duty::answer(request, reply);
+        if (request.verb != "passed" && request.verb != "unproven") return Duty::answer(request, reply);
         auto const passed = parse_start_check<PassedStart>(request.body);
         if (!passed) return reply(passed.failure());
+        if (request.verb == "unproven") return reply(ledger_.is_unproven(passed->resource) ? request.body : "{}");
         ledger_.forget(passed->resource);
         update();
         reply(std::string("{}"));

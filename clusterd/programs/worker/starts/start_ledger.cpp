@@ -1,6 +1,7 @@
 // See start_ledger.hpp.
 #include "clusterd/programs/worker/starts/start_ledger.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/wire/config_hash.hpp"
@@ -88,7 +89,8 @@ void StartLedger::before(Instant now, Spec const& spec, Effect const& effect) {
         if (failure_of(action->resource) != nullptr) review(now, spec);
         take_stop(action->resource);
     } else if (auto const* const record = std::get_if<effect::RecordEvent>(&effect)) {
-        if (record->kind == EventKind::restarted || record->kind == EventKind::restarts_used_up)
+        if (record->kind == EventKind::restarted || record->kind == EventKind::restarts_used_up ||
+            record->code == ReasonCode::warm_start_failed)
             take_failure(now, spec, record->resource);
     } else if (std::holds_alternative<effect::EmergencyStop>(effect)) {
         attempts_.clear();

@@ -29,7 +29,8 @@ bool any_trial_is(std::vector<TrialStatus> const& trials, char const* outcome) {
 
 struct TriedGroup {
     Instant due = forever;
-    bool requested = false;  // An administrator waits for it.
+    bool requested = false;    // An administrator waits for it.
+    bool only_failed = false;  // The request adds no resource to those that were tried before.
     // A real start can fail for a reason that the sandbox hides, so a pass disproves that failure only after a change.
     bool changed = false;
     int failures = 0;
@@ -87,12 +88,16 @@ public:
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
-        if (request.verb != "run") return Duty::answer(request, reply);
+        if (request.verb != "run" && request.verb != "repeat") return Duty::answer(request, reply);
         follow();
         interrupt();  // A trial in progress may have read the files before the administrator's last change.
-        for (GroupSpec const& group : config_->spec.groups)
-            if (is_standby_for(group) && !resources_to_try(group, {.requested = true}).empty())
-                groups_[group.name].requested = true;
+        for (auto& [name, state] : groups_)
+            if (state.failures > 0 && !state.requested) state.requested = state.only_failed = true;
+        for (GroupSpec const& group : config_->spec.groups) {
+            if (request.verb != "run" || !is_standby_for(group) || resources_to_try(group, {.requested = true}).empty()) continue;
+            groups_[group.name].requested = true;
+            groups_[group.name].only_failed = false;
+        }
         waiting_.push_back(reply);
         not_before_ = now();
         schedule();
@@ -128,7 +133,8 @@ private:
             if ((resource.type != "service" && resource.type != "process") || !resource.possible[at(context_.self)]) continue;
             bool const repeated =
                 state.failures > 0 && std::ranges::count(state.results, resource.name, &TrialStatus::resource) > 0;
-            if (state.requested || repeated || is_automatic(group, resource)) names.push_back(resource.name);
+            if ((state.requested && !state.only_failed) || repeated || is_automatic(group, resource))
+                names.push_back(resource.name);
         }
         return names;
     }
@@ -263,7 +269,6 @@ private:
         std::string json = results_json();
         if (json == told_) return;
         told_ = std::move(json);
-        post_.tell_peer(told_);
         std::vector<Finding> findings;
         for (auto const& [name, state] : groups_)
             for (TrialStatus const& result : state.results)
@@ -276,6 +281,7 @@ private:
                                         .resource = result.resource,
                                         .hinders = context_.self});
         post_.report(std::move(findings));
+        post_.tell_peer(told_);  // A failback that waits for the results must see the findings first.
     }
 
     DutyContext const context_;
