@@ -117,6 +117,17 @@ def lost_connection(world):
             expect("beta cannot be reached" in terminal.finish(1), "a note about beta", "none")
 
 
+def broken_configuration(world):
+    """nginx runs, but could not start again, so setup must not stop it."""
+    alpha = world["alpha"]
+    alpha.write("/etc/nginx/conf.d/broken.conf", "nonsense;\n")
+    processes = alpha.pids("nginx")
+    with world.unchanged():
+        fails(world, WITH_DISK, 1, "nonsense")
+    expect(alpha.pids("nginx") == processes, "the same nginx", "another")
+    alpha.run(["rm", "/etc/nginx/conf.d/broken.conf"])
+
+
 def service_on_the_peer(world):
     """The command is typed on the machine that does not run the service."""
     world["alpha"].systemctl("stop", "nginx")
@@ -166,4 +177,4 @@ def killed_helpers(world):
 
 
 SCENARIOS = [refusals, failed_test, failed_witness, closed_witness_port, interruptions, lost_connection, power_cuts,
-             killed_helpers, service_on_the_peer]
+             killed_helpers, service_on_the_peer, broken_configuration]

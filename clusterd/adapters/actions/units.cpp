@@ -92,6 +92,10 @@ void restore_unit_links(RestoreUnitLinks const& action) {
 
 void offer_unit_actions(Performer& performer) {
     performer.offer<ReadUnits>(read_units);
+    performer.offer<RestartUnits>([&performer](RestartUnits const& action) {
+        for (std::string const& unit : action.units)
+            if (auto const failure = failure_from([&] { change_unit(UnitChange::start, unit); })) performer.leave(failure->message);
+    });
     performer.offer<RestoreUnitLinks>(restore_unit_links);
     performer.offer<ChangeUnits>([](ChangeUnits const& action) {
         for (std::string const& unit : action.units) change_unit(action.change, unit);

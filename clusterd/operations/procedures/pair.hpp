@@ -77,7 +77,8 @@ public:
 
     std::array<std::shared_ptr<Machine>, 2> nodes;
     std::shared_ptr<Machine> witness;
-    std::string step;  // The step in progress, such as "test the links". An error names it.
+    bool opened_ports = false;  // A survey has done so with consent, to test the links.
+    std::string step;           // The step in progress, such as "test the links". An error names it.
 };
 
 }  // namespace clusterd::procedures

@@ -51,7 +51,11 @@ public:
 
     void complete() {
         auto const failure = failure_from([&] {
-            mark(JournalPhase::committed);
+            head_.phase = JournalPhase::committed;
+            tell(*pair_.nodes[0], head_);
+            // A new node's daemon stops with its helper unless the first final step runs, so that step does not wait for the peer.
+            auto const unmarked = failure_from([&] { mark(JournalPhase::committed); });
+            if (unmarked && !(procedure_.starts_open && head_.done == 0 && !procedure_.final_steps.empty())) throw Stop{*unmarked};
             while (head_.done < std::ssize(procedure_.final_steps)) {
                 take(procedure_.final_steps.at(head_.done));
                 ++head_.done;
@@ -102,8 +106,9 @@ public:
     bool resume() {
         read_journals();
         if (lacks_a_node()) throw Stop{exit_failed, "it needs both nodes"};
-        bool const has_ended = head_.done == std::ssize(procedure_.final_steps);
-        if (has_ended || (procedure_.starts_open && (journals_[0].journal.empty() || journals_[1].journal.empty()))) {
+        bool const has_ended = head_.phase == JournalPhase::committed && head_.done == std::ssize(procedure_.final_steps);
+        auto const is_blank_node = [this](Found const& each) { return each.machine != pair_.witness && each.journal.empty(); };
+        if (has_ended || (procedure_.starts_open && std::ranges::any_of(journals_, is_blank_node))) {
             delete_journals();
             return has_ended;
         }
@@ -271,11 +276,9 @@ bool settle_procedure(MachinePair& pair, Procedure const& procedure) {
     bool undone = true;
     if (auto const failure = failure_from([&] { undone = run.undo_despite_losses(); }))
         throw at_step({failure->code, as_sentence("the undo did not finish: " + failure->message) + run.advice()}, "", "");
-    if (undone)
-        pair.say(run.state_after_undo());
-    else
-        run.complete();
-    return !undone;
+    if (!undone) return run.resume();
+    pair.say(run.state_after_undo());
+    return false;
 }
 
 void prepare_procedure(MachinePair& pair, std::string const& command, std::function<void()> const& work) {
@@ -285,10 +288,8 @@ void prepare_procedure(MachinePair& pair, std::string const& command, std::funct
     if (!failure->result.empty()) throw Stop{*failure};
     Stop stop = at_step(*failure, command, pair.step);
     Uninterrupted const guard(pair);
-    std::optional<JournalHead> head;
-    failure_from([&] { head = unfinished_procedure(pair); });
-    if (head && head->id.empty()) {
-        Procedure const survey{.command = command};
+    if (pair.opened_ports) {
+        Procedure const survey{.command = command, .undone = "The new firewall rules were removed. Nothing else was changed."};
         ProcedureRun run(pair, survey, {});
         undo_after(stop, run);
     }

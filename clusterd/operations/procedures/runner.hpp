@@ -48,7 +48,7 @@ std::optional<JournalHead> unfinished_procedure(MachinePair& pair);
 // Completes or undoes what unfinished_procedure() has found, and returns true if it was completed. Throws Stop if neither works.
 bool settle_procedure(MachinePair& pair, Procedure const& procedure);
 
-// Runs a survey or a dialog. If it fails, the error names the step, and what it has changed with consent is undone.
+// Runs a survey or a dialog. If it fails, the error names the step, and the ports that it has opened are closed.
 void prepare_procedure(MachinePair& pair, std::string const& command, std::function<void()> const& work);
 
 }  // namespace clusterd::procedures

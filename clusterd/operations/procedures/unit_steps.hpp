@@ -16,7 +16,7 @@ inline void disable_units(Machine& machine, Texts const& units) {
 
 inline void stop_units(Machine& machine, Texts const& units) {
     UnitStates const found = machine.perform(ReadUnits{units});
-    machine.perform(ChangeUnits{UnitChange::stop, units}, ChangeUnits{UnitChange::start, found.running});
+    machine.perform(ChangeUnits{UnitChange::stop, units}, RestartUnits{found.running});
     // A unit may fail under the cluster.
     Texts sound = units;
     std::erase_if(sound, [&](std::string const& unit) { return std::ranges::count(found.failed, unit) > 0; });

@@ -43,6 +43,7 @@ BOOST_DESCRIBE_ENUM(UnitChange, start, stop, enable, disable, reset_failed)
 BOOST_DESCRIBE_STRUCT(UnitLink, (), (path, target))
 CLUSTERD_MESSAGE(UnitStates, (running, failed, enabled, links));
 CLUSTERD_MESSAGE(ReadUnits, (units));
+CLUSTERD_MESSAGE(RestartUnits, (units));
 CLUSTERD_MESSAGE(ChangeUnits, (change, units));
 CLUSTERD_MESSAGE(RestoreUnitLinks, (units, links));
 

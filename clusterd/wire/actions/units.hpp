@@ -31,6 +31,13 @@ struct ChangeUnits {
     Texts units = {};
 };
 
+// The inverse of a stop. A unit that does not start is reported, and does not keep the other changes from being undone.
+struct RestartUnits {
+    static constexpr char const* name = "restart_units";
+    using Reply = NoReply;
+    Texts units;
+};
+
 // Enables the units, but creates no link other than those in `links`.
 struct RestoreUnitLinks {
     static constexpr char const* name = "restore_unit_links";

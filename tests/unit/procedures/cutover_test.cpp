@@ -72,7 +72,7 @@ public:
 
     void warn(std::string const& /*text*/) override { warned_ = true; }
 
-    bool going_back = false;
+    bool going_back = false, is_installed = true;
 
 private:
     static bool has_group(Box const& machine) {
@@ -89,6 +89,7 @@ private:
         std::string const &verb = words.size() > 1 ? words[1] : words[0], &unit = words.back();
         if (verb == "-brief")
             return &machine == &box(0) && (machine.running.contains(old_manager) || has_group(machine)) ? "eth0" : "";
+        if (verb == "show" && words[3] == "--property=LoadState") return is_installed ? "loaded" : "not-found";
         if (verb == "show") return machine.running.contains(unit) ? "active" : "inactive";
         if (verb == "start" && !machine.files.contains(blocking_drop_in(unit))) machine.running.insert(unit);
         if (verb == "stop") machine.running.erase(unit);
@@ -103,6 +104,16 @@ private:
 
 TEST(CutoverProcedure, SurvivesEveryAccident) {
     break_everywhere([] { return std::make_unique<KeepalivedPair>(); });
+}
+
+TEST(CutoverProcedure, KeepsTheServicesIfTheOldManagerIsGone) {
+    KeepalivedPair whole, world;
+    whole.play({});
+    world.play({{Mishap::kill, whole.moments() * 3 / 4}});
+    ASSERT_EQ(world.running(old_manager), 0);
+    world.is_installed = false;
+    EXPECT_FALSE(world.play({}));
+    EXPECT_TRUE(world.is_a_pair());
 }
 
 TEST(CutoverProcedure, TheWayBackSurvivesEveryAccident) {

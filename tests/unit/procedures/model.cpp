@@ -25,6 +25,7 @@ void offer_model_units(Box& box, Performer& performer) {
         }
         return found;
     });
+    performer.offer<RestartUnits>([&box](auto const& action) { box.running.insert(action.units.begin(), action.units.end()); });
     performer.offer<ChangeUnits>([&box](ChangeUnits const& action) {
         for (std::string const& unit : action.units) {
             if (action.change == UnitChange::start) box.running.insert(unit);

@@ -64,13 +64,14 @@ public:
             if (verb == "pause") box(0).files["paused"] = "beta";
             if (verb == "resume") box(0).files.erase("paused");
             if (verb == "key") box(0).files[key_path] = box(1).files[key_path] = "new";
-            return ProgramOutcome();
+            return ProgramOutcome{verb == "files" && having("/etc/app") < 2 ? 1 : 0};
         });
     }
 
     void command() override {
         auto const head = unfinished_procedure(*this);
         order_ = {head ? unpack<StoredSetup>(head->plan) : StoredSetup()};
+        order_.is_resumed = true;
         if (head) settle_procedure(*this, replacement_procedure(order_));
         if (having(state_directory) < 2) {
             order_ = {new_pair().stored, {"/etc/password"}, {"app"}, "xml", VotePlace()};
@@ -123,6 +124,24 @@ TEST(SetupProcedure, KeepsAPairThatAnOperatorHasPutIntoService) {
     world.box(1).running = world.box(1).enabled = {daemon_unit};
     EXPECT_TRUE(world.play({}));
     EXPECT_EQ(world.box(0).files[state_directory], "a year of changes");
+}
+
+TEST(ReplacementProcedure, ALaterRunKeepsTheNewNodesEditsAndSurvivesABlankSurvivor) {
+    LostBeta whole;
+    whole.play({});
+    for (int moment = 1; moment < whole.moments(); ++moment) {
+        LostBeta edited, blank;
+        for (LostBeta* const world : {&edited, &blank}) world->play({{Mishap::cut_first, moment}});
+        if (edited.running(daemon_unit) < 2) continue;
+        edited.box(1).files["/etc/app"] = "newer";
+        EXPECT_TRUE(edited.play({}));
+        EXPECT_EQ(edited.box(1).files["/etc/app"], "newer");
+        blank.box(0).stored_journal.clear();
+        std::string const before = blank.state();
+        EXPECT_TRUE(blank.play({}));
+        EXPECT_EQ(blank.state(), before);
+        EXPECT_FALSE(blank.has_journal());
+    }
 }
 
 TEST(ReplacementProcedure, SurvivesEveryAccident) {

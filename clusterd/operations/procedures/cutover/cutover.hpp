@@ -65,6 +65,7 @@ std::unique_ptr<OldManager> pacemaker_manager(Cutover& cutover);
 Procedure cutover_procedure(Cutover& cutover);
 
 // way_back.cpp. The steps work from every state in which a cut-over or they themselves can end.
+void require_way_back(Cutover const& cutover);
 ProcedureSteps steps_back_to_old_manager(Cutover& cutover);
 Procedure cutover_undo_procedure(Cutover& cutover);
 

@@ -137,8 +137,22 @@ void remove_files_of_cluster(Cutover const& cutover) {
 
 }  // namespace
 
+void require_way_back(Cutover const& cutover) {
+    for (RecordedNode const& node : cutover.record.nodes)
+        if (unit_property_on(cutover.node(node.name), node.units.back(), "LoadState") != "loaded")
+            throw Stop{exit_refused,
+                       fmt::format("{} is missing or masked on {}. Install and configure it first", node.units.back(), node.name)};
+    Status status;
+    cutover.pair.attempt([&] { status = cutover.pair.nodes[0]->status(); });
+    for (GroupStatus const& group : status.groups)
+        if (group.maintenance_until != 0)
+            throw Stop{exit_refused,
+                       fmt::format("the group {0} is in maintenance. Run 'clusterctl maintenance off {0}' first", group.name)};
+}
+
 ProcedureSteps steps_back_to_old_manager(Cutover& cutover) {
     auto const stop = [&](MachinePair& pair) {
+        require_way_back(cutover);
         // A full disk must not prevent the way back.
         if (std::exchange(cutover.record.finished, false)) pair.attempt([&] { store_cutover_record(cutover); });
         // Without a pair, each daemon stops its resources when it exits, and only the old manager starts them.

@@ -111,6 +111,7 @@ void rotate_key(MachinePair& pair, NodeReplacement& /*order*/) {
 }
 
 void push_all_files(MachinePair& pair, NodeReplacement& order) {
+    if (order.is_resumed) return;
     auto const failure = pair.attempt([&] { pair.nodes[0]->perform(PushFiles{"", pair.nodes[0]->name}); });
     if (!failure) return;
     pair.warn(failure->message);
@@ -124,6 +125,8 @@ void restore_mirrors(MachinePair& pair, NodeReplacement& order) {
 void check_new_node(MachinePair& pair, NodeReplacement& order) {
     ReplacementChoices const& choices = order.stored.replacement;
     std::string const& name = pair.nodes[1]->name;
+    if (order.is_resumed && choices.has_files && !show_command(pair, {"files", "diff"}))
+        order.remaining.emplace_back("files push --all --from NODE");
     // A pause counts as one problem of the node.
     auto const obstacle = [&] {
         ProgramOutcome const outcome = pair.nodes[0]->perform(RunClusterctl{{"--json", "check-standby"}});
@@ -169,7 +172,7 @@ Procedure replacement_procedure(NodeReplacement& order) {
         rest.push_back(
             {"copy the files",
              fmt::format("Replace the files of each <files> element on {} with those of {}.", name, order.stored.nodes[0]),
-             "Copying the files", with_order(push_all_files)});
+             order.is_resumed ? "" : "Copying the files", with_order(push_all_files)});
     if (choices.has_mirror)
         rest.push_back({"rebuild the mirrored disks",
                         fmt::format("Overwrite these disks on {}, unless other data is found on them: {}.", name,

@@ -15,6 +15,7 @@ struct NodeReplacement {
     int port = link_port;
     Texts mirror_disks = {};  // For example "/dev/vdb for the mirror files".
     Texts drawn_groups = {};
+    bool is_resumed = false;  // The new node may have been the owner since, and then has the newer files.
 
     // The steps fill these in.
     Texts warnings = {};

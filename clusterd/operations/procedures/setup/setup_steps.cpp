@@ -85,6 +85,9 @@ bool daemons_were_enabled_by_hand(MachinePair& pair) {
             !files_on(*node, configuration_path).empty())
             enabled.push_back(node->name);
     if (enabled.size() != 1) return !enabled.empty();
+    // The runner forgets the journal if the other node was reinstalled since.
+    Machine& peer = *pair.nodes[pair.nodes[0]->name == enabled[0] ? 1 : 0];
+    if (!peer.is_lost() && peer.perform(ReadJournal{}).empty()) return true;
     throw Stop{
         exit_refused,
         "clusterd was enabled by hand on " + enabled[0] +

@@ -71,10 +71,7 @@ void check_cluster_before_undo(CutoverSession const& cutover) {
     std::optional<RunningCluster> running;
     cutover.pair.attempt([&] { running = read_running_cluster(*cutover.session.nodes[0]); });
     if (!running) return;
-    for (GroupStatus const& group : running->status.groups)
-        if (group.maintenance_until != 0)
-            throw Stop{exit_refused,
-                       fmt::format("the group {0} is in maintenance. Run 'clusterctl maintenance off {0}' first", group.name)};
+
     if (cutover.record.finished && running->spec != cutover.spec)
         cutover.session.order.warnings.push_back(
             "The configuration has changed since the cut-over. " + cutover.old->name() +
@@ -100,10 +97,7 @@ void prepare_undo(CutoverSession& cutover) {
                                              session.answers.peer, nodes[0].name, nodes[1].name)};
     session.nodes[1]->perform(LockMachine{});
     session.step.clear();
-    for (RecordedNode const& node : nodes)
-        if (unit_property_on(cutover.node(node.name), node.units.back(), "LoadState") != "loaded")
-            throw Stop{exit_refused,
-                       fmt::format("{} is missing or masked on {}. Install and configure it first", node.units.back(), node.name)};
+    require_way_back(cutover);
     check_cluster_before_undo(cutover);
     session.say("Setup will make these changes:");
     session.list(changes_of(cutover_undo_procedure(cutover)));
@@ -116,6 +110,8 @@ bool undo_cutover(CutoverSession& cutover) {
     if (session.undone == cutover_kind || session.completed == cutover_undo_kind) {
         session.dialog.say("The cut-over is undone.", "", Tone::good);
         cutover.record = session.settled_cutover;
+        // `clusterctl join` reports a success only after this mark.
+        for (Machine* const machine : session.machines()) machine->perform(MarkJournal{{.phase = JournalPhase::committed}});
         return true;
     }
     prepare_procedure(session, session.command, [&] { prepare_undo(cutover); });

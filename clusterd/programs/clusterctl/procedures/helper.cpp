@@ -29,7 +29,7 @@ public:
         }
         if (::geteuid() != 0) return {.error = "the login is not root. Use root@HOST, or USER@HOST with a user who may use sudo"};
         std::string text = CLUSTERD_VERSION;
-        auto const failure = request.call ? failure_from([&] { text = performer_.perform(*request.call); }) : std::nullopt;
+        auto const failure = request.call ? failure_from([&] { text = perform(*request.call); }) : std::nullopt;
         if (failure) return {.error = failure->message, .refused = failure->code == exit_refused};
         return {.text = text};
     }
@@ -49,15 +49,23 @@ public:
     }
 
 private:
+    std::string perform(ActionCall const& call) {
+        if (call.action.name == MarkJournal::name) {
+            JournalHead const head = unpack<MarkJournal>(call.action.body).head;
+            committed_ = head.phase == JournalPhase::committed || (committed_ && head.id.empty());
+        }
+        return performer_.perform(call);
+    }
+
     void store(std::string const& name, std::string const& text) {
-        bool const was_committed = text.empty() && parse_journal(files_.load(name)).head.phase == JournalPhase::committed;
         files_.store(name, text);
         if (!text.empty() && end_ != End::unfinished) report_("Making the changes");
-        end_ = !text.empty() ? End::unfinished : was_committed ? End::kept : End::undone;
+        end_ = !text.empty() ? End::unfinished : committed_ ? End::kept : End::undone;
     }
 
     std::function<void(std::string const&)> report_;
     End end_ = End::never_contacted;
+    bool committed_ = false;
     JournalStorage const files_ = journal_files(journal_directory(state_directory));
     Performer performer_{{files_.load, [this](std::string const& name, std::string const& text) { store(name, text); }}};
 };

@@ -88,7 +88,9 @@ void offer_helper_actions(Performer& performer) {
     performer.offer<RunProgram>(run_any_program);
     performer.offer<RunClusterctl>(run_for_the_user);
     performer.offer<JoinWitness>([&performer](auto const& action) { return add_pair_to_witness(performer, action); });
-    performer.offer<LeaveWitness>(remove_pair_from_witness);
+    performer.offer<LeaveWitness>([&performer](auto const& action) {
+        if (auto const failure = failure_from([&] { remove_pair_from_witness(action); })) performer.leave(failure->message);
+    });
     performer.offer<AwaitPeerStop>([&performer](auto const& action) {
         if (performer.undoes_alone()) await_stop_of_peer(action.address);
     });

@@ -5,14 +5,32 @@
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/file_sets.hpp"
+#include "config/text/words.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
+#include <set>
 
 namespace clusterd::tool::setup {
 namespace {
 
 machine::Proposal proposal_of(Machine& node, machine::ProposalOrder const& order) {
     return value_or_stop(machine::from_json<machine::Proposal>(node.perform(ProposeFiles{to_json(order)})));
+}
+
+// Setup restarts the service, and not even its undo could start a server that rejects its configuration.
+void require_valid_configuration(Session& session) {
+    if (std::ranges::none_of(session.facts[0].units, &UnitFacts::running)) return;
+    session.step = "check the service";
+    std::set<std::string> tested{""};
+    for (FilesSpec const& set : session.plan.copy.sets) {
+        if (!tested.insert(set.validate).second) continue;
+        ProgramOutcome const test = session.nodes[0]->perform(RunProgram{value_or_stop(split_words(set.validate))});
+        if (test.code > 0)
+            throw Stop{exit_failed, fmt::format("the service could not start again, because '{}' fails on {}: {}. Correct the "
+                                                "configuration. If that test is wrong, add --no-files",
+                                                set.validate, session.nodes[0]->name, test.failure)};
+    }
 }
 
 void append_texts(std::vector<std::string>& list, std::vector<std::string> const& more) {
@@ -44,6 +62,7 @@ void plan_file_copies(Session& session) {
         append_texts(plan.copy.removed, copy.removed);
         append_texts(plan.warnings, copy.notes);
     }
+    require_valid_configuration(session);
 }
 
 std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {

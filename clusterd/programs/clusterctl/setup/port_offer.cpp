@@ -42,6 +42,7 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
     dialog.say("The rules are permanent, but they are removed if " + session.command + " does not finish.");
     if (!session.answers.open_ports && !dialog.ask_yes_or_no("Add these rules now?")) return OfferOutcome::closed;
     dialog.say("Adding the rules");
+    session.opened_ports = true;
 
     for (PortOpening const& opening : openings) {
         OpenPort request{opening.source, opening.port, {"tcp"}};

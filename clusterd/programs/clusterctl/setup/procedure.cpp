@@ -115,7 +115,8 @@ void inspect_this_machine(Session& session) {
     session.nodes[0] = connect_locally();
     inspect_nodes(session, {});
     session.nodes[0]->perform(LockMachine{});
-    session.connect_options.beside_daemon = !session.facts[0].cluster_remnant.empty();
+    session.connect_options.beside_daemon = !session.facts[0].cluster_remnant.empty() &&
+                                            (session.answers.undo || !session.attempt([&] { session.nodes[0]->status(); }));
     session.step.clear();
     settle_earlier_command(session);
 }

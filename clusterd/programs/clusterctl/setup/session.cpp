@@ -7,6 +7,7 @@
 #include <csignal>
 
 #include "clusterd/operations/procedures/cutover/cutover.hpp"
+#include "clusterd/wire/actions/units.hpp"
 
 namespace clusterd::tool::setup {
 
@@ -26,7 +27,7 @@ std::shared_ptr<Machine> reach_again(Session& session, std::string const& host, 
     try {
         return connect_to(host, session.connect_options, session.dialog);
     } catch (Stop const& stop) {
-        if (stop.code != exit_failed) throw;
+        if (stop.code != exit_failed && stop.code != exit_timed_out) throw;
         session.warn(stop.message + ".");
         return std::make_shared<AbsentMachine>(name);
     }
@@ -38,6 +39,8 @@ bool may_settle(Session const& session, JournalHead const& head) {
     if (head.id.empty() || head.phase == JournalPhase::committed || head.kind == witness_kind) return true;
     bool const is_cutover = !session.answers.from.empty() || session.answers.undo;
     if (head.kind == cutover_kind || head.kind == cutover_undo_kind) return is_cutover;
+    // Setup completes or forgets the journal of a pair that was finished by hand.
+    if (head.kind == setup_kind && !session.nodes[0]->perform(ReadUnits{{daemon_unit}}).enabled.empty()) return true;
     return !is_cutover && (session.command == "setup" || head.kind == replacement_kind);
 }
 
@@ -78,7 +81,8 @@ bool settle_as_stored(Session& session, JournalHead const& head, StoredSetup con
                         .empty();
         };
     }
-    if (head.kind == replacement_kind) procedure = replacement_procedure(session.replacement = {stored});
+    if (head.kind == replacement_kind)
+        procedure = replacement_procedure(session.replacement = {.stored = stored, .is_resumed = true});
     if (head.kind == cutover_kind || head.kind == cutover_undo_kind) procedure = interrupted_cutover(cutover, head);
     if (procedure.kind != head.kind)
         throw Stop{exit_failed, "a newer clusterd has begun 'clusterctl " + head.command + "'. Install it again"};
