@@ -1,15 +1,16 @@
 #include "clusterd/wire/database_step.hpp"
 
-#include "clusterd/wire/json_struct.hpp"
+#include "clusterd/wire/actions/codec.hpp"
+#include "clusterd/wire/actions/databases.hpp"
 
 namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(DatabaseContent, empty, unknown, data)
-BOOST_DESCRIBE_ENUM(DatabaseStep, inspect, admit, stop, set_aside, make_room, retire, release)
+BOOST_DESCRIBE_ENUM(DatabaseStep, inspect, admit, stop, set_aside, make_room, retire, release, equip, put_back, resume)
 BOOST_DESCRIBE_STRUCT(PackagedDatabase, (),
                       (type, unit, series, cluster, config, data, port, socket, user, program, running, content, root_is_denied,
-                       needs_password, obstacle, warnings, directories))
-BOOST_DESCRIBE_STRUCT(DatabaseRequest, (), (step, server, root_password, password_file, own_addresses, peer_addresses))
+                       needs_password, obstacle, warnings, directories, missing_package))
+BOOST_DESCRIBE_STRUCT(DatabaseRequest, (), (step, server, root_password, password_file, own_addresses, peer_addresses, aside))
 BOOST_DESCRIBE_STRUCT(DatabaseReply, (), (error, servers, installed_series, notes))
 
 namespace {
@@ -39,3 +40,21 @@ Result<DatabaseReply> parse_database_reply(std::string_view text) {
 }
 
 }  // namespace clusterd
+
+namespace clusterd::procedures {
+
+CLUSTERD_PACKABLE(DatabaseReply);
+CLUSTERD_MESSAGE(InspectDatabases, (type, root_password));
+CLUSTERD_MESSAGE(EquipDatabase, (server));
+CLUSTERD_MESSAGE(AdmitToDatabase, (server, root_password, password_file));
+CLUSTERD_MESSAGE(MakeRoomForDatabase, (server));
+CLUSTERD_MESSAGE(RetireDatabase, (server));
+CLUSTERD_MESSAGE(ReleaseDatabase, (server, password_file, own_addresses, peer_addresses));
+CLUSTERD_MESSAGE(StopDatabase, (server));
+CLUSTERD_MESSAGE(ResumeDatabase, (stopped));
+CLUSTERD_MESSAGE(SetDatabaseAside, (server, aside));
+CLUSTERD_MESSAGE(PutDatabaseBack, (server, aside));
+CLUSTERD_MESSAGE(DatabaseAdoption, (primary, replica, resource, adopted, revision, proposed, copies_files, timeout));
+CLUSTERD_MESSAGE(DatabaseHandBack, (name, primary, replica, resource, release, was_serving, timeout));
+
+}  // namespace clusterd::procedures

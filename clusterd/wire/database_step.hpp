@@ -4,6 +4,7 @@
 #include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,7 +32,8 @@ struct PackagedDatabase {
     bool needs_password = false;  // No known password of root works either.
     std::string obstacle = {};    // Why it cannot become the primary, with the next step.
     std::vector<std::string> warnings = {};
-    std::vector<std::string> directories = {};  // Those that it needs besides `data`, as for tablespaces and logs.
+    std::vector<std::string> directories = {};        // Those that it needs besides `data`, as for tablespaces and logs.
+    std::optional<std::string> missing_package = {};  // The step `equip` installs it.
 };
 
 enum class DatabaseStep : std::uint8_t {
@@ -42,7 +44,15 @@ enum class DatabaseStep : std::uint8_t {
     make_room,  // Creates the directories that are missing.
     retire,     // Keeps the unit from starting at boot.
     release,    // Removes clusterd's settings, and enables and starts the unit.
+    equip,      // Installs the missing package, unless that would remove another one.
+    put_back,   // Undoes `set_aside`.
+    resume,     // Undoes `stop`.
 };
+
+constexpr bool needs_unmanaged_server(DatabaseStep step) {
+    return step == DatabaseStep::set_aside || step == DatabaseStep::release || step == DatabaseStep::put_back ||
+           step == DatabaseStep::resume;
+}
 
 struct DatabaseRequest {
     DatabaseStep step = DatabaseStep::inspect;
@@ -52,6 +62,7 @@ struct DatabaseRequest {
     // The ends of each link. A released server cannot listen on the peer's addresses, which its copied files may name.
     std::vector<std::string> own_addresses = {};
     std::vector<std::string> peer_addresses = {};
+    std::optional<std::string> aside = {};  // The other name of the data directory. Version 0.3.0 chooses one itself.
 };
 
 struct DatabaseReply {

@@ -1,7 +1,8 @@
 // See mirror_step.hpp.
 #include "clusterd/wire/mirror_step.hpp"
 
-#include "clusterd/wire/json_struct.hpp"
+#include "clusterd/wire/actions/codec.hpp"
+#include "clusterd/wire/actions/mirrors.hpp"
 
 #include <algorithm>
 
@@ -90,3 +91,21 @@ Result<MirrorReply> parse_mirror_reply(std::string_view text) {
 }
 
 }  // namespace clusterd
+
+namespace clusterd::procedures {
+
+CLUSTERD_PACKABLE(MirrorReply);
+CLUSTERD_PACKABLE(MirrorDisk);
+CLUSTERD_MESSAGE(ReadMirror, (mirror));
+CLUSTERD_MESSAGE(InspectMirrorDisk, (record, filesystem));
+CLUSTERD_MESSAGE(ShrinkFilesystem, (disk, bytes));
+CLUSTERD_MESSAGE(PrepareMirror, (record, overwrite, fingerprint, filesystem, filesystem_bytes));
+CLUSTERD_MESSAGE(RemoveMirror, (mirror, id, overwrite));
+CLUSTERD_MESSAGE(MakeMirrorSource, (record));
+CLUSTERD_MESSAGE(StartMirror, (mirror, reconnect));
+CLUSTERD_MESSAGE(MirrorAddition, (mirror, id, mount, source, target, resources, revision, proposed, timeout));
+CLUSTERD_MESSAGE(MirrorRestoration, (mirror, target));
+BOOST_DESCRIBE_STRUCT(ReleasedHalf, (), (node, removal))
+CLUSTERD_MESSAGE(MirrorRelease, (mirror, halves));
+
+}  // namespace clusterd::procedures

@@ -84,6 +84,8 @@ struct MirrorReply {
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};
     std::vector<std::int64_t> used_ports = {};
+
+    bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
 };
 
 // What DRBD's metadata leaves of a disk.

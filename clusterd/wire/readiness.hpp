@@ -30,6 +30,7 @@ struct InspectionRequest {
     bool provided = false;                    // it depends on a program, which may bring its device or server along
     std::vector<std::string> addresses = {}, dns_names = {};  // by which clients reach the group
     std::vector<std::string> users = {}, groups = {};         // accounts that the owner has reported for this resource
+    bool may_be_enabled = false;                              // only in a preflight: the unit is about to be disabled
     bool operator==(InspectionRequest const&) const = default;
 };
 

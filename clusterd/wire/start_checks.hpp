@@ -38,6 +38,7 @@ struct PreflightRequest {
     std::vector<std::string> resources = {};
     std::string active = {};                    // It is needed only for `running`.
     std::vector<RunningResource> running = {};  // The change stops or adjusts these, so what they occupy is no problem.
+    std::optional<bool> disables_units = {};    // The command itself disables the new resources' units.
 };
 struct PreflightOfNode {
     std::string node = {};

@@ -54,6 +54,19 @@ std::string name_from(std::string_view text, char const* otherwise) {
     return check_name(name) ? otherwise : name;
 }
 
+std::vector<std::string> health_lines(ServiceElement const& service) {
+    constexpr std::string_view web_servers[] = {"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
+    if (!service.health_url.empty()) return {start_tag("health", {{"type", "http"}, {"url", service.health_url}}, true)};
+    if (service.port == 0) return {};
+    std::string const address = format_address(service.address);
+    if (service.port != 80 || std::ranges::count(web_servers, service.unit) == 0)
+        return {start_tag("health", {{"type", "tcp"}, {"address", address}, {"port", std::to_string(service.port)}}, true)};
+    std::string const url = service.address.v6 ? "http://[" + address + "]/" : "http://" + address + "/";
+    // A proxy responds with 502 while its back end is down, and a failover would not help then.
+    return {"<!-- Any response counts as healthy. To be stricter, change the URL and the status. -->",
+            start_tag("health", {{"type", "http"}, {"url", url}, {"status", "200-599"}}, true)};
+}
+
 class Adder {
 public:
     Adder(std::string const& xml, Spec const& spec, Addition const& wanted) : xml_(xml), spec_(spec), wanted_(wanted) {
@@ -170,7 +183,12 @@ private:
                    attribute_of(*same.resource, attribute.first) == attribute.second;
         };
         auto const is_check = [this](ElementText const& child) { return child.value("url") == wanted_.health_url; };
-        bool const equal = std::ranges::all_of(new_.attributes, is_set) &&
+        auto const has_port = [this](ElementText const& child) {
+            return child.value("port") == std::to_string(*wanted_.port) || (wanted_.port == 80 && child.value("type") == "http");
+        };
+        bool const same_port =
+            !wanted_.port || (wanted_.port == 0 ? same.resource->health.empty() : std::ranges::any_of(element.children, has_port));
+        bool const equal = std::ranges::all_of(new_.attributes, is_set) && same_port &&
                            (wanted_.name.empty() || wanted_.name == same.resource->name) &&
                            (wanted_.group.empty() || wanted_.group == same.group->name) &&
                            (address_.empty() || known_address_.group == same.group) &&
@@ -179,7 +197,7 @@ private:
         std::string const fact =
             fmt::format("{} is already the resource {} in the group {}", wanted_.subject, same.resource->name, same.group->name);
         if (!equal) return Error{fact + ", with other settings. To change the resource, use 'clusterctl edit'"};
-        return Edit{xml_, {}, {fact + "."}};
+        return Edit{xml_, {}, {fact + "."}, same.resource->name, same.group->name};
     }
 
     Result<Done> check_names() {
@@ -284,14 +302,41 @@ private:
         return needed;
     }
 
-    void write_element(std::string const& type, std::string const& name, Attributes attributes, std::string const& depends,
-                       std::string const& health_url = {}) {
+    void write_element(std::string const& type, std::string const& name, Attributes attributes, std::string const& depends) {
         attributes.insert(attributes.begin(), {"name", name});
         if (!depends.empty()) attributes.emplace_back("depends", depends);
-        lines_.push_back(start_tag(type, attributes, health_url.empty()));
-        if (health_url.empty()) return;
-        lines_.push_back("\t" + start_tag("health", {{"type", "http"}, {"url", health_url}}, true));
-        lines_.push_back("</" + type + ">");
+        lines_.push_back(start_tag(type, attributes, true));
+    }
+
+    // An address that is online whenever the service is. A check of any other address could reach the peer, or nobody.
+    std::optional<IpAddress> address_to_check(std::vector<std::string> const& needed) const {
+        if (std::ranges::count(needed, "or") != 0 || value_in(new_.attributes, "runs") == "both") return std::nullopt;
+        if (auto const given = parse_address_prefix(address_); given && !wanted_.depends) return given->address;
+        for (Located const& each : resources_)
+            if (auto const prefixes = prefixes_of(*each.resource);
+                prefixes.size() == 1 && std::ranges::count(needed, each.resource->name) != 0)
+                return prefixes.front().address;
+        return std::nullopt;
+    }
+
+    // The kernel assigns the ports from 32768 on, so they may differ after the next start.
+    int lowest_port_at(IpAddress const& address) const {
+        std::set<int> ports;
+        for (auto const& [listening, port] : wanted_.listeners)
+            if (port < 32768 && (listening.empty() || listening == format_address(address))) ports.insert(port);
+        return ports.empty() ? 0 : *ports.begin();
+    }
+
+    void write_service(std::string const& name, std::string const& depends) {
+        auto const address = address_to_check(split_blanks(depends));
+        ServiceElement const service{name,
+                                     unit_name(wanted_.subject),
+                                     wanted_.attributes,
+                                     depends,
+                                     wanted_.health_url,
+                                     address.value_or(*parse_address("127.0.0.1")),
+                                     wanted_.port.value_or(address ? lowest_port_at(*address) : 0)};
+        std::ranges::copy(service_lines(service), std::back_inserter(lines_));
     }
 
     void write_mirror() {
@@ -309,7 +354,10 @@ private:
             needed.push_back(address_name());
             write_element("ip-address", needed.back(), address_attributes(), "");
         }
-        write_element(new_.type, name, new_.attributes, wanted_.depends.value_or(joined(needed)), wanted_.health_url);
+        if (wanted_.kind == Kind::service)
+            write_service(name, wanted_.depends.value_or(joined(needed)));
+        else
+            write_element(new_.type, name, new_.attributes, wanted_.depends.value_or(joined(needed)));
         if (new_address && wanted_.kind != Kind::service) write_element("ip-address", address_name(), address_attributes(), name);
         for (FilesSpec files : wanted_.files) {
             files.name = unused_name(files_name(wanted_.kind == Kind::share ? "samba" : new_.stem, files.path));
@@ -361,6 +409,8 @@ private:
         if (ElementText const* const address = lone_address(root)) editor.add(*address, "depends", resource_name_);
         edit.xml = editor.result();
         edit.added = lines_;
+        edit.resource = resource_name_;
+        edit.group = group_name_;
         return edit;
     }
 
@@ -379,6 +429,21 @@ private:
 };
 
 }  // namespace
+
+std::vector<std::string> service_lines(ServiceElement const& service) {
+    Attributes attributes{{"name", service.name}, {"unit", service.unit}};
+    // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
+    if (service.unit == "nginx.service" &&
+        std::ranges::count(service.attributes, "stop-signal", &Attributes::value_type::first) == 0)
+        attributes.emplace_back("stop-signal", "TERM");
+    std::ranges::copy(service.attributes, std::back_inserter(attributes));
+    if (!service.depends.empty()) attributes.emplace_back("depends", service.depends);
+    std::vector<std::string> const checks = health_lines(service);
+    std::vector<std::string> lines{start_tag("service", attributes, checks.empty())};
+    for (std::string const& line : checks) lines.push_back("\t" + line);
+    if (!checks.empty()) lines.emplace_back("</service>");
+    return lines;
+}
 
 std::string name_for_directory(std::string const& path) {
     return name_from(path.substr(path.rfind('/') + 1), "data");

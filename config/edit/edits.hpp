@@ -14,9 +14,10 @@
 namespace clusterd::editing {
 
 struct Edit {
-    std::string xml;                 // It equals the original text if there is nothing to do.
-    std::vector<std::string> added;  // The new lines, without the file's indentation.
-    std::vector<std::string> notes;  // Sentences about choices that the user might not expect.
+    std::string xml;                        // It equals the original text if there is nothing to do.
+    std::vector<std::string> added;         // The new lines, without the file's indentation.
+    std::vector<std::string> notes;         // Sentences about choices that the user might not expect.
+    std::string resource = {}, group = {};  // The added resource, unless it is a mirror, and its group.
 };
 
 // An empty member means that the user gave no value, so a value is chosen.
@@ -35,7 +36,22 @@ struct Addition {
     std::vector<IpPrefix> local_subnets;  // They supply the prefix length if an address has none.
     std::string drbd = {};                // The DRBD resource of a mirror. The attributes are those of its filesystem.
     std::string preferred = {};           // The node on which a new group starts.
+    std::optional<int> port = {};         // A service's health check uses it. 0 means no check.
+    std::vector<std::pair<std::string, int>> listeners = {};  // The service's addresses (empty for all) and ports, for a default.
 };
+
+struct ServiceElement {
+    std::string name;
+    std::string unit;
+    Attributes attributes = {};  // They replace the defaults.
+    std::string depends = {};
+    std::string health_url = {};
+    IpAddress address = {};  // Without a URL, the health check connects to this address, unless the port is 0.
+    int port = 0;
+};
+
+// The <service> element of `setup` and of `add`. A tab at the start of a line is one level of indentation.
+std::vector<std::string> service_lines(ServiceElement const& service);
 
 // "nginx.service" for "nginx".
 std::string unit_name(std::string const& subject);

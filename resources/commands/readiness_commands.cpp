@@ -30,7 +30,7 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
     if (state->load == "masked") return check.fail(fmt::format("unit {} is masked", unit), "systemctl unmask " + unit);
     if (state->load != "loaded")
         return check.fail(fmt::format("unit {} can't be loaded ({})", unit, state->load), "systemctl status " + unit);
-    if (unit_is_enabled(*state))
+    if (unit_is_enabled(*state) && !check.request.may_be_enabled)
         check.doubt(fmt::format("unit {} is enabled: systemd starts the unit at boot, outside the cluster's control", unit),
                     how_to_disable_unit(*state));
     for (Finding& problem : unit_problems(manager, *state)) check.found.lacks.push_back(std::move(problem));

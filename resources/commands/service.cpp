@@ -32,6 +32,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
+constexpr Duration warning_review_pace = std::chrono::seconds(3);
 // A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
 
@@ -202,12 +203,19 @@ private:
     // For the errors of take_control() and of systemd's calls on a unit, which already name the unit.
     static DriverOutcome failed_with(std::string const& message) { return {ResourceState::failed, message, true}; }
     static DriverOutcome unknown_with(std::string const& message) { return {ResourceState::unknown, message, true}; }
-    DriverOutcome online(SystemdManager& bus, UnitState const& state) const {
+    DriverOutcome online(SystemdManager& bus, UnitState const& state) {
+        std::string const warnings = warnings_about(bus, state);
+        std::lock_guard const lock(warnings_mutex_);
+        warnings_ = warnings;
+        if (!warnings.empty()) wake();
+        return {ResourceState::online, warnings, true};
+    }
+    std::string warnings_about(SystemdManager& bus, UnitState const& state) const {
         std::string warnings;
         auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
         for (Finding const& problem : unit_problems(bus, state)) add(problem.message + "; " + problem.next);
         if (unit_is_enabled(state)) add(say("the unit is enabled, so systemd tries to start the unit at boot; run on both nodes: " + how_to_disable_unit(state)));
-        return {ResourceState::online, warnings, true};
+        return warnings;
     }
 
     // Also without a permit: what runs here then (started at boot, left by a stop that didn't end it) the guard ends.
@@ -388,7 +396,23 @@ private:
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
         context_.changed(failed(how_it_ended(state) + logged));
     }
+    // Reports that a warning has changed or ended. Returns whether one remains.
+    bool review_warnings(SystemdManager& bus, UnitState const& state, unsigned which) {
+        std::string const current = warnings_about(bus, state);
+        std::scoped_lock const lock(watch_mutex_, warnings_mutex_);
+        if (watched_ != which || current == warnings_) return !warnings_.empty();
+        // The core drops the message of a start when a driver repeats it, and the second report then replaces the repetition.
+        context_.changed({ResourceState::online, warnings_, true});
+        warnings_ = current;
+        context_.changed({ResourceState::online, current, true});
+        return !current.empty();
+    }
+    bool has_warnings() {
+        std::lock_guard const lock(warnings_mutex_);
+        return !warnings_.empty();
+    }
     void run_watch() {
+        Instant review = forever;  // systemd sends no signal for the unit when it is disabled
         std::unique_ptr<SystemdManager> bus;
         while (!stopping_) {
             if (!bus) {
@@ -409,7 +433,10 @@ private:
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which);
-            bus->deadline(forever);
+            if (!state || !state->runs() || which == 0 || !has_warnings()) review = forever;
+            else if (review == forever) review = boot_now() + warning_review_pace;
+            else if (boot_now() >= review) review = review_warnings(*bus, *state, which) ? boot_now() + warning_review_pace : forever;
+            bus->deadline(review == forever ? forever : boot_now() + warning_review_pace);
             if (!state || !bus->wait_for_change(unit_, wake_fd_)) {
                 bus.reset();
                 rest();
@@ -432,6 +459,8 @@ private:
     std::atomic<bool> stray_{false};            // it was started outside the cluster, and the next stop reports that
     std::mutex watch_mutex_;                    // held while a watch begins or is ended by an action
     unsigned watches_ = 0;
+    std::mutex warnings_mutex_;
+    std::string warnings_;  // as last reported
     std::atomic<bool> stopping_{false};
     std::thread watcher_;
 };

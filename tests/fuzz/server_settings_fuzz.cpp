@@ -2,6 +2,7 @@
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/starts/line_formats.hpp"
+#include "clusterd/wire/adopted_server.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "clusterd/wire/machine_facts.hpp"
 #include "resources/common/server_settings.hpp"
@@ -33,5 +34,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     static_cast<void>(machine::from_json<machine::Survey>(text));
     static_cast<void>(clusterd::parse_database_request(text));
     static_cast<void>(clusterd::parse_database_reply(text));
+    static_cast<void>(clusterd::parse_adopted_servers(text));
+    static_cast<void>(clusterd::parse_unit_request(text));
+    static_cast<void>(clusterd::parse_unit_reply(text));
     return 0;
 }

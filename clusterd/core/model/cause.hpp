@@ -65,6 +65,7 @@ enum class Cause : std::uint8_t {
     node_paused,
     updating,
     maintenance,
+    hand_back_waits,
     config_unconfirmed,
     // The service runs, but it is at risk.
     unfinished_procedure,

@@ -83,6 +83,8 @@ public:
         if (!has_returned && !all_are_open()) {
             for (ProcedureStep const& step : procedure_.way_back) take(step);
             mark(JournalPhase::returned);
+            // The way back may have added inverses.
+            for (Found& each : journals_) each.journal = each.machine->perform(ReadJournal{});
         }
         while (undo_newest()) {
         }

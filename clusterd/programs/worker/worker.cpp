@@ -234,7 +234,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       config_reader_(loop, std::move(start.read)),
       revisions_(loop, node_, peer_),
       metrics_(loop, recorder_, {.snapshot = [this] { return report_->metrics_snapshot(); }, .text_ready = [this] { wake_api(); }}),
-      config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_},
+      config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
                       [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }),
       jobs_(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent")),
       duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_) {

@@ -88,6 +88,10 @@ class Database:
         self.ctl("remove", self.group, "--hand-back", "--yes")
         self.point_clients_to(node)
 
+    def nodes_where(self, question, unit=None):
+        """`question` is a command of systemctl, such as is-active."""
+        return [node for node in self.nodes if node.systemctl(question, unit or self.unit, check=False).returncode == 0]
+
     def point_clients_to(self, node):
         with self.writer.paused():
             self.alone_on = node

@@ -34,7 +34,7 @@ def harden_redis(db, add):
         fails(db, add, 5, "the user unsaved is not saved")
     db.query("ACL DELUSER unsaved")
     broken = "/usr/local/bin/broken-redis"
-    for each, code, outcome in ((node, 5, "was not interrupted"), (db.other(node), 1, "runs again")):
+    for each, code, outcome in ((node, 5, "could not start"), (db.other(node), 1, "was not adopted")):
         each.write(broken, '#!/bin/sh\n[ "$1" = --version ] && exec redis-server --version\n', 0o755)
         fails(db, [*add, "--set", "program=" + broken], code, outcome)
     db.shell(node, f"""sed -i -E '/^(user|requirepass|aclfile) /d' {db.config_file}

@@ -46,15 +46,16 @@ std::string removed(std::string const& xml, std::string const& name, Dependents 
 }
 
 TEST(Add, AServiceJoinsTheOnlyGroupAndNothingElseChanges) {
-    EXPECT_EQ(added(cluster(web_group()), {.subject = "nginx"}),
-              cluster(web_group("    <service name=\"nginx\" unit=\"nginx.service\" depends=\"web-ip data\"/>\n")));
+    EXPECT_EQ(
+        added(cluster(web_group()), {.subject = "nginx"}),
+        cluster(web_group("    <service name=\"nginx\" unit=\"nginx.service\" stop-signal=\"TERM\" depends=\"web-ip data\"/>\n")));
 }
 
 TEST(Add, AServiceWithANewAddressGetsItsOwnGroup) {
     EXPECT_EQ(added(cluster(web_group()), {.subject = "nginx", .address = "10.0.0.101", .health_url = "http://10.0.0.101/?a&b"}),
               cluster(web_group() + R"(  <group name="nginx">
     <ip-address name="nginx-ip" address="10.0.0.101/24"/>
-    <service name="nginx-server" unit="nginx.service" depends="nginx-ip">
+    <service name="nginx-server" unit="nginx.service" stop-signal="TERM" depends="nginx-ip">
       <health type="http" url="http://10.0.0.101/?a&amp;b"/>
     </service>
   </group>
@@ -120,10 +121,28 @@ TEST(Add, ARepetitionChangesNothingAndOtherSettingsAreRefused) {
     Addition service{.subject = "nginx", .address = "10.0.0.101"};
     std::string const xml = added(cluster(web_group()), service);
     EXPECT_EQ(added(xml, service), xml);
-    service.attributes = {{"stop-signal", "TERM"}};
+    service.attributes = {{"stop-signal", "INT"}};
     EXPECT_THAT(added(xml, service), HasSubstr("with other settings"));
     EXPECT_THAT(added(xml, {.subject = "other", .name = "alpha"}), HasSubstr("already in use"));
     EXPECT_THAT(added(xml, {.subject = "other", .group = "data"}), HasSubstr("is not a group"));
+}
+
+TEST(Add, AServiceIsCheckedOnItsLowestPortAtItsAddress) {
+    std::string const xml = cluster(web_group());
+    EXPECT_THAT(added(xml, {.subject = "nginx", .listeners = {{"", 443}, {"", 80}}}),
+                HasSubstr(R"(url="http://10.0.0.100/" status="200-599")"));
+    Addition service{.subject = "slapd", .listeners = {{"127.0.0.1", 25}, {"", 389}, {"", 40000}}};
+    EXPECT_THAT(added(xml, service), HasSubstr(R"(type="tcp" address="10.0.0.100" port="389")"));
+    service.depends = "";
+    EXPECT_THAT(added(xml, service), Not(HasSubstr("<health")));
+    EXPECT_THAT(added(xml, {.subject = "a", .port = 0, .listeners = {{"", 80}}}), Not(HasSubstr("<health")));
+    EXPECT_THAT(added(xml, {.subject = "a", .listeners = {{"", 40000}}}), Not(HasSubstr("<health")));
+}
+
+TEST(Add, ARepetitionAcceptsAServiceOfAnEarlierVersion) {
+    std::string const xml = cluster(web_group("<service name='nginx' unit='nginx.service' depends='web-ip data'/>"));
+    EXPECT_EQ(added(xml, {.subject = "nginx", .preferred = "beta", .listeners = {{"", 80}}}), xml);
+    EXPECT_THAT(added(xml, {.subject = "nginx", .port = 80}), HasSubstr("with other settings"));
 }
 
 TEST(Add, UserTextStaysText) {

@@ -100,6 +100,9 @@ REASON(rollback_impossible, "error",
        "A configuration was applied with --confirm and was not confirmed in time. This version of clusterd cannot load the "
        "previous configuration, so the new configuration stays active.",
        "Run 'clusterctl apply' with a valid file, or run 'clusterctl confirm'.")
+REASON(server_handed_back, "resource node", "{resource} has left the cluster, and runs under its own unit on {node}",
+       "The server was running before a configuration added it. That configuration was rolled back.",
+       "Point the clients to that node, or add the server again.")
 
 // Resources that were found on the wrong node.
 REASON(stray_resource_found, "details", "{details}",

@@ -91,10 +91,28 @@ DatabaseReply find_mariadb_server(std::string const& root_password) {
         server.directories.push_back(std::filesystem::path(options[log]).parent_path());
     for (std::string& path : words_between(options["--tmpdir"], ":")) server.directories.push_back(std::move(path));
     examine_running_mariadb(server, root_password);
-    if (program_path("mariadb-backup").empty())
-        server.warnings.emplace_back(
-            "Without mariadb-backup on both nodes, the replica is built from a dump, which is slow and rounds FLOAT values.");
+    if (program_path("mariadb-backup").empty()) server.missing_package = "mariadb-backup";
     return {.servers = {server}, .installed_series = {server.series}};
+}
+
+// Another version would upgrade and restart the server. The transient unit lets dpkg finish, whatever happens to this process.
+DatabaseReply install_mariadb_backup() {
+    if (!program_path("mariadb-backup").empty()) return {};
+    try {
+        std::string const owner = run_database_tool({{"dpkg-query", "--search", "/usr/sbin/mariadbd"}});
+        std::string const version =
+            run_database_tool({{"dpkg-query", "--show", "--showformat=${Version}", owner.substr(0, owner.find(':'))}});
+        run_database_tool({.argv = {"systemd-run", "--quiet", "--wait", "--pipe", "--collect",
+                                    "--setenv=DEBIAN_FRONTEND=noninteractive", "--setenv=NEEDRESTART_SUSPEND=1", "apt-get",
+                                    "install", "--yes", "--no-remove", "--no-install-recommends", "mariadb-backup=" + version},
+                           .timeout = std::chrono::minutes(8)});
+        return {};
+    } catch (std::runtime_error const& error) {
+        return {
+            .notes = {fmt::format("mariadb-backup could not be installed ({}). The replica is therefore built from a dump, which "
+                                  "rounds FLOAT values. Install that package, and then run 'clusterctl copy rebuild'.",
+                                  error.what())}};
+    }
 }
 
 void admit_to_mariadb(DatabaseRequest const& request) {
@@ -112,6 +130,9 @@ void release_mariadb(DatabaseRequest const& request) {
     run_database_tool({{"systemctl", "enable", "--", request.server.unit}});
     auto login = mariadb_root_login(request.server, "");
     if (!login) login = mariadb_login(request.server, "clusterd_replication", mariadb_secret(request.password_file));
+    // An earlier attempt has removed that account.
+    std::string const refusal = try_database_tool(*login).errors;
+    if (refusal.find("ERROR 1045") != std::string::npos || refusal.find("ERROR 1698") != std::string::npos) return;
     ask_mariadb(*login,
                 "SELECT IFNULL(CONCAT('DROP USER ', GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host))), 'DO 0') INTO @removal "
                 "FROM mysql.global_priv WHERE User = 'clusterd_replication'; EXECUTE IMMEDIATE @removal");

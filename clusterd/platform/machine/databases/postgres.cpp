@@ -86,7 +86,7 @@ void stop_postgres(PackagedDatabase const& server) {
 }
 
 void retire_postgres(PackagedDatabase const& server) {
-    set_postgres_start(server, "manual");
+    if (std::filesystem::exists(server.config)) set_postgres_start(server, "manual");
 }
 
 std::string release_postgres(PackagedDatabase const& server) {

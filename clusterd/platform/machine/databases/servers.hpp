@@ -12,6 +12,8 @@ void retire_postgres(PackagedDatabase const& server);
 std::string release_postgres(PackagedDatabase const& server);
 
 DatabaseReply find_mariadb_server(std::string const& root_password);
+// A failure is only a note, because a dump can build the replica too.
+DatabaseReply install_mariadb_backup();
 void admit_to_mariadb(DatabaseRequest const& request);
 void release_mariadb(DatabaseRequest const& request);
 

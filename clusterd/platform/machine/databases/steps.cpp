@@ -40,9 +40,10 @@ DatabaseReply set_database_aside(DatabaseRequest const& request) {
         if (each.running && each.data == data)
             throw std::runtime_error(fmt::format("a server still uses {}. Stop it, and repeat the command", each.data));
     std::error_code error;
+    if (std::filesystem::is_empty(data, error)) return {};
     if (!std::filesystem::is_empty(data / "pg_tblspc", error) && !error) return {};
     if (std::filesystem::is_symlink(data) || std::filesystem::is_symlink(data / "pg_wal")) return {};
-    std::string const aside = fmt::format("{}.before-{:%Y%m%d-%H%M%S}", data.string(), fmt::localtime(std::time(nullptr)));
+    std::string const aside = request.aside.value_or(name_for_old_data(data));
     std::filesystem::rename(data, aside, error);
     if (error) return {};
     create_data_directory(data, request.server.user);
@@ -79,7 +80,41 @@ DatabaseReply release_database(DatabaseRequest const& request) {
     return reply;
 }
 
-DatabaseReply perform_parsed_step(DatabaseRequest const& request) {
+void stop_database(PackagedDatabase const& server) {
+    order_database_units("stop", server);
+    if (server.type == "postgres") stop_postgres(server);
+}
+
+// A boot may have started the server on the new directory, so that directory is kept unless it is empty.
+void put_database_back(PackagedDatabase const& server, std::string const& aside) {
+    if (!std::filesystem::exists(aside)) return;
+    stop_database(server);
+    if (std::filesystem::exists(server.data) && !std::filesystem::is_empty(server.data))
+        std::filesystem::rename(server.data, aside + ".undone");
+    std::filesystem::rename(aside, server.data);
+}
+
+// clusterd may have run an empty server, and left its settings. A server with data may be a replica, which a release would promote.
+void resume_database(DatabaseRequest const& request) {
+    bool const was_empty = request.server.content == DatabaseContent::empty;
+    for (PackagedDatabase const& found : find_database_servers(request).servers) {
+        if (found.unit != request.server.unit || found.running) continue;
+        if (was_empty != (found.content == DatabaseContent::empty))
+            throw std::runtime_error(found.unit + " stays stopped, because its data has changed");
+        if (was_empty)
+            release_database(request);
+        else
+            start_database_unit(found.unit);
+    }
+}
+
+}  // namespace
+
+std::string name_for_old_data(std::string const& data) {
+    return fmt::format("{}.before-{:%Y%m%d-%H%M%S}", data, fmt::localtime(std::time(nullptr)));
+}
+
+DatabaseReply perform_database_request(DatabaseRequest const& request) {
     PackagedDatabase const& server = request.server;
     switch (request.step) {
         case DatabaseStep::inspect:
@@ -88,8 +123,7 @@ DatabaseReply perform_parsed_step(DatabaseRequest const& request) {
             admit_to_mariadb(request);
             break;
         case DatabaseStep::stop:
-            order_database_units("stop", server);
-            if (server.type == "postgres") stop_postgres(server);
+            stop_database(server);
             break;
         case DatabaseStep::set_aside:
             return set_database_aside(request);
@@ -101,19 +135,26 @@ DatabaseReply perform_parsed_step(DatabaseRequest const& request) {
         case DatabaseStep::retire:
             if (server.type == "postgres") retire_postgres(server);
             order_database_units("disable", server);
+            try_database_tool({{"sync", "/etc/systemd/system/multi-user.target.wants"}});
             break;
         case DatabaseStep::release:
             return release_database(request);
+        case DatabaseStep::equip:
+            return install_mariadb_backup();
+        case DatabaseStep::put_back:
+            put_database_back(server, request.aside.value());
+            break;
+        case DatabaseStep::resume:
+            resume_database(request);
+            break;
     }
     return {};
 }
 
-}  // namespace
-
 std::string perform_database_step(std::string const& json) {
     try {
         auto const request = parse_database_request(json);
-        return database_json(request ? perform_parsed_step(*request) : DatabaseReply{.error = request.error()});
+        return database_json(request ? perform_database_request(*request) : DatabaseReply{.error = request.error()});
     } catch (std::exception const& error) {
         return database_json(DatabaseReply{.error = error.what()});
     }

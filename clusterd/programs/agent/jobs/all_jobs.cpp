@@ -23,6 +23,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"procedure", procedures::run_procedure_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});
+    all.push_back({"unit", run_unit_job});
     all.push_back({"reload", run_reload_job});
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"restart-test", run_restart_test_job});

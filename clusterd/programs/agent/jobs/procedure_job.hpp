@@ -4,8 +4,6 @@
 #include <sys/stat.h>
 
 #include "clusterd/adapters/actions/journal_file.hpp"
-#include "clusterd/adapters/actions/units.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 
 namespace clusterd::procedures {
@@ -17,8 +15,6 @@ inline std::string perform_for_daemon(ProcedureJobOrder const& order) {
     performer.offer<LoadJournal>([&](auto const&) { return files.load(cluster_journal); });
     performer.offer<StoreJournal>([&](auto const& action) { files.store(cluster_journal, action.text); });
     performer.offer<FindProcedures>([&](auto const&) { return find_procedures(directory, order.socket); });
-    // A daemon that a test or the demo has started must leave the machine's own units alone.
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") != std::string::npos) offer_unit_actions(performer);
     return performer.perform({order.action, cluster_journal});
 }
 

@@ -256,10 +256,19 @@ private:
         run_tool(argv);
     }
 
+    // The link does not survive a boot.
+    std::optional<std::string> disk_to_free() const {
+        try {
+            return std::filesystem::exists(link_) ? link_.string() : find_disk(*stored_);
+        } catch (std::runtime_error const&) {
+            return std::nullopt;
+        }
+    }
+
     void remove() const {
         if (!is_stored()) return;
         if (state().there) run_with_retries({"drbdsetup", "down", name_});
-        if (std::filesystem::exists(link_)) overwrite_disk(link_, request_.overwrite);
+        if (auto const disk = disk_to_free()) overwrite_disk(*disk, request_.overwrite);
         std::filesystem::remove(link_);
         std::filesystem::remove(drbd_path_);
         std::filesystem::remove(record_path_);

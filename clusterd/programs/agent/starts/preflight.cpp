@@ -45,7 +45,8 @@ public:
     }
 
 private:
-    std::vector<Finding> lacks_here(ResourceSpec resource, InspectionRequest const& request) {
+    std::vector<Finding> lacks_here(ResourceSpec resource, InspectionRequest request) {
+        request.may_be_enabled = request_.disables_units.value_or(false);
         choose_values_of_node(resource, node_);
         DriverContext const context{.guard = guard_, .events = events_, .changed = {}};
         return inspect_resource(resource, request, &context).lacks;

@@ -14,7 +14,9 @@ struct ApplyChoices {
     std::string confirm;
     std::optional<std::uint64_t> revision;
 };
+// It gets the function that gives the command to the cluster, after all checks and questions. Both return an exit code.
+using AroundApply = std::function<int(std::function<int()> const& give)>;
 // Applies `file`, which was made from the text `original`. It is refused unless `original` is still the active configuration.
-int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices);
+int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices, AroundApply const& around = {});
 
 }  // namespace clusterd::tool

@@ -47,7 +47,7 @@ std::vector<RunningResource> running_among(Status const& status, std::set<std::s
 
 // The daemon would record a refused request as an event.
 bool may_ask_for_preflight(Options const& options) {
-    struct stat socket{};
+    struct stat socket {};
     return stat(options.socket.c_str(), &socket) == 0 && (geteuid() == 0 || socket.st_uid == geteuid());
 }
 
@@ -84,6 +84,7 @@ Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, Co
     std::set<std::string> names = resources_with_new_needs(change, active.spec, proposed.spec);
     if (names.empty() || !change.fixed.empty()) return {};
     PreflightRequest request{.proposed = proposed.xml, .resources = {names.begin(), names.end()}, .active = active.xml};
+    request.disables_units = proposed.disables_units;
     names.insert(change.dropped.begin(), change.dropped.end());
     auto const answer = request_preflight(options, std::move(request), names);
     Preflight preflight;

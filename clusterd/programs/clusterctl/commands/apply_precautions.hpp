@@ -10,6 +10,7 @@ namespace clusterd::tool {
 struct ConfigVersion {
     std::string const& xml;
     Spec const& spec;
+    bool disables_units = false;  // The command that proposes it disables the new resources' units.
 };
 
 // A node that cannot be asked has an `error`. There are no nodes if the change starts nothing.

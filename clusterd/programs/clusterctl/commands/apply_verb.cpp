@@ -66,6 +66,7 @@ struct How {
     bool init_quorum = false;  // a new quorum disk or witness is initialised for this cluster
     std::string force = {};    // its path once more, if it may be overwritten
     std::optional<Hash> edited_from = {};  // The configuration that has to be active now.
+    AroundApply around = {};
 };
 
 CheckedFile kept_revision(Options const& options, std::uint64_t number) {
@@ -118,7 +119,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
-    bool const risky = show_preflight(options, ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec}));
+    bool const risky = show_preflight(options, ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec, file.disables_units}));
     if (asks && !agreed(risky)) throw Stop{exit_failed, "not applied; nothing was changed"};
     if (asks) share_secrets();
     if (disk) disk->prepare(file.xml.size());
@@ -127,6 +128,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     command.config = unread_config(std::move(file.xml));
     command.base = base;
     command.confirm_ms = to_ms(how.confirm);
+    if (how.around) return how.around([&] { return give_or_stop(options, command); });
     if (!disk) return give_or_stop(options, std::move(command));
     try {
         int const code = give_or_stop(options, std::move(command));
@@ -221,8 +223,9 @@ Duration confirm_time(std::string const& text) {
 
 }  // namespace
 
-int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices) {
+int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices, AroundApply const& around) {
     How how;
+    how.around = around;
     how.yes = choices.yes;
     how.confirm = confirm_time(choices.confirm);
     how.only_over = choices.revision;

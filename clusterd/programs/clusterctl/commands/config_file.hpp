@@ -11,6 +11,7 @@ struct CheckedFile : Configuration {
     std::string xml;
     std::size_t warnings = 0;
     std::string problems;  // the warnings, as JSON
+    bool disables_units = false;  // the command disables the new resources' units, so an enabled one is no problem
 };
 // Whether this machine's units, files and agents are checked too. That runs the agents.
 enum class MachineChecks : std::uint8_t { included, skipped };

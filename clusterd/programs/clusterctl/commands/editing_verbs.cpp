@@ -2,13 +2,14 @@
 
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
-#include "clusterd/programs/clusterctl/compare/service_files.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
+#include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
@@ -33,6 +34,7 @@ struct EditRequest {
     std::map<std::string, std::string> options;  // The options that have the name of an attribute.
     std::vector<std::string> settings;           // NAME=VALUE
     std::string depends;
+    std::string port;
     bool read_only = false;
     bool no_files = false;
     std::string primary, root_password_file;
@@ -79,11 +81,12 @@ void print_edit(editing::Edit const& edit) {
     std::fflush(stdout);
 }
 
-int show_dry_run(Options const& options, std::string const& original, Configuration const& active, CheckedFile const& file) {
-    Preflight const preflight = ask_both_nodes(options, {original, active.spec}, {file.xml, file.spec});
+int show_dry_run(Options const& options, std::string const& original, Configuration const& active, CheckedFile const& file,
+                 std::string const& json_members) {
+    Preflight const preflight = ask_both_nodes(options, {original, active.spec}, {file.xml, file.spec, file.disables_units});
     if (options.json) {
         std::string const changes = with_preflight(change_json(active, file), preflight);
-        std::printf("{\"xml\":%s,%s\n", json_text(file.xml).c_str(), changes.substr(1).c_str());
+        std::printf("{\"xml\":%s,%s%s\n", json_text(file.xml).c_str(), json_members.c_str(), changes.substr(1).c_str());
     } else {
         std::printf("Changes that this command would make to cluster %s:\n\n%s", active.spec.cluster.c_str(),
                     change_text(active, file, stdout_paint()).c_str());
@@ -95,7 +98,7 @@ int show_dry_run(Options const& options, std::string const& original, Configurat
 using EditFunction = std::function<Result<editing::Edit>(std::string const& xml, Spec const& spec)>;
 
 int edit_configuration(Options const& options, EditRequest const& request, EditFunction const& change,
-                       ServiceFiles const* files = nullptr) {
+                       AdditionCommand* adding = nullptr) {
     std::string const original = Daemon(options.socket).get("/v1/config");
     ParseResult active = parse_config(original, "the active configuration", Standing::counts);
     if (!active.spec)
@@ -112,12 +115,17 @@ int edit_configuration(Options const& options, EditRequest const& request, EditF
     }
     if (!options.json) print_edit(*edit);
     for (std::string const& note : edit->notes) std::fprintf(stderr, "clusterctl: note: %s\n", printable(note).c_str());
-    CheckedFile file = checked_text(edit->xml, "the new configuration");
-    if (request.dry_run) return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file);
-    if (files != nullptr) files->before_apply();
-    int const code = apply_edit(options, original, std::move(file), request.choices);
-    if (files != nullptr) files->after_apply();
-    return code;
+    // All that this machine's checks could say about a new service is that its unit is enabled.
+    bool const disables_unit = adding != nullptr && adding->disables_unit();
+    CheckedFile file =
+        checked_text(edit->xml, "the new configuration", disables_unit ? MachineChecks::skipped : MachineChecks::included);
+    file.disables_units = disables_unit;
+    if (request.dry_run) {
+        std::string const steps = adding != nullptr ? "\"steps\":" + steps_json(adding->procedure(file.spec)) + "," : "";
+        return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file, steps);
+    }
+    if (adding != nullptr) return adding->apply(original, std::move(file));
+    return apply_edit(options, original, std::move(file), request.choices);
 }
 
 // Takes the data directory and the port from the configuration of this machine's Redis, unless the command gives them.
@@ -146,6 +154,11 @@ int add_resource(Options const& options, EditRequest const& request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
         if (!value.empty()) addition.attributes.emplace_back(name, value);
+    if (!request.port.empty()) {
+        auto const port = setup::parse_service_port(request.port);
+        if (!port) throw Stop{exit_usage, "--port needs a number from 1 to 65535, or 'none'"};
+        addition.port = *port;
+    }
     if (request.read_only) addition.attributes.emplace_back("read-only", "yes");
     for (std::string const& setting : request.settings) {
         std::size_t const equals = setting.find('=');
@@ -167,11 +180,14 @@ int add_resource(Options const& options, EditRequest const& request) {
                    "clusterctl: note: a service's data is not replicated. Unless it is on a shared or mirrored disk, use "
                    "'clusterctl add database {}'.\n",
                    type);
-    ServiceFiles files(options, request.choices);
+    if (addition.kind == Addition::Kind::address)
+        return edit_configuration(options, request,
+                                  [&](std::string const& xml, Spec const& spec) { return with_addition(xml, spec, addition); });
+    AdditionCommand adding(options, request.choices, request.dry_run);
     auto const change = [&](std::string const& xml, Spec const& spec) {
-        return files.edit(xml, spec, addition, !request.no_files);
+        return adding.edit(xml, spec, addition, !request.no_files);
     };
-    return edit_configuration(options, request, change, &files);
+    return edit_configuration(options, request, change, &adding);
 }
 
 int remove_name(Options const& options, EditRequest const& request) {
@@ -253,8 +269,14 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
 
     Syntax const service = command("service", Addition::Kind::service, "Add a systemd unit");
     service.add_option("UNIT", subject, "The unit, such as nginx").required();
-    service.add_option("--health-url", request->addition.health_url, "Check the service's health by requesting this URL")
-        .type_name("URL");
+    auto const url =
+        service.add_option("--health-url", request->addition.health_url, "Check the service's health by requesting this URL")
+            .type_name("URL");
+    service
+        .add_option("--port", request->port,
+                    "The TCP port for the health check, or 'none' (default: the running service's lowest port)")
+        .type_name("PORT")
+        .excludes(url);
 
     Syntax const address = command("address", Addition::Kind::address, "Add a virtual IP address");
     address.add_option("ADDRESS", subject, "The address, such as 10.0.0.100 or 10.0.0.100/24").required();

@@ -1,17 +1,12 @@
 #include "clusterd/programs/clusterctl/compare/service_files.hpp"
 
-#include "clusterd/core/model/text.hpp"
-#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/survey.hpp"
-#include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
-#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/file_sets.hpp"
 #include "config/known_servers.hpp"
-#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -31,18 +26,6 @@ machine::ProposalOrder proposal_order_for(editing::Addition const& addition) {
     return {};
 }
 
-// Returns why it failed, or an empty text.
-std::string push_first_copy(Options const& options, FilesSpec const& files, std::string const& source, std::string const& target) {
-    auto const result = os::run_child({.argv = {setup::own_program(), "--json", "--socket", options.socket, "files", "push",
-                                                files.name, "--from", source, "--yes"}},
-                                      {.timeout = options.timeout, .errors = os::ErrorOutput::separate});
-    if (!result) return result.error();
-    if (!result->success())
-        return std::string(trim_end(setup::clusterctl_failure(result->errors, "the copy failed").message, ". "));
-    if (!options.json) fmt::print("Copied {} to {}.\n", printable(files.path), target);
-    return {};
-}
-
 }  // namespace
 
 void ServiceFiles::propose(Spec const& spec, machine::ProposalOrder order) {
@@ -50,13 +33,10 @@ void ServiceFiles::propose(Spec const& spec, machine::ProposalOrder order) {
         return copy_.notes.push_back("No <files> element is proposed, because that needs root on a node.");
     Daemon daemon(options_.socket);
     order.mounts = machine::mount_points(spec);
-    Reply const own = try_duty(daemon, "compare/propose", to_json(order));
+    Reply const own = try_duty(daemon, "compare/propose", to_json(order), source_);
     auto const source = machine::from_json<machine::Proposal>(own.body);
     if (own.status == 404) return;
     if (!source) return copy_.notes.push_back("No <files> element is proposed: " + failure_of(own).message);
-    NodeIndex const self = setup::value_or_stop(parse_status(daemon.get("/v1/status"))).self;
-    source_ = spec.nodes[at(self)].name;
-    target_ = spec.nodes[at(other(self))].name;
     order.sets = source->sets;
     Reply const peer = try_duty(daemon, "compare/propose", to_json(order), target_);
     auto const target = machine::from_json<machine::Proposal>(peer.body);
@@ -103,31 +83,19 @@ void ServiceFiles::before_apply() const {
     for (std::string const& node : lacking_include_) ask_duty(daemon, "compare/include-shares", "{}", node);
 }
 
-void ServiceFiles::after_apply() const {
-    if (copy_.sets.empty()) return;
-    Daemon daemon(options_.socket);
-    Status const status = setup::value_or_stop(parse_status(daemon.get("/v1/status")));
-    ParseResult const active = parse_config(daemon.get("/v1/config"), "the active configuration", Standing::counts);
+std::vector<procedures::FirstPush> ServiceFiles::pushes(Spec const& proposed) const {
     // A rollback of the configuration would not bring replaced files back.
     bool const agreed = (choices_.yes || ::isatty(STDIN_FILENO) == 1) && choices_.confirm.empty();
-    std::vector<FileSet> sets = active.spec ? file_sets(*active.spec) : std::vector<FileSet>();
-    std::ranges::reverse(sets);  // Certificates arrive before the configuration that names them.
-    for (FileSet const& set : sets) {
+    std::vector<procedures::FirstPush> all;
+    for (FileSet const& set : file_sets(proposed)) {
         if (std::ranges::count(copy_.sets, set.files.path, &FilesSpec::path) == 0) continue;
         auto const in_set = [&](std::string const& path) { return covers(set.files, path); };
-        auto const group = std::ranges::find(status.groups, set.group, &GroupStatus::name);
-        bool const runs_here = group != status.groups.end() && group->owner == status.self && group->state == GroupState::online;
         bool const overwrites = std::ranges::any_of(copy_.replaced, in_set) || std::ranges::any_of(copy_.removed, in_set);
-        if (!overwrites && std::ranges::none_of(copy_.added, in_set)) continue;
-        std::string obstacle = runs_here ? "that needs --yes without --confirm" : "the group is not online on " + source_;
-        if (runs_here && (agreed || !overwrites)) obstacle = push_first_copy(options_, set.files, source_, target_);
-        if (obstacle.empty()) continue;
-        std::fflush(stdout);
-        fmt::print(stderr,
-                   "clusterctl: warning: {0} was not copied to {1}: {2}. See 'clusterctl files diff {3}', and then run 'clusterctl "
-                   "files push {3} --from NODE'.\n",
-                   printable(set.files.path), target_, printable(obstacle), set.files.name);
+        if (overwrites || std::ranges::any_of(copy_.added, in_set))
+            all.push_back({set.files.name, set.files.path, agreed || !overwrites});
     }
+    std::ranges::reverse(all);  // Certificates arrive before the configuration that names them.
+    return all;
 }
 
 }  // namespace clusterd::tool

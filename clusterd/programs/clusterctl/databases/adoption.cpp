@@ -1,6 +1,10 @@
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/additions/configuration_steps.hpp"
+#include "clusterd/operations/procedures/additions/first_primary.hpp"
+#include "clusterd/operations/procedures/additions/unfinished.hpp"
+#include "clusterd/platform/machine/databases/steps.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
@@ -8,7 +12,6 @@
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/databases/database_files.hpp"
-#include "clusterd/programs/clusterctl/databases/first_primary.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
@@ -50,169 +53,159 @@ void require_complete_description(AdoptionWish const& wish) {
                     wish.type)};
 }
 
-// The resource exists, but no copy has been chosen.
-void resume_adoption(DatabasePair const& pair, AdoptionPlan const& plan, ResourceSpec const& resource, AdoptionWish const& wish) {
-    pair.confirm(
-        {fmt::format("Restart the server on {} as the primary of the existing resource {}.", plan.primary, resource.name)});
-    if (plan.server.root_is_denied)
-        pair.perform(plan.primary, {DatabaseStep::admit, plan.server, wish.root_password, resource.attributes.at("password-file")});
-    make_first_primary(pair, plan, resource.name);
+void require_startable(Options const& options, CheckedFile const& active, CheckedFile const& proposed, std::string const& name,
+                       std::string const& where) {
+    for (PreflightOfNode const& node : ask_both_nodes(options, {active.xml, active.spec}, {proposed.xml, proposed.spec}).nodes)
+        for (Finding const& problem : node.problems)
+            if (node.node == where && problem.resource == name)
+                throw Stop{exit_refused, fmt::format("{} could not start {}: {}{}", where, name, problem.message,
+                                                     problem.next.empty() ? "" : "; " + problem.next)};
 }
 
-class DatabaseAdoption {
+class AdoptionCommand {
 public:
-    DatabaseAdoption(DatabasePair const& pair, AdoptionOrder order, AdoptionPlan plan)
-        : pair_(pair),
-          order_(std::move(order)),
-          plan_(std::move(plan)),
-          active_(pair.configuration()),
-          original_(without_staged_files(active_)) {}
+    AdoptionCommand(Options const& options, AdoptionOrder& order)
+        : options_(options), order_(order), pair_(options, order.choices.yes) {}
 
-    // Returns the resource, or nothing after a dry run.
-    std::optional<ResourceSpec> add() {
-        if (order_.with_files) copy_ = plan_database_files(pair_, plan_, original_.spec);
-        order_.addition = completed_addition(order_.addition, plan_, copy_);
-        editing::Edit const edit =
-            setup::value_or_stop(editing::with_addition(original_.xml, original_.spec, order_.addition), exit_refused);
-        CheckedFile const proposed = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
-        std::optional<ResourceSpec> resource = resource_of_server(proposed.spec, plan_.server);
-        if (!resource) throw Stop{exit_refused, "a resource with another port already has this server. Use 'clusterctl edit'"};
-        if (!order_.is_confirmed) present(edit, proposed);
-        if (order_.dry_run) return std::nullopt;
-        catch_interrupts();
-        try {
-            prepare(proposed, *resource);
-            require_startable(proposed, resource->name, plan_.replica);
-            pair_.activate(active_.xml, proposed.xml);
-            make_first_primary(pair_, plan_, resource->name);
-        } catch (Stop& stop) {
-            interrupted = false;
-            stop.result.clear();
-            stop.message = fmt::format("{}.\n{}", trim_end(stop.message, ". "), undo(*resource, proposed.xml));
-            throw;
+    std::optional<int> run() {
+        pair_.require_revision(order_.choices.revision);
+        std::array const nodes{pair_.nodes[0]->name, pair_.nodes[1]->name};
+        if (!manages_packaged_servers(pair_, nodes[0])) return std::nullopt;
+        if (!manages_packaged_servers(pair_, nodes[1])) {
+            pair_.dialog.say(nodes[1] + " is down or has an older clusterd, so no running server can be adopted.", "Note: ");
+            return std::nullopt;
         }
-        return resource;
+        AdoptionWish& wish = order_.wish;
+        wish.attributes = {order_.addition.attributes.begin(), order_.addition.attributes.end()};
+        if (auto const ended = settle_addition(pair_, order_.dry_run); ended && ended->kind == "add database") {
+            auto const adoption = procedures::unpack<procedures::DatabaseAdoption>(ended->plan);
+            bool const is_same = adoption.adopted.server.type == wish.type && is_wanted_server(adoption.adopted.server, wish);
+            if (is_same && is_configured(pair_, adoption.resource)) return finish(adoption, await_first_primary(pair_, adoption));
+        }
+        auto const ask = [this](std::string const& node, DatabaseRequest const& request) {
+            return pair_.node(node).perform(procedures::InspectDatabases{request.server.type, request.root_password});
+        };
+        std::optional<AdoptionPlan> const plan = survey_databases(wish, nodes, ask);
+        if (!plan) {
+            require_complete_description(wish);
+            return std::nullopt;
+        }
+        Status const status = pair_.nodes[0]->status();
+        CheckedFile const active = parsed_configuration(pair_.nodes[0]->configuration());
+        std::optional<ResourceSpec> const resource = resource_of_server(active.spec, plan->server);
+        if (resource && (order_.dry_run || status.replicated.at(resource->name).last_primary)) {
+            accept_adopted(plan->server);
+            return std::nullopt;
+        }
+        require_adoptable(*plan, wish, ask, pair_.dialog);
+        if (!resource) return add(*plan, active, status.origin.revision);
+        procedures::DatabaseAdoption const adoption = adoption_of(*plan, *resource, active.spec);
+        procedures::Procedure const procedure = adoption_procedure(adoption, {.root_password = wish.root_password});
+        pair_.dialog.print("The resource " + resource->name + " exists. The remaining steps are:\n");
+        pair_.list(changes_of(procedure));
+        pair_.confirm();
+        return perform(adoption, procedure);
     }
 
 private:
-    void present(editing::Edit const& edit, CheckedFile const& proposed) const {
+    // A command without a journal, as that of version 0.3.0, may have ended before it disabled the units.
+    void accept_adopted(PackagedDatabase const& server) {
+        order_.addition.subject = server.type;
+        if (!order_.wish.attributes.contains("port")) order_.addition.attributes.emplace_back("port", server.port);
+        if (order_.dry_run) return;
+        for (auto const& node : pair_.nodes)
+            if (auto const failure = pair_.attempt([&] { node->perform(procedures::RetireDatabase{server}); }))
+                pair_.warn(failure->message);
+    }
+
+    procedures::DatabaseAdoption adoption_of(AdoptionPlan const& plan, ResourceSpec const& resource, Spec const& spec) const {
+        return {.primary = plan.primary,
+                .replica = plan.replica,
+                .resource = resource.name,
+                .adopted = release_of(plan.server, resource, spec, plan.primary),
+                .timeout = options_.timeout};
+    }
+
+    int add(AdoptionPlan const& plan, CheckedFile const& active, std::uint64_t revision) {
+        CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
+        machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
+        editing::Edit const edit = procedures::value_or_stop(
+            editing::with_addition(original.xml, original.spec, completed_addition(order_.addition, plan, copy)), exit_refused);
+        CheckedFile const proposed = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
+        std::optional<ResourceSpec> const resource = resource_of_server(proposed.spec, plan.server);
+        if (!resource) throw Stop{exit_refused, "a resource with another port already has this server. Use 'clusterctl edit'"};
+
+        procedures::DatabaseAdoption adoption = adoption_of(plan, *resource, proposed.spec);
+        adoption.revision = revision;
+        adoption.proposed = procedures::configuration_digest(proposed.xml);
+        adoption.copies_files = !copy.replaced.empty() || !copy.added.empty() || !copy.removed.empty();
+        procedures::AdoptionMeans means = means_of(plan, copy, machine::name_for_old_data(plan.server.data));
+        means.root_password = order_.wish.root_password;
+        means.active = active.xml;
+        means.proposed = proposed.xml;
+        if (adoption.copies_files) {
+            CheckedFile const staged = with_staged_files(original, proposed.spec, plan.primary);
+            means.staged = staged.xml;
+            means.staged_sets = std::ranges::find(staged.spec.groups, procedures::staging_group, &GroupSpec::name)->files;
+        }
+        means.require_startable = [&](std::string const& node) {
+            if (!order_.wish.attributes.contains("password-file")) create_database_secret(adoption.adopted.password_file);
+            share_credentials(pair_.options, credential_files(proposed.spec, proposed.telling),
+                              credential_files(active.spec, active.telling));
+            require_startable(pair_.options, active, proposed, resource->name, node);
+        };
+        procedures::Procedure const procedure = adoption_procedure(adoption, means);
+        if (!order_.is_confirmed) present(edit, copy, plan.server, procedure);
+        if (!order_.dry_run) return perform(adoption, procedure);
+        return pair_.finish_dry_run(procedure, fmt::format("{{\"xml\":{},{}", json_text(proposed.xml),
+                                                           with_preflight(change_json(active, proposed), {}).substr(1)));
+    }
+
+    void present(editing::Edit const& edit, machine::FirstCopy const& copy, PackagedDatabase const& server,
+                 procedures::Procedure const& procedure) const {
         setup::Dialog const& dialog = pair_.dialog;
         dialog.print("New lines in the configuration:\n\n");
         for (std::string const& line : edit.added)
             dialog.print(fmt::format("  {}{}\n", line.starts_with('\t') ? "  " : "", trim(line)));
         dialog.print("\n");
-        for (auto const* const notes : {&edit.notes, &copy_.notes})
+        for (auto const* const notes : {&edit.notes, &copy.notes})
             for (std::string const& note : *notes) dialog.say(note, "Note: ");
-        for (std::string const& warning : plan_.server.warnings) dialog.say(warning, "Warning: ", Tone::warn);
-        std::vector<std::string> const steps = describe_adoption(plan_, copy_);
-        if (!order_.dry_run) return pair_.confirm(steps);
-        pair_.list(steps);
-        dialog.say("This was a dry run. Nothing was changed.");
-        if (pair_.options.json)
-            fmt::print("{{\"xml\":{},{}\n", json_text(proposed.xml), with_preflight(change_json(active_, proposed), {}).substr(1));
+        for (std::string const& warning : server.warnings) dialog.say(warning, "Warning: ", Tone::warn);
+        dialog.print("The steps are:\n");
+        pair_.list(changes_of(procedure));
+        if (!order_.dry_run) pair_.confirm();
     }
 
-    void require_startable(CheckedFile const& proposed, std::string const& name, std::string const& where) const {
-        Preflight const preflight = ask_both_nodes(pair_.options, {active_.xml, active_.spec}, {proposed.xml, proposed.spec});
-        for (PreflightOfNode const& node : preflight.nodes) {
-            auto const problem = std::ranges::find(node.problems, name, &Finding::resource);
-            if (node.node != where || problem == node.problems.end()) continue;
-            throw Stop{exit_refused, fmt::format("{} could not start {}: {}{}", node.node, name, problem->message,
-                                                 problem->next.empty() ? "" : "; " + problem->next)};
-        }
+    int perform(procedures::DatabaseAdoption const& adoption, procedures::Procedure const& procedure) {
+        run_procedure(pair_, procedure);
+        pair_.unlock();
+        if (await_first_primary(pair_, adoption) != adoption.primary)
+            throw Stop{exit_failed, "the cluster has chosen the copy on " + adoption.replica + " instead. See 'clusterctl status'"};
+        return finish(adoption, adoption.primary);
     }
 
-    void prepare(CheckedFile const& proposed, ResourceSpec const& resource) {
-        std::string const password_file = Attributes(resource.attributes).text("password-file");
-        if (!order_.wish.attributes.contains("password-file")) create_database_secret(password_file);
-        share_credentials(pair_.options, credential_files(proposed.spec, proposed.telling),
-                          credential_files(active_.spec, active_.telling));
-        require_startable(proposed, resource.name, plan_.primary);
-        if (plan_.server.root_is_denied)
-            pair_.perform(plan_.primary, {DatabaseStep::admit, plan_.server, order_.wish.root_password, password_file});
-        pair_.dialog.say("Preparing " + plan_.replica);
-        touched_replica_ = true;
-        if (plan_.displaced) pair_.perform(plan_.replica, {DatabaseStep::stop, *plan_.displaced});
-        if (plan_.sets_data_aside()) pair_.perform(plan_.replica, {DatabaseStep::set_aside, *plan_.displaced});
-        pair_.perform(plan_.replica, {DatabaseStep::make_room, plan_.server});
-        if (copy_.replaced.empty() && copy_.added.empty() && copy_.removed.empty()) return;
-        CheckedFile staged = with_staged_files(original_, proposed.spec, plan_.primary);
-        std::string const base = std::exchange(active_, std::move(staged)).xml;
-        pair_.activate(base, active_.xml);
-        push_staged_files(pair_, active_.spec, plan_);
+    int finish(procedures::DatabaseAdoption const& adoption, std::string const& primary) {
+        pair_.unlock();
+        if (!options_.no_wait) await_first_replica(pair_, adoption);
+        if (options_.silent) return exit_done;
+        std::string const& address = order_.addition.address;
+        return pair_.finish(fmt::format(
+            "{} has its primary on {}, and the replica on {} is {}.{}", adoption.resource, primary,
+            primary == adoption.primary ? adoption.replica : adoption.primary, options_.no_wait ? "being built" : "current",
+            address.empty() ? "" : " Point the clients to " + address.substr(0, address.find('/')) + "."));
     }
 
-    // Returns sentences about the state in which the database is left.
-    std::string undo(ResourceSpec const& resource, std::string const& proposed) const {
-        try {
-            Status const status = pair_.status();
-            NodeIndex const node = find_node(original_.spec, plan_.primary).value();
-            auto const found = status.replicated.find(resource.name);
-            bool const chosen = found != status.replicated.end() && found->second.last_primary;
-            std::string const active = pair_.configuration().xml;
-            if (chosen &&
-                (found->second.last_primary != node || !found->second.copies[at(node)].state.cannot_start || active != proposed))
-                return "The database belongs to the cluster. 'clusterctl status' shows its state.";
-            if (active != original_.xml && (active == proposed || active == active_.xml)) pair_.activate(active, original_.xml);
-            if (chosen) pair_.perform(plan_.primary, pair_.release_request(node, plan_.server, resource));
-            return fmt::format("The database was not adopted, and {} on {} {}.{}", plan_.server.unit, plan_.primary,
-                               chosen ? "runs again" : "was not interrupted",
-                               touched_replica_ ? " The server on " + plan_.replica + " is stopped." : "");
-        } catch (Stop const& stop) {
-            return "The adoption could not be undone: " + stop.message;
-        }
-    }
-
-    DatabasePair const& pair_;
-    AdoptionOrder order_;
-    AdoptionPlan const plan_;
-    CheckedFile active_;
-    CheckedFile const original_;
-    machine::FirstCopy copy_;
-    bool touched_replica_ = false;
+    Options const& options_;
+    AdoptionOrder& order_;
+    DaemonPair pair_;
 };
 
 }  // namespace
 
 std::optional<int> adopt_database(Options const& options, AdoptionOrder& order) {
-    // A rollback after --confirm would leave the adopted server stopped.
+    // A rollback could not take back the steps that prepare the other node.
     if (order.wish.type.empty() || !is_root_on_a_node(options) || !order.choices.confirm.empty()) return std::nullopt;
-    DatabasePair const pair(options, order.choices);
-    if (!pair.manages_packaged_servers("")) return std::nullopt;
-    Status const status = pair.status();
-    std::array const nodes{status.nodes[at(status.self)].name, status.nodes[at(other(status.self))].name};
-    if (!pair.manages_packaged_servers(nodes[1])) {
-        pair.dialog.say(nodes[1] + " is down or has an older clusterd, so no running server can be adopted.", "Note: ");
-        return std::nullopt;
-    }
-    order.wish.attributes = {order.addition.attributes.begin(), order.addition.attributes.end()};
-    auto const ask = [&pair](std::string const& node, DatabaseRequest const& request) { return pair.perform(node, request); };
-    std::optional<AdoptionPlan> const plan = survey_databases(order.wish, nodes, ask);
-    if (!plan) {
-        require_complete_description(order.wish);
-        return std::nullopt;
-    }
-    std::optional<ResourceSpec> resource = resource_of_server(pair.configuration().spec, plan->server);
-    if (resource && (order.dry_run || status.replicated.at(resource->name).last_primary)) {
-        order.addition.subject = resource->type;
-        if (!order.wish.attributes.contains("port")) order.addition.attributes.emplace_back("port", plan->server.port);
-        return std::nullopt;
-    }
-    require_adoptable(*plan, order.wish, ask, pair.dialog);
-    if (resource) {
-        resume_adoption(pair, *plan, *resource, order.wish);
-    } else {
-        resource = DatabaseAdoption(pair, order, *plan).add();
-    }
-    if (!resource) return exit_done;
-    // The units are blocked only while the resource exists. Without it, each node would boot with a server of its own.
-    for (std::string const& node : nodes) pair.perform(node, {DatabaseStep::retire, plan->server});
-    if (!options.no_wait) await_first_replica(pair, resource->name);
-    if (options.silent) return exit_done;
-    std::string const& address = order.addition.address;
-    return pair.finish(fmt::format("{} has its primary on {}, and the replica on {} is {}.{}", resource->name, plan->primary,
-                                   plan->replica, options.no_wait ? "being built" : "current",
-                                   address.empty() ? "" : " Point the clients to " + address.substr(0, address.find('/')) + "."));
+    return AdoptionCommand(options, order).run();
 }
 
 }  // namespace clusterd::tool

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 
+#include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 
 #include <fmt/format.h>
@@ -16,12 +17,6 @@ struct AdoptionCandidate {
 
     std::pair<DatabaseContent, bool> rank() const { return {server->content, server->running}; }
 };
-
-std::string database_title(PackagedDatabase const& server) {
-    if (server.type == "postgres") return "PostgreSQL " + server.series;
-    if (server.type == "mariadb") return "MariaDB " + server.series;
-    return (server.user == "valkey" ? "Valkey " : "Redis ") + server.series;
-}
 
 std::string database_packages(PackagedDatabase const& server) {
     if (server.type == "postgres") return "postgresql-" + server.series;
@@ -47,8 +42,8 @@ std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish,
             plan.primary, plan.replica);
     if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
     if (std::ranges::count(on_replica.installed_series, server.series) == 0)
-        return fmt::format("{} does not have {}. Install that version there: apt install {}", plan.replica, database_title(server),
-                           database_packages(server));
+        return fmt::format("{} does not have {}. Install that version there: apt install {}", plan.replica,
+                           procedures::database_title(server), database_packages(server));
     for (PackagedDatabase const& other : on_replica.servers)
         if (other.running && other.port == server.port && other.unit != server.unit)
             return fmt::format("{} uses port {} on {}. Stop and disable it, or give it another port", other.unit, other.port,
@@ -143,22 +138,28 @@ machine::ProposalOrder files_order_for(PackagedDatabase const& server) {
     return {server.type, server.type == "redis" ? server.config : server.cluster};
 }
 
-std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy) {
-    PackagedDatabase const& server = plan.server;
-    std::vector<std::string> steps;
-    if (plan.displaced && plan.displaced->running)
-        steps.push_back(fmt::format("Stop {} on {}{}.", server.unit, plan.replica,
-                                    plan.displaced->content == DatabaseContent::empty ? ", which has no data" : ""));
-    if (plan.sets_data_aside()) steps.push_back(fmt::format("Set the contents of {} on {} aside.", server.data, plan.replica));
+procedures::ReleaseDatabase release_of(PackagedDatabase const& server, ResourceSpec const& resource, Spec const& spec,
+                                       std::string const& node) {
+    procedures::ReleaseDatabase release{server, Attributes(resource.attributes).text("password-file")};
+    for (NodeSpec const& each : spec.nodes)
+        for (LinkSpec const& link : each.links)
+            (each.name == node ? release.own_addresses : release.peer_addresses).push_back(link.address);
+    return release;
+}
+
+procedures::AdoptionMeans means_of(AdoptionPlan const& plan, machine::FirstCopy const& copy, std::string const& aside) {
+    procedures::AdoptionMeans means{.displaced = plan.displaced, .aside = plan.sets_data_aside() ? aside : ""};
     if (!copy.sets.empty())
-        steps.push_back(fmt::format("Keep the server's configuration equal on both nodes. {}",
-                                    fmt::join(describe_first_copy(copy, plan.primary, plan.replica), " ")));
-    steps.push_back(fmt::format(
-        "{} {} on {} as the primary, with the data in {}. It will listen on port {} of all addresses, and {} will be disabled.",
-        server.running ? "Restart" : "Start", database_title(server), plan.primary, server.data, server.port, server.unit));
-    steps.push_back(fmt::format("Create the account clusterd_replication, and build the replica on {} while the primary serves.",
-                                plan.replica));
-    return steps;
+        means.files_change = fmt::format("Keep the server's configuration equal on both nodes. {}",
+                                         fmt::join(describe_first_copy(copy, plan.primary, plan.replica), " "));
+    return means;
+}
+
+// The sentences depend neither on the configuration's hash nor on the name for the old data.
+std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy) {
+    procedures::DatabaseAdoption const outline{
+        .primary = plan.primary, .replica = plan.replica, .adopted = {plan.server}, .proposed = "any"};
+    return changes_of(adoption_procedure(outline, means_of(plan, copy, "any")));
 }
 
 }  // namespace clusterd::tool

@@ -1,6 +1,7 @@
 // Chooses the server that is adopted, and the node whose data is used. Pure.
 #pragma once
 
+#include "clusterd/operations/procedures/additions/database_adoption.hpp"
 #include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "config/edit/edits.hpp"
@@ -45,6 +46,10 @@ std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurv
 // Fills in what the user has left open.
 editing::Addition completed_addition(editing::Addition addition, AdoptionPlan const& plan, machine::FirstCopy const& copy);
 machine::ProposalOrder files_order_for(PackagedDatabase const& server);
+// The action that returns the server on `node` to its unit.
+procedures::ReleaseDatabase release_of(PackagedDatabase const& server, ResourceSpec const& resource, Spec const& spec,
+                                       std::string const& node);
+procedures::AdoptionMeans means_of(AdoptionPlan const& plan, machine::FirstCopy const& copy, std::string const& aside);
 std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy);
 
 }  // namespace clusterd::tool

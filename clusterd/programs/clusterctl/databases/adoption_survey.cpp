@@ -8,6 +8,16 @@
 
 namespace clusterd::tool {
 
+DatabaseReply read_database_reply(std::string const& node, std::string const& json) {
+    auto reply = parse_database_reply(json);
+    if (reply && reply->error.empty()) return std::move(*reply);
+    throw Stop{exit_failed, fmt::format("on {}, {}", node, reply ? reply->error : reply.error())};
+}
+
+bool manages_packaged_servers(procedures::MachinePair const& pair, std::string const& node) {
+    return !pair.attempt([&] { pair.node(node).perform(procedures::InspectDatabases{}); });
+}
+
 AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file) {
     AdoptionWish wish{.type = database_type_of(name), .primary = primary};
     if (name.find_first_of("@-") != std::string::npos) wish.unit = editing::unit_name(name);

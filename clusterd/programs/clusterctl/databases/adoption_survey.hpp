@@ -1,12 +1,18 @@
 // Examines both nodes' servers before an adoption, and asks for what is missing. It changes nothing, and throws Stop if it fails.
 #pragma once
 
+#include "clusterd/operations/procedures/pair.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
 
 namespace clusterd::tool {
 
 using AskAboutDatabase = std::function<DatabaseReply(std::string const& node, DatabaseRequest const& request)>;
+
+// `json` is the answer of `node` to a DatabaseRequest.
+DatabaseReply read_database_reply(std::string const& node, std::string const& json);
+// False if the node's daemon is down, too old, or not its machine's own service.
+bool manages_packaged_servers(procedures::MachinePair const& pair, std::string const& node);
 
 // `name` is the server or its unit.
 AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file);

@@ -2,7 +2,6 @@
 
 #include "clusterd/platform/machine/survey.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
@@ -13,8 +12,6 @@
 namespace clusterd::tool {
 namespace {
 
-constexpr char const* staging_group = "clusterd-adoption";
-
 std::vector<FilesSpec> files_elements_of(Spec const& spec) {
     std::vector<FilesSpec> all;
     for (GroupSpec const& group : spec.groups) all.insert(all.end(), group.files.begin(), group.files.end());
@@ -23,7 +20,7 @@ std::vector<FilesSpec> files_elements_of(Spec const& spec) {
 
 }  // namespace
 
-machine::FirstCopy plan_database_files(DatabasePair const& pair, AdoptionPlan const& plan, Spec const& spec) {
+machine::FirstCopy plan_database_files(DaemonPair const& pair, AdoptionPlan const& plan, Spec const& spec) {
     Daemon daemon(pair.options.socket);
     machine::ProposalOrder order = files_order_for(plan.server);
     order.mounts = machine::mount_points(spec);
@@ -38,7 +35,8 @@ machine::FirstCopy plan_database_files(DatabasePair const& pair, AdoptionPlan co
 
 CheckedFile with_staged_files(CheckedFile const& original, Spec const& proposed, std::string const& source) {
     std::vector<FilesSpec> const existing = files_elements_of(original.spec);
-    std::vector<std::string> lines{editing::start_tag("group", {{"name", staging_group}, {"preferred", source}}, false)};
+    std::vector<std::string> lines{
+        editing::start_tag("group", {{"name", procedures::staging_group}, {"preferred", source}}, false)};
     for (FilesSpec const& set : files_elements_of(proposed))
         if (std::ranges::count(existing, set.name, &FilesSpec::name) == 0)
             lines.push_back("\t" + editing::files_element({.name = set.name, .path = set.path, .exclude = set.exclude}));
@@ -46,23 +44,6 @@ CheckedFile with_staged_files(CheckedFile const& original, Spec const& proposed,
     editing::TextEditor editor(original.xml);
     editor.append(editing::outline_of(original.xml), lines);
     return parsed_configuration(editor.result());
-}
-
-CheckedFile without_staged_files(CheckedFile const& active) {
-    auto const edit = editing::with_removal(active.xml, staging_group, editing::Dependents::refuse);
-    return edit ? parsed_configuration(edit->xml) : active;
-}
-
-void push_staged_files(DatabasePair const& pair, Spec const& staged, AdoptionPlan const& plan) {
-    for (FilesSpec const& set : std::ranges::find(staged.groups, staging_group, &GroupSpec::name)->files) {
-        pair.dialog.say("Copying " + set.path + " to " + plan.replica);
-        std::vector<std::string> const push{
-            setup::own_program(), "--socket", pair.options.socket, "files", "push", set.name, "--from", plan.primary, "--yes"};
-        // The daemon copies new files by itself, and a push fails if that happens between its preview and its confirmation.
-        ProgramResult result;
-        for (int attempt = 0; attempt < 3 && result.code != 0; ++attempt) result = run_program(push, pair.options.timeout);
-        if (result.code != 0) throw setup::clusterctl_failure(result.err, set.path + " could not be copied");
-    }
 }
 
 }  // namespace clusterd::tool

@@ -1,6 +1,6 @@
 // `clusterctl mirror restore`: gives a node its half of a mirror back, from the other node's record. It never chooses a source.
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
-#include "clusterd/programs/clusterctl/mirrors/mirror_pair.hpp"
+#include "clusterd/programs/clusterctl/mirrors/mirror_survey.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,8 +18,10 @@ struct RestoreWishes : MirrorConsent {
 
 class MirrorRestore {
 public:
-    MirrorRestore(MirrorPair const& pair, std::string const& name) : pair_(pair), name_(name), target_(pair.status().self) {
-        for (NodeIndex const node : {target_, other(target_)}) seen_[at(node)] = pair.look(node, name);
+    MirrorRestore(DaemonPair& pair, MirrorSurvey const& survey, RestoreWishes const& wishes, std::string const& name)
+        : pair_(pair), survey_(survey), wishes_(wishes), name_(name), target_(survey.status.self) {
+        for (NodeIndex const node : {target_, other(target_)})
+            seen_[at(node)] = pair.node(survey.name(node)).perform(procedures::ReadMirror{name});
         if (has_disk(target_)) target_ = other(target_);
     }
 
@@ -31,34 +33,36 @@ public:
             throw mirror_refusal(
                 fmt::format("the mirror {0} was configured by hand. Copy its file in /etc/drbd.d to {1}, and run there: drbdadm "
                             "create-md {0} (only for a new disk); drbdadm up {0}",
-                            name_, pair_.name(target_)));
+                            name_, survey_.name(target_)));
         MirrorRecord record = seen_[at(target_)].record.value_or(survivor().record->for_peer());
         if (record.id != survivor().record->id)
             throw mirror_refusal(fmt::format("the nodes have two different mirrors named {}. See /etc/drbd.d", name_));
         record.node_id = survivor().record->for_peer().node_id;
         if (!path.empty()) record.disk = path;
         MirrorDisk const disk = inspect(record);
-        std::string const described = disk_contents_text(record.disk, pair_.name(target_), disk);
-        bool const returns = disk.mirror_id == record.id && !pair_.may_erase(target_);
+        std::string const described = disk_contents_text(record.disk, survey_.name(target_), disk);
+        bool const returns = disk.mirror_id == record.id && !wishes_.may_erase(survey_.name(target_));
         if (returns) {
             pair_.say(fmt::format("{}. It belongs to the mirror {}, and keeps its data.", described, name_));
         } else {
             check_survivor();
             check_new_disk(disk, described);
             pair_.say(fmt::format("{}. It {}receives a copy of the mirror {} from {}.", described,
-                                  disk.contents.empty() ? "" : "is ERASED, and ", name_, pair_.name(other(target_))));
+                                  disk.contents.empty() ? "" : "is ERASED, and ", name_, survey_.name(other(target_))));
         }
-        if (!pair_.may_proceed()) return;
-        pair_.perform(target_, {.step = MirrorStep::prepare,
-                                .record = record,
-                                .overwrite = returns ? MirrorOverwrite::nothing : MirrorOverwrite::everything,
-                                .fingerprint = disk.fingerprint});
-        pair_.perform(other(target_), {.step = MirrorStep::start, .record = {.name = name_}, .reconnect = true});
-        pair_.await_connection(target_, record);
+        connect(record, procedures::PrepareMirror{record, returns ? MirrorOverwrite::nothing : MirrorOverwrite::everything,
+                                                  disk.fingerprint});
     }
 
 private:
-    bool has_disk(NodeIndex node) const { return !seen_[at(node)].disk_state.empty() && seen_[at(node)].disk_state != "Diskless"; }
+    void connect(MirrorRecord const& record, std::optional<procedures::PrepareMirror> const& half) const {
+        if (wishes_.dry_run) return;
+        pair_.confirm();
+        run_procedure(pair_, restoration_procedure({name_, survey_.name(target_)}, half));
+        await_mirror_connection(pair_, survey_.name(target_), record, pair_.options.timeout);
+    }
+
+    bool has_disk(NodeIndex node) const { return seen_[at(node)].has_disk(); }
     MirrorReply const& survivor() const { return seen_[at(other(target_))]; }
     std::string other_disk_advice() const {
         return fmt::format("\n  To use another disk: clusterctl mirror restore {} --disk PATH", name_);
@@ -69,16 +73,13 @@ private:
         pair_.say(fmt::format("The mirror {} has a disk on both nodes.", name_));
         if (survivor().connected || !survivor().record) return;
         pair_.say("The disks will be connected again.");
-        if (!pair_.may_proceed()) return;
-        for (NodeIndex const node : {target_, other(target_)})
-            pair_.perform(node, {.step = MirrorStep::start, .record = {.name = name_}, .reconnect = true});
-        pair_.await_connection(other(target_), *survivor().record);
+        connect(*survivor().record, std::nullopt);
     }
 
     MirrorDisk inspect(MirrorRecord record) const {
         record.mount.clear();  // A package may have put its default files there.
         try {
-            return pair_.perform(target_, {.step = MirrorStep::inspect, .record = std::move(record)}).disk;
+            return pair_.node(survey_.name(target_)).perform(procedures::InspectMirrorDisk{std::move(record)});
         } catch (Stop& stop) {
             stop.message += other_disk_advice();
             throw;
@@ -86,12 +87,12 @@ private:
     }
 
     void check_survivor() const {
-        std::string const& node = pair_.name(other(target_));
-        if (pair_.is_outdated(other(target_), name_))
+        std::string const& node = survey_.name(other(target_));
+        if (survey_.is_outdated(other(target_), name_))
             throw mirror_refusal(
                 fmt::format("the copy of {0} on {1} is outdated. Put the old disk of {2} back if you can. Otherwise stop clusterd "
                             "on {2}, run 'clusterctl mirror accept-loss {0}' on {1}, start clusterd again, and repeat this command",
-                            name_, node, pair_.name(target_)));
+                            name_, node, survey_.name(target_)));
         if (survivor().disk_state != "UpToDate" && survivor().disk_state != "Consistent")
             throw mirror_refusal(fmt::format("the copy of {} on {} is {}, so it cannot be the source. Put the old disk back", name_,
                                              node, survivor().disk_state));
@@ -102,12 +103,14 @@ private:
             throw mirror_refusal(fmt::format("{}, but is {} KiB too small.{}", described, missing / 1024, other_disk_advice()));
         if (disk.sector_bytes > survivor().disk.sector_bytes)
             throw mirror_refusal(fmt::format("{}, but has larger sectors than the mirror.{}", described, other_disk_advice()));
-        if (!disk.contents.empty() && !pair_.may_erase(target_))
+        if (!disk.contents.empty() && !wishes_.may_erase(survey_.name(target_)))
             throw mirror_refusal(fmt::format("{}.\n  To destroy that data, run 'clusterctl mirror restore {}' with --erase {}{}",
-                                             described, name_, pair_.name(target_), other_disk_advice()));
+                                             described, name_, survey_.name(target_), other_disk_advice()));
     }
 
-    MirrorPair const& pair_;
+    DaemonPair& pair_;
+    MirrorSurvey const& survey_;
+    RestoreWishes const& wishes_;
     std::string const name_;
     NodeIndex target_;
     std::array<MirrorReply, 2> seen_;
@@ -116,10 +119,11 @@ private:
 int restore_mirrors(Options const& options, RestoreWishes const& wishes) {
     if (!wishes.disk.empty() && !wishes.disk.starts_with('/'))
         throw Stop{exit_usage, "--disk needs an absolute path, such as /dev/vdb"};
-    MirrorPair const pair(options, wishes);
-    std::string const wanted = pair.drbd_name(wishes.name);
+    DaemonPair pair(options, wishes.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, wishes);
+    std::string const wanted = survey.drbd_name(wishes.name);
     std::vector<std::string> names;
-    for (GroupSpec const& group : pair.spec().groups)
+    for (GroupSpec const& group : survey.active.spec.groups)
         for (ResourceSpec const& resource : group.resources)
             if (resource.traits.mirrored && (wanted.empty() || wanted == resource.attributes.at("drbd")))
                 names.push_back(resource.attributes.at("drbd"));
@@ -129,14 +133,15 @@ int restore_mirrors(Options const& options, RestoreWishes const& wishes) {
     std::vector<std::string> refusals;
     for (std::string const& name : names) {
         try {
-            MirrorRestore(pair, name).run(wishes.disk);
+            MirrorRestore(pair, survey, wishes, name).run(wishes.disk);
         } catch (Stop const& stop) {
             if (stop.code != exit_refused) throw;
             refusals.push_back(stop.message);
         }
     }
     if (!refusals.empty()) throw Stop{exit_refused, fmt::format("{}", fmt::join(refusals, "\n"))};
-    return pair.finish("'clusterctl status' shows whether DRBD is still synchronising.");
+    return pair.finish(wishes.dry_run ? "This was a dry run. Nothing was changed."
+                                      : "'clusterctl status' shows whether DRBD is still synchronising.");
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,8 +9,10 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
+#include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
-#include "clusterd/wire/actions/units.hpp"
+#include "clusterd/wire/api.hpp"
+#include "config/parse.hpp"
 
 namespace clusterd::tool {
 
@@ -38,18 +41,13 @@ public:
         name = node;
         journal = cluster_journal;
         offer_cluster_actions(performer_, options);
-        forward<ReadUnits, ChangeUnits, RestoreUnitLinks>();
+        offer_duty_actions(performer_, socket_, node);
     }
 
 private:
     template <class Action>
     typename Action::Reply ask(Action const& action) const {
         return ask_procedure_duty(socket_, name, action);
-    }
-
-    template <class... Actions>
-    void forward() {
-        (performer_.offer<Actions>([this](auto const& action) { return this->ask(action); }), ...);
     }
 
     std::string exchange(ActionCall const& call) override {
@@ -76,6 +74,39 @@ DaemonPair::DaemonPair(Options const& given, bool yes) : TerminalPair(given, yes
     }
     for (std::size_t index = 0; index < 2; ++index)
         nodes[index] = std::make_shared<DaemonMachine>(options, names[index], stores_journals());
+}
+
+void DaemonPair::require_revision(std::optional<std::uint64_t> revision) const {
+    if (!revision || nodes[0]->status().origin.revision == *revision) return;
+    throw Stop{exit_refused,
+               fmt::format("refused: the active revision is not {}. See 'clusterctl show config --history'", *revision)};
+}
+
+int DaemonPair::finish(std::string const& message) const {
+    if (options.json)
+        fmt::print("{}\n", outcome_json("", "done", message));
+    else
+        dialog.say(message, "", Tone::good);
+    return exit_done;
+}
+
+int DaemonPair::finish_dry_run(procedures::Procedure const& procedure, std::string json) const {
+    std::string const message = "This was a dry run. Nothing was changed.";
+    if (!options.json) return finish(message);
+    if (json.empty()) json = outcome_json("", "done", message);
+    fmt::print("{}\n", json.insert(json.rfind('}'), ",\"steps\":" + steps_json(procedure)));
+    return exit_done;
+}
+
+CheckedFile parsed_configuration(std::string xml) {
+    ParseResult parsed = parse_config(xml, "the configuration", Standing::counts);
+    if (!parsed.spec)
+        throw Stop{exit_failed, "cannot read the configuration. Check that clusterctl and clusterd have the same version"};
+    CheckedFile file;
+    file.spec = std::move(*parsed.spec);
+    file.telling = std::move(parsed.telling);
+    file.xml = std::move(xml);
+    return file;
 }
 
 void offer_cluster_actions(Performer& performer, Options const& options) {

@@ -3,6 +3,7 @@
 
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
 
 namespace clusterd::tool {
@@ -14,10 +15,19 @@ public:
 
     // False if a node is down or older than 0.4.0, or if the caller is not root on a node. The journals are then only in memory.
     bool stores_journals() const { return static_cast<bool>(lock_); }
+    // The procedure has ended, and other commands may run while this one only waits.
+    void unlock() { lock_.reset(); }
+
+    void require_revision(std::optional<std::uint64_t> revision) const;
+    // Both print the command's result, and return its exit code. `json` is an object, which gets the member "steps".
+    int finish(std::string const& message) const;
+    int finish_dry_run(procedures::Procedure const& procedure, std::string json = {}) const;
 
 private:
     UniqueFd lock_;
 };
+
+CheckedFile parsed_configuration(std::string xml);
 
 // The actions of wire/actions/cluster.hpp, which setup's helper offers too.
 void offer_cluster_actions(procedures::Performer& performer, Options const& options);

@@ -2,7 +2,7 @@
 
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
-#include "clusterd/programs/clusterctl/databases/database_pair.hpp"
+#include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"

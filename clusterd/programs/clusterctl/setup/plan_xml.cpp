@@ -1,12 +1,11 @@
 // Writes the configuration file of a plan. See plan_output.hpp.
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 
+#include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/known_servers.hpp"
 
 #include <fmt/format.h>
-
-#include <algorithm>
 
 namespace clusterd::tool::setup {
 namespace {
@@ -84,19 +83,6 @@ std::string network_xml(Plan const& plan) {
            interface_xml(plan) + "/>\n";
 }
 
-std::string health_xml(Plan const& plan) {
-    static constexpr std::array web_servers{"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
-    std::string const address = format_address(plan.address.address);
-    if (plan.port != 80 || std::find(web_servers.begin(), web_servers.end(), plan.units.front()) == web_servers.end())
-        return "      <health type=\"tcp\"" + xml_attribute("address", address) + xml_attribute("port", std::to_string(plan.port)) +
-               "/>\n";
-    std::string const url = plan.address.address.v6 ? "http://[" + address + "]/" : "http://" + address + "/";
-    // A proxy responds with 502 while its back end is down, and a failover would not help then.
-    return "      <!-- Any response counts as healthy. To be stricter, change the URL and the status. -->\n"
-           "      <health type=\"http\"" +
-           xml_attribute("url", url) + " status=\"200-599\"/>\n";
-}
-
 std::string group_xml(Plan const& plan) {
     bool const finishes = plan.finish_connections != Duration{0};
     std::string const stem = plan.group.substr(0, longest_name - 12);
@@ -110,12 +96,15 @@ std::string group_xml(Plan const& plan) {
     for (std::size_t index = 0; index < plan.units.size(); ++index) {
         std::string const& unit = plan.units[index];
         KnownServer const* const server = known_server(unit);
-        // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
-        xml += "    <service" + xml_attribute("name", service_name(plan, index)) + xml_attribute("unit", unit) +
-               xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
-               xml_attribute("trial", server != nullptr && server->safe_for_trial ? "yes" : "") +
-               xml_attribute("warm", finishes ? "yes" : "") + xml_attribute("depends", stem + "-ip");
-        xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
+        editing::ServiceElement service{.name = service_name(plan, index),
+                                        .unit = unit,
+                                        .depends = stem + "-ip",
+                                        .address = plan.address.address,
+                                        .port = index == 0 ? plan.port : 0};
+        if (server != nullptr && server->safe_for_trial) service.attributes.emplace_back("trial", "yes");
+        if (finishes) service.attributes.emplace_back("warm", "yes");
+        for (std::string const& line : editing::service_lines(service))
+            xml += (line.starts_with('\t') ? "      " + line.substr(1) : "    " + line) + "\n";
     }
     if (!plan.copy.sets.empty()) xml += "    <!-- A change to these files on the group's owner is copied to the other node. -->\n";
     for (FilesSpec const& files : plan.copy.sets) xml += "    " + editing::files_element(files) + "\n";

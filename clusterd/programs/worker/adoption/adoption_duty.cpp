@@ -19,7 +19,7 @@ public:
         if (request.verb != "step") return Duty::answer(request, reply);
         auto const step = parse_database_request(request.body);
         if (!step) return reply(step.failure());
-        if ((step->step == DatabaseStep::set_aside || step->step == DatabaseStep::release) && is_configured(step->server))
+        if (needs_unmanaged_server(step->step) && is_configured(step->server))
             return reply(Error{step->server.data + " belongs to a resource of the cluster"});
         auto const job = jobs_.emplace(jobs_.end());
         *job = context_.jobs.run("adoption", database_json(*step), std::chrono::minutes(9),

@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/configuration/config_changes.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/programs/worker/duties/duties.hpp"
 
 #include <utility>
 
@@ -20,7 +21,21 @@ void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {
     if (usable) usable = uses_.versions.check_live_change(uses_.node.spec(), (*config)->spec, command.confirm_ms > 0);
     if (!usable) return refused_({command.id, Outcome::refused, "nothing was changed: " + usable.error()});
     command.config = *config;
-    uses_.queue.dispatch(event::CommandGiven{std::move(command)});
+    DecisionPtr const decision = uses_.node.decision();
+    if (!decision || decision->unconfirmed.previous_xml != command.config->xml)
+        return uses_.queue.dispatch(event::CommandGiven{std::move(command)});
+    give_rollback(command, [this, id = command.id](Result<std::string> const& ready) {
+        if (ready) return;
+        refused_({id, Outcome::refused, ready.error() + ". To stop it instead, run 'clusterctl confirm' first"});
+    });
+}
+
+void ConfigChanges::give_rollback(Command const& command, std::function<void(Result<std::string> const&)> const& prepared) {
+    uses_.duties.ask(uses_.self, {"hand-back", "rollback"}, std::chrono::minutes(10),
+                     [this, command, prepared](Result<std::string> const& ready) {
+                         prepared(ready);
+                         if (ready) uses_.queue.dispatch(event::CommandGiven{command});
+                     });
 }
 
 // A rollback is a command like an operator's, except that nobody waits for its result.
@@ -39,7 +54,8 @@ void ConfigChanges::roll_back(effect::RevertConfiguration const& rollback) {
     command.reason = "not confirmed in time";
     command.base = rollback.base;
     command.config = *config;
-    uses_.loop.post([this, command] { uses_.queue.dispatch(event::CommandGiven{command}); });
+    if (!std::exchange(prepares_rollback_, true))
+        give_rollback(command, [this](Result<std::string> const&) { prepares_rollback_ = false; });
 }
 
 }  // namespace clusterd

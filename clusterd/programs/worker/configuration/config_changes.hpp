@@ -13,6 +13,8 @@
 
 namespace clusterd {
 
+class Duties;
+
 class ConfigChanges {
 public:
     struct Uses {
@@ -22,6 +24,8 @@ public:
         EventRecorder& recorder;
         ConfigReader& reader;
         MixedVersions const& versions;
+        Duties& duties;
+        NodeIndex self;
     };
     ConfigChanges(std::string node_name, Uses uses, std::function<void(effect::CommandUpdate const&)> refused);
 
@@ -31,10 +35,13 @@ public:
 
 private:
     void parsed(Command command, Result<ConfigPtr> const& config);
+    // Gives the command once the servers that the active configuration has adopted can be handed back.
+    void give_rollback(Command const& command, std::function<void(Result<std::string> const&)> const& prepared);
 
     std::string node_name_;
     Uses uses_;
     std::function<void(effect::CommandUpdate const&)> refused_;
+    bool prepares_rollback_ = false;
     Hash failed_rollback_{};  // The configuration for which a failed rollback has been recorded.
 };
 

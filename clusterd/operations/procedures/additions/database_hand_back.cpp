@@ -1,0 +1,92 @@
+#include "clusterd/operations/procedures/additions/database_hand_back.hpp"
+
+#include "clusterd/operations/procedures/additions/configuration_steps.hpp"
+#include "clusterd/operations/procedures/additions/first_primary.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace clusterd::procedures {
+namespace {
+
+// The primary may have moved since the plan was made, so the choice is checked when nothing can write any more.
+void stop_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
+    pair.give({.verb = Verb::offline, .target = plan.resource});
+    Status status;
+    pair.await(plan.timeout, [&] {
+        status = pair.nodes[0]->status();
+        CopyRole const role = replication_in(status, plan.resource).copies[at(index_in(status, plan.primary))].state.role;
+        return role == CopyRole::stopped ? "" : "the server is shutting down";
+    });
+    if (node_with_all_writes(status, plan.resource) != index_in(status, plan.primary))
+        throw Stop{exit_failed, "the primary has just moved. Repeat the command"};
+    // This harmless entry records the check. Without it, a removal by another command says nothing about the data.
+    pair.node(plan.primary).on_undo(RetireDatabase{plan.release.server});
+}
+
+void release_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
+    if (is_configured(pair, plan.resource)) return pair.warn(plan.resource + " has been added again, and stays in the cluster.");
+    PackagedDatabase const& server = plan.release.server;
+    for (PackagedDatabase const& rival : pair.node(plan.replica).perform(InspectDatabases{server.type}).servers)
+        if (rival.unit == server.unit && rival.running)
+            throw Stop{exit_failed, fmt::format("{} runs on {}, but {} had the primary. Stop it, and keep any new data", rival.unit,
+                                                plan.replica, plan.primary)};
+    for (std::string const& note : pair.node(plan.primary).perform(plan.release)) pair.say(plan.primary + ": " + note);
+}
+
+}  // namespace
+
+NodeIndex node_with_all_writes(Status const& status, std::string const& resource) {
+    ReplicationStatus const replication = replication_in(status, resource);
+    if (replication.last_primary) {
+        CopyStatus const& copy = replication.copies[at(*replication.last_primary)];
+        if ((copy.current || copy.chosen) && copy.state.role != CopyRole::unknown) return *replication.last_primary;
+    }
+    throw Stop{
+        exit_refused,
+        fmt::format("refused: no available copy of {} is known to have all writes. 'clusterctl status' shows how to choose one",
+                    resource)};
+}
+
+Procedure hand_back_procedure(DatabaseHandBack const& plan, HandBackMeans const& means) {
+    std::string const& unit = plan.release.server.unit;
+    Procedure procedure{.kind = "hand back",
+                        .command = "remove " + plan.name + " --hand-back",
+                        .plan = pack(plan),
+                        .undone = "The database stays in the cluster."};
+    // The primary's unit must not start at a boot either, until clusterd's settings are removed.
+    procedure.steps.push_back({"disable the units",
+                               fmt::format("Disable {} on {}. Its copy of the data stays.", unit, plan.replica), "",
+                               [=](MachinePair& pair) {
+                                   for (auto const& node : pair.nodes) node->perform(RetireDatabase{plan.release.server});
+                               }});
+    procedure.steps.push_back(
+        {"stop the database",
+         fmt::format("Stop these resources, and remove them from the cluster: {}.", fmt::join(means.removed, ", ")), "",
+         [=](MachinePair& pair) { stop_handed_database(pair, plan); }});
+    procedure.steps.push_back(
+        {"apply the configuration", "", "", [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
+    procedure.final_steps.push_back(
+        {"start the unit",
+         fmt::format("Enable and start {} on {}. The server will listen only where its own configuration says.", unit,
+                     plan.primary),
+         "", [=](MachinePair& pair) { release_handed_database(pair, plan); }});
+    procedure.has_passed_the_point = [=](MachinePair& pair) {
+        await_earlier_commands(pair);
+        return !is_configured(pair, plan.resource) && !pair.node(plan.primary).perform(ReadJournal{}).entries.empty();
+    };
+    procedure.way_back.push_back({"start the database", "", "", [=](MachinePair& pair) {
+                                      std::string const group = replication_in(pair.nodes[0]->status(), plan.resource).group;
+                                      if (!plan.was_serving || group.empty()) return;
+                                      // A resource that fails to start is the cluster's concern, and must not keep the next attempt
+                                      // from running.
+                                      auto const failure =
+                                          pair.attempt([&] { pair.give({.verb = Verb::online, .target = group}); });
+                                      if (failure && (failure->code != exit_failed || failure->result.empty()))
+                                          throw Stop{*failure};
+                                      if (failure) pair.warn(failure->message);
+                                  }});
+    return procedure;
+}
+
+}  // namespace clusterd::procedures

@@ -1,0 +1,26 @@
+// The steps of `add mirror`, `mirror restore` and `mirror release`.
+#pragma once
+
+#include "clusterd/operations/procedures/runner.hpp"
+#include "clusterd/wire/actions/mirrors.hpp"
+
+namespace clusterd::procedures {
+
+// What only the first run of `add mirror` needs.
+struct MirrorMeans {
+    PrepareMirror source = {}, target = {};
+    std::string source_change = {}, target_change = {};
+    std::int64_t shrinks_by = 0;             // Bytes of the filesystem that the source keeps.
+    std::string active = {}, proposed = {};  // The configurations.
+};
+
+Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means = {});
+// Without a new half, the two disks are only connected again.
+Procedure restoration_procedure(MirrorRestoration const& plan, std::optional<PrepareMirror> const& half = {});
+Procedure release_procedure(MirrorRelease const& plan);
+
+void await_mirror_connection(MachinePair& pair, std::string const& node, MirrorRecord const& record, Duration timeout);
+// Returns the node that has mounted the filesystem.
+std::string await_mirror_mount(MachinePair& pair, MirrorAddition const& plan);
+
+}  // namespace clusterd::procedures

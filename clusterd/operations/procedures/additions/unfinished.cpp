@@ -1,0 +1,33 @@
+#include "clusterd/operations/procedures/additions/unfinished.hpp"
+
+#include "clusterd/operations/procedures/additions/database_adoption.hpp"
+#include "clusterd/operations/procedures/additions/database_hand_back.hpp"
+#include "clusterd/operations/procedures/additions/mirror_steps.hpp"
+#include "clusterd/operations/procedures/additions/resource_addition.hpp"
+
+namespace clusterd::procedures {
+namespace {
+
+Procedure addition_of_journal(JournalHead const& head) {
+    if (head.kind == "add") return addition_procedure(unpack<ResourceAddition>(head.plan));
+    if (head.kind == "add database") return adoption_procedure(unpack<DatabaseAdoption>(head.plan));
+    if (head.kind == "hand back") return hand_back_procedure(unpack<DatabaseHandBack>(head.plan));
+    if (head.kind == "add mirror") return mirror_procedure(unpack<MirrorAddition>(head.plan));
+    if (head.kind == "mirror restore") return restoration_procedure(unpack<MirrorRestoration>(head.plan));
+    if (head.kind == "mirror release") return release_procedure(unpack<MirrorRelease>(head.plan));
+    throw Stop{exit_refused,
+               "refused: 'clusterctl " + head.command + "' of another version did not finish. Repeat it with that version"};
+}
+
+}  // namespace
+
+std::optional<Procedure> settle_addition(MachinePair& pair, bool dry_run) {
+    auto const head = unfinished_procedure(pair);
+    if (!head) return std::nullopt;
+    if (dry_run)
+        throw Stop{exit_refused, "refused: 'clusterctl " + head->command + "' did not finish. Run it again, without --dry-run"};
+    Procedure const procedure = addition_of_journal(*head);
+    return settle_procedure(pair, procedure) ? std::optional(procedure) : std::nullopt;
+}
+
+}  // namespace clusterd::procedures
