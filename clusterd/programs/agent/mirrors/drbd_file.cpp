@@ -20,13 +20,13 @@ MirrorLink link_in_use(MirrorRecord const& record, MirrorSurroundings const& sur
     return links.empty() || std::ranges::count(links, record.link) > 0 ? record.link : links.front();
 }
 
-// Version 0.3.0 wrote no IDs, so drbdadm derived them: the address with the greater checksum got 0. This is the same rule, applied
-// to the addresses that the mirror was created with.
+// Version 0.3.0 wrote no IDs, so drbdadm derived them: the address with the greater signed checksum got 0. This is the same rule,
+// applied to the addresses that the mirror was created with.
 std::uint8_t own_node_id(MirrorRecord const& record) {
     if (record.node_id) return *record.node_id;
     constexpr std::uint32_t seed_of_drbdadm = 0x1a656f21;
     auto const rank = [](std::string const& address) {
-        return std::pair(~guard::crc32c(address.data(), address.size(), ~seed_of_drbdadm), address);
+        return std::pair(static_cast<std::int32_t>(~guard::crc32c(address.data(), address.size(), ~seed_of_drbdadm)), address);
     };
     return rank(record.link.own) > rank(record.link.peer) ? 0 : 1;
 }
