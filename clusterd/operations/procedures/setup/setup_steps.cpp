@@ -49,10 +49,17 @@ ProcedureStep releasing_step(NewPair const& order, FirstGroup const& group) {
             "Stopping and disabling the service on both nodes", release};
 }
 
-ProcedureStep testing_step(NewPair const& order, FirstGroup& group) {
+ProcedureStep testing_step(NewPair& order, FirstGroup& group) {
     bool const takeover = group.test == SetupTest::takeover;
     auto const test = [&order, &group, takeover](MachinePair& pair) {
         NodeIndex const owner = pair.nodes[0]->status().groups.at(0).owner.value_or(NodeIndex::a);
+        // Setup has opened only the cluster's own ports, and the drill's client could not pass the firewalls.
+        if (pair.opened_ports && group.has_health_check &&
+            pair.attempt([&] { pair.nodes[at(other(owner))]->perform(group.client); }))
+            return order.warnings.push_back(
+                fmt::format("No failover was tested, because port {} is closed for the other node. Open it in both firewalls, and "
+                            "run 'clusterctl drill {}'.",
+                            group.client.port, group.name));
         pair.nodes[at(owner)]->perform(StartDrill{group.name, takeover}, StopDrill{});
         pair.await(std::chrono::minutes(15), [&] {
             // The drill itself would only time out, without a cause, if the service cannot start on the other node.

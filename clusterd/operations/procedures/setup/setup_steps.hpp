@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/operations/procedures/setup/new_pair.hpp"
+#include "clusterd/wire/actions/setup/machine.hpp"
 
 namespace clusterd::procedures {
 
@@ -15,6 +16,7 @@ struct FirstGroup {
     std::vector<FilesSpec> unequal_sets = {};
     std::string copy_description = {};
     SetupTest test = SetupTest::none;
+    ConnectTo client = {};  // It is used only with a health check.
     std::optional<DrillOutput> measured = {};
 };
 

@@ -47,6 +47,7 @@ void order_first_group(Session& session) {
     for (MachineFacts const& machine : session.facts)
         for (UnitFacts const& unit : machine.units) group.ran_on_both = group.ran_on_both && unit.running;
     group.has_health_check = plan.port != 0;
+    group.client = {format_address(plan.address.address), plan.port};
     group.unequal_sets = unequal_sets(plan.copy);
     if (!plan.copy.sets.empty())
         group.copy_description = fmt::format("Keep the files above equal on both nodes. {}",
