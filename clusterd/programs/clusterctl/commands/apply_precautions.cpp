@@ -47,7 +47,7 @@ std::vector<RunningResource> running_among(Status const& status, std::set<std::s
 
 // The daemon would record a refused request as an event.
 bool may_ask_for_preflight(Options const& options) {
-    struct stat socket {};
+    struct stat socket{};
     return stat(options.socket.c_str(), &socket) == 0 && (geteuid() == 0 || socket.st_uid == geteuid());
 }
 
