@@ -12,7 +12,8 @@ def adopt_on_trial(db, duration):
     plan = node.run(["clusterctl", "--json", "add", "database", db.kind, "--address", db.address, "--primary", node.name,
                      "--no-files", "--dry-run"], timeout=400)
     db.ctl("--no-wait", "apply", "-", "--confirm", duration, input=json.loads(plan.stdout)["xml"])
-    wait_for("the choice of a copy", lambda: db.ctl("copy", "use", db.resource, "--node", node.name, input=db.resource + "\n"), 60, 1)
+    wait_for("the choice of a copy",
+             lambda: db.ctl("copy", "use", db.resource, "--node", node.name, input=db.resource + "\n"), 60, 1)
     db.point_clients_to(None)
     db.writer.await_write()
 

@@ -14,12 +14,14 @@ def expect_data_on(node):
 
 
 def await_status(node, text, shown=True):
-    wait_for(f"'{text}' to {'appear' if shown else 'end'}", lambda: (text in node.run(["clusterctl", "status"]).stdout) == shown, 90, 0.5)
+    wait_for(f"'{text}' to {'appear' if shown else 'end'}",
+             lambda: (text in node.run(["clusterctl", "status"]).stdout) == shown, 90, 0.5)
 
 
 def await_hand_back(db, node):
     wait_for("the rollback", lambda: not node.status()["confirm_until"], 90, 0.3)
-    wait_for("the unit as before", lambda: db.nodes_where("is-active", UNIT) == db.nodes_where("is-enabled", UNIT) == [node], 60, 0.3)
+    wait_for("the unit as before",
+             lambda: db.nodes_where("is-active", UNIT) == db.nodes_where("is-enabled", UNIT) == [node], 60, 0.3)
     expect_data_on(node)
 
 
