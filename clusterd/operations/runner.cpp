@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/operations/record.hpp"
+#include "clusterd/operations/update_result.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -33,11 +34,9 @@ std::vector<std::string> names_to_start(Operation const& operation) {
     return start == operation.steps.end() ? std::vector<std::string>() : start->names;
 }
 
-std::string success_message(Operation const& operation) {
+std::string success_message(Operation const& operation, View const& view) {
     if (operation.kind == Kind::drill) return operation.group + " moved to the other node and back";
-    if (operation.kind != Kind::update) return operation.message;
-    if (operation.updated.empty()) return "both nodes are up to date";
-    return fmt::format("{} {} updated", fmt::join(operation.updated, " and "), operation.updated.size() == 1 ? "was" : "were");
+    return operation.kind == Kind::update ? update_summary(operation, view) : operation.message;
 }
 
 std::string advice_after(Operation const& operation, View const& view) {
@@ -45,6 +44,7 @@ std::string advice_after(Operation const& operation, View const& view) {
         return (operation.paused.empty() ? "" : operation.paused + " stays paused. ") +
                "Fix the cause, and run 'clusterctl update --resume'. To give up: clusterctl update --abort";
     if (!operation.paused.empty()) return "Run 'clusterctl resume " + operation.paused + "'.";
+    if (operation.state == State::done && operation.kind == Kind::update) return update_advice(operation, view);
     if (operation.state == State::done || (operation.state == State::refused && operation.step == 0)) return {};
     if (operation.kind == Kind::update) return "The groups stay where they are. Run 'clusterctl check-standby --trial'.";
     if (operation.kind == Kind::restart || holds_offline(operation)) return operation.next;
@@ -195,7 +195,7 @@ Verdict Runner::clean_up(Turn const& current) {
 void Runner::go_on(View const& view, std::uint32_t steps) {
     attempt_ = {};
     if (operation_.step + steps < operation_.steps.size()) return enter_step(operation_, operation_.step + steps, view.now);
-    operation_.message = success_message(operation_);
+    operation_.message = success_message(operation_, view);
     end(view, State::done);
 }
 
@@ -235,6 +235,7 @@ void Runner::end(View const& view, State state) {
     operation_.abort_wanted = false;
     operation_.ended_ms = view.now.wall_ms;
     operation_.waiting.clear();
+    if (operation_.is_over()) operation_.tried_versions.reset();
     operation_.next = advice_after(operation_, view);
     if (operation_.kind != Kind::drill) operation_.moves = moves_during(operation_, view);
     count_resets(operation_, view);

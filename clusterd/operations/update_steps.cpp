@@ -2,6 +2,7 @@
 #include "clusterd/operations/evidence.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/turn.hpp"
+#include "clusterd/operations/update_result.hpp"
 #include "clusterd/wire/trial.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,8 @@ Task package_task(Turn const& turn) {
     return JobOrder{.kind = turn.step.kind,
                     .order = update.order,
                     .token = fmt::format("{}-{}-{}", update.id, update.epoch, update.step),
-                    .reboot = update.needs_reboot};
+                    .reboot = update.needs_reboot,
+                    .tried_versions = turn.step.node == update.steps.front().node ? std::nullopt : update.tried_versions};
 }
 
 Verdict await_packages(Turn const& turn) {
@@ -60,8 +62,12 @@ Verdict fetch_packages(Turn const& turn) {
     if (!turn.attempt.result) return await_packages(turn);
     Operation& update = turn.operation;
     if (turn.attempt.result->state != State::done) return package_failure(turn, "download");
+    NodeCheck const check = turn.attempt.result->check.value_or(NodeCheck{});
+    if (!check.replaced.empty())
+        add_progress(update, turn.view.now, turn.step.node + ": a restart is due for " + first_items(check.replaced));
     if (turn.attempt.result->message != "nothing" || was_changed(turn) || !update.paused.empty()) return Next{};
-    add_progress(update, turn.view.now, turn.step.node + " is up to date");
+    keep_node_check(update, turn.step.node, *turn.attempt.result);
+    add_progress(update, turn.view.now, turn.step.node + (is_up_to_date(check) ? " is up to date" : " has nothing that it can install"));
     auto const here = update.steps.begin() + update.step;
     return Next{static_cast<std::uint32_t>(std::ranges::find(here, update.steps.end(), StepKind::resume, &Step::kind) - here + 1)};
 }
@@ -90,7 +96,13 @@ Verdict drain_node(Turn const& turn) {
     return Task(GiveCommands{{pause}});
 }
 
+// A service that keeps crashing looks healthy between its restarts.
+std::string failure_during_step(Turn const& turn) {
+    return failure_since(turn.view, turn.view.now.wall_ms - to_ms(turn.elapsed()));
+}
+
 Verdict prove_drain(Turn const& turn) {
+    if (std::string const failure = failure_during_step(turn); !failure.empty()) return TaskResult{State::failed, failure};
     std::string obstacle = takedown_obstacle(turn);
     // finish-connections has its own limit.
     if (!finishing_obstacle(turn.view).empty())
@@ -131,12 +143,30 @@ Verdict reboot_node(Turn const& turn) {
     return package_task(turn);
 }
 
-Verdict await_whole_pair(Turn const& turn) {
+Verdict await_whole_pair(Turn const& turn, Duration calm = std::chrono::seconds(1)) {
     std::string obstacle = pair_obstacle(turn.view);
     if (obstacle.empty()) obstacle = services_obstacle(turn.view);
     if (obstacle.empty()) obstacle = turn.unfinished_connections();
     if (obstacle.empty()) obstacle = copies_obstacle(turn.view);
-    return turn.is_calm(obstacle, std::chrono::seconds(1)) ? Next{} : turn.wait(obstacle);
+    return turn.is_calm(obstacle, calm) ? Next{} : turn.wait(obstacle);
+}
+
+// The check is no step of its own, because version 0.3.0 cannot read a record with an unknown step.
+Verdict rejoin_and_check(Turn const& turn) {
+    if (!turn.has_asked()) {
+        Verdict const whole = await_whole_pair(turn);
+        return std::holds_alternative<Next>(whole) ? package_task(turn) : whole;
+    }
+    if (!turn.attempt.result) return await_packages(turn);
+    if (turn.attempt.result->state != State::done) return package_failure(turn, "check of the packages");
+    keep_node_check(turn.operation, turn.step.node, *turn.attempt.result);
+    return Next{};
+}
+
+Verdict prove_update(Turn const& turn) {
+    if (turn.operation.updated.empty()) return await_whole_pair(turn);
+    if (std::string const failure = failure_during_step(turn); !failure.empty()) return TaskResult{State::failed, failure};
+    return await_whole_pair(turn, proving_time);
 }
 
 Verdict try_services(Turn const& turn) {
@@ -196,6 +226,8 @@ Verdict update_step(Turn const& turn) {
             return install_packages(turn);
         case StepKind::reboot:
             return reboot_node(turn);
+        case StepKind::rejoin:
+            return rejoin_and_check(turn);
         case StepKind::trial:
             return try_services(turn);
         case StepKind::ready:
@@ -205,7 +237,7 @@ Verdict update_step(Turn const& turn) {
         case StepKind::home:
             return bring_groups_home(turn);
         default:
-            return await_whole_pair(turn);
+            return prove_update(turn);
     }
 }
 

@@ -18,12 +18,13 @@ BOOST_DESCRIBE_STRUCT(Order, (), (id, target, user, reason, rolling, wait_ms, co
 BOOST_DESCRIBE_STRUCT(Step, (), (kind, node, text, names))
 BOOST_DESCRIBE_STRUCT(ProgressLine, (), (n, time_ms, text))
 BOOST_DESCRIBE_STRUCT(Move, (), (group, from, to, failover, client_ms, timeline_ms, reset_connections))
+BOOST_DESCRIBE_STRUCT(NodeCheck, (), (node, kept_back, different, replaced, needs_reboot))
 BOOST_DESCRIBE_STRUCT(Operation, (),
                       (id, kind, order, group, steps, notes, started_ms, ended_ms, state, step, waiting, progress, message, next,
                        command, reason_code, moves, updated, holder, epoch, revision, ending, abort_wanted, boot, memo, paused,
-                       needs_reboot, earlier_failovers))
-BOOST_DESCRIBE_STRUCT(JobOrder, (), (kind, order, token, run_dir, state_dir, reboot, address, port, permit_ms))
-BOOST_DESCRIBE_STRUCT(TaskResult, (), (state, message, code, client_ms))
+                       needs_reboot, earlier_failovers, checks, tried_versions))
+BOOST_DESCRIBE_STRUCT(JobOrder, (), (kind, order, token, run_dir, state_dir, reboot, address, port, permit_ms, tried_versions))
+BOOST_DESCRIBE_STRUCT(TaskResult, (), (state, message, code, client_ms, check, versions))
 
 namespace {
 

@@ -82,6 +82,15 @@ struct Move {
     std::optional<std::int64_t> reset_connections = {};
 };
 
+// What an update has left undone on a node. The lists are for people.
+struct NodeCheck {
+    std::string node = {};
+    std::vector<std::string> kept_back = {};
+    std::vector<std::string> different = {};  // Packages of which the first node has another version.
+    std::vector<std::string> replaced = {};   // Processes that run replaced code.
+    bool needs_reboot = false;
+};
+
 struct Operation {
     std::string id = {};
     Kind kind = Kind::restart;
@@ -109,6 +118,9 @@ struct Operation {
     std::string paused = {};  // The node that it has paused.
     bool needs_reboot = false;
     std::vector<std::string> earlier_failovers = {};
+    // Version 0.3.0 drops these two when it changes the record.
+    std::optional<std::vector<NodeCheck>> checks = {};
+    std::optional<std::string> tried_versions = {};  // The first node's packages, until the update is over.
 
     bool is_over() const { return state > State::stopped; }
 };
@@ -123,12 +135,15 @@ struct JobOrder {
     std::string address = {};
     std::uint16_t port = 0;
     std::int64_t permit_ms = 0;
+    std::optional<std::string> tried_versions = {};
 };
 struct TaskResult {
     State state = State::done;
     std::string message = {};
     std::string code = {};
     std::int64_t client_ms = -1;
+    std::optional<NodeCheck> check = {};
+    std::optional<std::string> versions = {};  // Only packaging/update-node reads this list.
 };
 
 std::string_view word_for(Kind kind);

@@ -21,6 +21,8 @@ public:
         int boots = 0;
         Operation record = {};
         std::optional<Runner> runner = {};
+        NodeCheck check = {};
+        std::optional<std::string> installed_with = {};
     };
 
     ModelPair() {
@@ -109,8 +111,10 @@ private:
         if (!task) return;
         std::string const act = std::visit([this, node](auto const& each) { return this->perform(node, each); }, *task);
         if (!act.empty()) acts.push_back(act);
-        machine.runner->task_ended(
-            now.mono, results.contains(act) ? results.at(act) : TaskResult{State::done, R"({"groups":[],"postponed":false})"});
+        TaskResult result = results.contains(act) ? results.at(act) : TaskResult{State::done, R"({"groups":[],"postponed":false})"};
+        result.check = machine.check;
+        result.versions = "the versions of " + machine.name;
+        machine.runner->task_ended(now.mono, result);
     }
 
     std::string perform(std::size_t /*node*/, GiveCommands const& task) {
@@ -132,6 +136,7 @@ private:
         return {};
     }
     std::string perform(std::size_t node, JobOrder const& task) {
+        if (task.kind == StepKind::install) machines[node].installed_with = task.tried_versions;
         if (task.kind == StepKind::fetch) return "fetch " + machines[node].name;
         if (task.kind != StepKind::install && task.kind != StepKind::reboot) return {};
         if (!tokens_.insert(task.token).second) return {};

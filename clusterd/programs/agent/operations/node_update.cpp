@@ -8,12 +8,14 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <sstream>
 #include <thread>
 
 namespace clusterd::ops {
 namespace {
 
 constexpr char const* update_unit = "clusterd-update-step.service";
+constexpr std::size_t largest_package_list = 1U << 20U;
 
 Result<std::string> ask_systemd(std::vector<std::string> const& argv) {
     auto const ran = os::run_child({.argv = argv}, {.timeout = std::chrono::minutes(1)});
@@ -37,6 +39,9 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
     std::filesystem::permissions(folder, std::filesystem::perms::owner_all);
     if (!order.order.command.empty())
         if (auto const written = os::replace_file(folder + "/command", order.order.command); !written) return written.failure();
+    if (auto const written = os::replace_file(folder + "/tried", order.tried_versions.value_or("")); !written)
+        return written.failure();
+    char const* const action = order.kind == StepKind::fetch ? "fetch" : order.kind == StepKind::install ? "install" : "check";
     std::vector<std::string> argv{"systemd-run",
                                   "--quiet",
                                   "--collect",
@@ -46,12 +51,32 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
                                   "--uid=0",
                                   "--",
                                   std::filesystem::read_symlink("/proc/self/exe").replace_filename("update-node").string(),
-                                  order.kind == StepKind::fetch ? "fetch" : "install",
+                                  action,
                                   folder,
                                   log,
                                   order.order.reboot};
     argv.insert(argv.end(), order.order.packages.begin(), order.order.packages.end());
     return ask_systemd(argv);
+}
+
+std::vector<std::string> items_in_file(std::string const& path) {
+    auto const text = os::read_file(path, largest_package_list);
+    std::istringstream lines(text ? *text : "");
+    std::vector<std::string> items;
+    for (std::string line; std::getline(lines, line);) items.push_back(line);
+    return items;
+}
+
+TaskResult with_node_check(TaskResult result, std::string const& folder) {
+    if (!std::filesystem::exists(folder + "/versions")) return result;
+    auto const versions = os::read_file(folder + "/versions", largest_package_list);
+    if (!versions) return {State::failed, "the list of packages cannot be read: " + versions.error()};
+    result.versions = *versions;
+    result.check = NodeCheck{.kept_back = items_in_file(folder + "/kept-back"),
+                             .different = items_in_file(folder + "/different"),
+                             .replaced = items_in_file(folder + "/replaced"),
+                             .needs_reboot = std::filesystem::exists(folder + "/reboot")};
+    return result;
 }
 
 TaskResult run_update_script(JobOrder const& order) {
@@ -61,7 +86,7 @@ TaskResult run_update_script(JobOrder const& order) {
         if (auto const started = start_update_script(order, folder, log); !started) return {State::failed, started.error()};
         await_update_unit();
     }
-    if (auto const result = os::read_file(folder + "/result", 100)) return {State::done, *result};
+    if (auto const result = os::read_file(folder + "/result", 100)) return with_node_check({State::done, *result}, folder);
     auto const failure = os::read_file(folder + "/failure", 4096);
     return {State::failed, fmt::format("{}. The output is in {}", failure ? *failure : "it was interrupted", log)};
 }

@@ -73,6 +73,7 @@ TaskResult perform_job_order(JobOrder const& order, DrillClient& drill) {
         case StepKind::fetch:
         case StepKind::install:
         case StepKind::reboot:
+        case StepKind::rejoin:
             return update_this_node(order);
         default:
             return {State::failed, "this step is not done by a job"};

@@ -47,6 +47,7 @@ struct OperationEntry {
 // root's command may contain a password.
 std::string public_json(Operation operation) {
     if (!operation.order.command.empty()) operation.order.command = "(hidden)";
+    operation.tried_versions.reset();
     return operation_json(operation);
 }
 
@@ -284,7 +285,7 @@ private:
         bool const must_store = entry.driver->advance(view);
         if (operation.state != previous && operation.state != State::running) {
             bool const harmless =
-                operation.state == State::done || operation.state == State::refused || operation.state == State::aborted;
+                (operation.state == State::done && operation.next.empty()) || operation.state == State::refused || operation.state == State::aborted;
             record_event(harmless ? Severity::info : Severity::warning, operation,
                          fmt::format("{}: {}", word_for(operation.state), operation.message));
         }
