@@ -169,6 +169,7 @@ void body(Writer& w, Hook const& m) {
 }
 void body(Writer& w, Alerted const& m) {
     w.u64(m.ticket), w.string(std::string_view(m.error).substr(0, max_text));
+    if (!m.refused.empty()) w.string(m.refused);
 }
 void body(Writer& w, PeerMacs const& m) {
     std::size_t const n = std::min(m.macs.size(), max_macs);
@@ -315,6 +316,9 @@ void read(Reader& r, Hook& m) {
 void read(Reader& r, Alerted& m) {
     m.ticket = r.u64();
     m.error = r.string(max_text);
+    if (r.left() == 0) return;
+    m.refused = r.string(max_frame);
+    if (m.refused.empty()) r.fail("an empty list of refused recipients");
 }
 void read(Reader& r, PeerMacs& m) {
     for (std::size_t n = r.count(max_macs, 6); n > 0 && r.ok(); --n) m.macs.push_back(r.bytes<6>());

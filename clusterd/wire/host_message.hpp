@@ -117,6 +117,7 @@ struct Alert {  // worker to host: tell of an event
 struct Alerted {  // host to worker
     std::uint64_t ticket = 0;
     std::string error;  // empty: it got through
+    std::string refused = {};  // The recipients, separated by spaces, who did not get a mail that the others got. Written only if there are any.
 };
 
 struct PeerMacs {  // worker to host: of the other node's interfaces; what these say of an address is no stranger's word

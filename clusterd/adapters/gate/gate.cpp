@@ -32,6 +32,8 @@ namespace {
 
 constexpr Duration quiet_moment = std::chrono::seconds(10);
 constexpr Duration first_retry = std::chrono::milliseconds(50), longest_retry = std::chrono::seconds(5);
+constexpr Duration longest_installation_retry = std::chrono::seconds(30);  // The machine may never have nftables.
+constexpr int slow_nft_factor = 12;
 
 std::vector<std::string> those_that_exist(std::vector<std::string> all) {
     std::erase_if(all, [](std::string const& interface) { return if_nametoindex(interface.c_str()) == 0; });
@@ -107,6 +109,9 @@ struct Gate::Impl {
     std::vector<std::string> hooked;  // interfaces that have egress chains, or are getting them
     bool hookable = true;             // false: this kernel has no egress chains
     bool outdated = false;            // `run` began with other addresses
+    bool nft_is_slow = false;         // It has missed a deadline, so the runs in the background get more time.
+    std::string open_error;           // Not empty from a failed open() until the tables are complete.
+    std::function<void()> installed_late;
     Duration retry = first_retry;
     int in_a_row = 0;  // restorations without a quiet moment between
     Instant restored_at = long_ago;
@@ -319,7 +324,7 @@ struct Gate::Impl {
         auto started = run.start(options.nft, ruleset(next));
         if (!started) return failed(started.error());
         run_watch = loop.on_readable(run.pidfd(), [this] { run_ended(); });
-        run_deadline = loop.at(boot_now() + options.nft_deadline, [this] { run_ended(); });
+        run_deadline = loop.at(boot_now() + options.nft_deadline * (nft_is_slow ? slow_nft_factor : 1), [this] { run_ended(); });
     }
 
     // Sets, then their elements, then the rules: at no moment is anything closed that may be open. The elements never come from nft:
@@ -328,13 +333,16 @@ struct Gate::Impl {
         if (!run.running()) return;
         retire(run_watch);
         retire(run_deadline);
+        bool const in_time = run.wait(Duration{0});
+        nft_is_slow = nft_is_slow || !in_time;
         auto const result = run.finish();
+        if (result && state == State::unavailable) state = State::restoring;
         push();  // also where it failed: what stood before stands, and stops what isn't renewed
         if (!result && part != Part::sets && control.rules(NFPROTO_INET, options.table) < 0) {  // They were removed again meanwhile.
             state = State::active;
             return restore();
         }
-        if (!result && (part == Part::egress || part == Part::egress_anew)) {
+        if (!result && in_time && (part == Part::egress || part == Part::egress_anew)) {
             if (part == Part::egress) return start_run(Part::egress_anew);
             tell("the kernel cannot filter address announcements (ARP and IPv6 neighbour advertisements): " + result.error());
             hookable = false;
@@ -349,10 +357,24 @@ struct Gate::Impl {
         state = State::active;
         retry = first_retry;
         reason.clear();
-        if (!stands()) restore();
+        if (!stands()) return restore();
+        nft_is_slow = false;
+        if (!std::exchange(open_error, {}).empty() && installed_late) installed_late();
+    }
+
+    // A killed nft may have installed its rules. They would block this node's addresses unless their elements are renewed.
+    void install_later() {
+        state = control.rules(NFPROTO_INET, options.table) > 0 ? State::restoring : State::unavailable;
+        retire(retry_timer);
+        retry_timer = loop.at(boot_now() + retry, [this] {
+            egress = hookable && !options.interfaces.empty();
+            if (!run.running()) start_run(Part::sets);
+        });
+        retry = std::min(retry * 2, longest_installation_retry);
     }
 
     void failed(std::string const& why) {
+        if (!open_error.empty()) return install_later();
         reason = why;
         tell(fmt::format("cannot restore the nftables rules that block cluster addresses: {}. Retrying in {} ms", why, to_ms(retry)));
         retry_later();
@@ -394,7 +416,7 @@ struct Gate::Impl {
     Result<Done> run_now(std::string const& ruleset) {
         gate::NftRun once;
         if (auto started = once.start(options.nft, ruleset); !started) return started;
-        once.wait(options.nft_deadline);
+        nft_is_slow = !once.wait(options.nft_deadline);
         return once.finish();
     }
 
@@ -416,7 +438,15 @@ struct Gate::Impl {
         return Done{};
     }
 
+    Result<Done> open_in_background(std::string const& why) {
+        open_error = nft_is_slow ? "no address firewall (nftables): " + why : unavailable(why).error();
+        event_watch = loop.on_readable(events.fd(), [this] { noticed(); });
+        install_later();
+        return Error{open_error};
+    }
+
     Result<Done> open() {
+        if (!open_error.empty()) return Error{open_error};
         if (usable()) return Done{};
         if (options.table.empty() || options.table.size() > 60 ||
             options.table.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != std::string::npos)
@@ -436,12 +466,16 @@ struct Gate::Impl {
         if (auto done = run_now(main_ruleset(ruleset_input())); !done) {
             // Tables of another version of ours may stand in the way: then a clean start.
             auto const again = run_now(gate::removal(options.table, {"inet", "arp"}) + main_ruleset(ruleset_input()));
-            if (!again) return unavailable(done.error());
+            if (!again) return open_in_background(done.error());
         }
         state = State::active;
         reason.clear();
         if (!options.interfaces.empty()) {
             auto done = run_now(gate::egress_ruleset(ruleset_input(), false));  // a dead worker's elements go on
+            if (!done && nft_is_slow) {
+                egress = true;
+                return open_what_stands();
+            }
             if (!done) hooked = those_that_exist(options.interfaces);
             if (!done && !hooked.empty()) done = run_now(gate::egress_ruleset(ruleset_input(), true));
             egress = static_cast<bool>(done);
@@ -574,6 +608,7 @@ Gate::~Gate() {
 }
 
 Result<Done> Gate::open() { return impl_->open(); }
+void Gate::on_late_installation(std::function<void()> installed) { impl_->installed_late = std::move(installed); }
 void Gate::add_interfaces(std::vector<std::string> const& interfaces) { impl_->add_interfaces(interfaces); }
 Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) { return impl_->set_addresses(addresses); }
 Result<Done> Gate::allow(std::string const& address) { return impl_->change_allowed(address, true); }
@@ -583,8 +618,8 @@ void Gate::set_finishing(std::string const& address, bool finishing) { impl_->se
 void Gate::permit(Instant end) { impl_->permit(end); }
 void Gate::set_renewal_interval(Duration interval) { impl_->options.renew_every = interval; }
 void Gate::set_margin(Duration margin) { impl_->renewer->margin = impl_->options.margin = margin; }
-Gate::State Gate::state() const { return impl_->state; }
-std::string const& Gate::reason() const { return impl_->reason; }
+Gate::State Gate::state() const { return impl_->open_error.empty() ? impl_->state : State::unavailable; }
+std::string const& Gate::reason() const { return impl_->open_error.empty() ? impl_->reason : impl_->open_error; }
 std::uint64_t Gate::times_restored() const { return impl_->restored; }
 std::uint64_t Gate::renewals() const { return impl_->batches; }
 bool Gate::announcements_gated() const { return impl_->egress; }

@@ -52,7 +52,9 @@ public:
 
     // Sets the tables up, closed for every cluster address; waits for nft(8), at most nft_deadline. Elements of tables that stand
     // already (a worker that died and was followed) keep their own timeouts, so a restart of the worker cuts nothing.
+    // If nft fails or is too slow, the gate is `unavailable` until one of its retries in the background has installed it.
     Result<Done> open();
+    void on_late_installation(std::function<void()> installed);
 
     // Where addresses of the cluster are, beside those of the options. Before open() or after; then in the background, with nothing closed meanwhile.
     void add_interfaces(std::vector<std::string> const& interfaces);

@@ -304,7 +304,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         } else if (auto* told = std::get_if<host::Alerted>(&message)) {
             if (c.name() == hooks_host) {
                 if (running_hooks.erase(told->ticket) > 0) hook_ended({told->ticket, told->error, false});
-            } else if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
+            } else if (alerts.erase(told->ticket) > 0 && alerted) alerted(*told);
         } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
             auto const it = resources.find(health->resource);
             if (c.name() == group_checks_host) {
@@ -371,7 +371,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::function<void(std::string const&, std::string const&)> stray;
     std::function<void()> old_host;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
-    std::function<void(std::uint64_t, std::string const&)> alerted;
+    std::function<void(host::Alerted const&)> alerted;
 
     void forget(std::string const& resource, std::string const& host_name) {
         auto const it = connections.find(host_name);
@@ -614,7 +614,7 @@ void Hosts::alert(host::Alert alert) {
 void Hosts::alert_hangs(std::uint64_t ticket) {
     if (impl_->alerts.erase(ticket) > 0) impl_->connection(alerts_host).hung("sending an alert did not finish in time");
 }
-void Hosts::on_alerted(std::function<void(std::uint64_t, std::string const&)> alerted) {
+void Hosts::on_alerted(std::function<void(host::Alerted const&)> alerted) {
     impl_->alerted = std::move(alerted);
 }
 std::uint64_t Hosts::run_hook(host::Hook hook) {
@@ -630,8 +630,8 @@ bool Hosts::cancel_hook(std::uint64_t ticket) {
 void Hosts::on_hook_ended(std::function<void(HookResult const&)> ended) {
     impl_->hook_ended = std::move(ended);
 }
-void Hosts::no_gate() {
-    impl_->gate = false;
+void Hosts::set_gate(bool installed) {
+    if (std::exchange(impl_->gate, installed) == installed) return;
     impl_->tell_addresses_again();
 }
 

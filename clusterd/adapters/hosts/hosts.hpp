@@ -64,7 +64,7 @@ public:
     // Tells of an event, in a host of its own, and again where that ends before it has answered `alerted` (empty: it got through).
     void alert(host::Alert alert);
     void alert_hangs(std::uint64_t ticket);  // it is given up, and its host killed
-    void on_alerted(std::function<void(std::uint64_t ticket, std::string const& error)> alerted);
+    void on_alerted(std::function<void(host::Alerted const&)> alerted);
     // Runs a hook in the host "hooks", and returns the ticket with which its end is reported. A hook is never sent twice.
     std::uint64_t run_hook(host::Hook hook);
     bool cancel_hook(std::uint64_t ticket);  // True if the hook had not been sent yet. Then it never runs, and its end is not reported.
@@ -74,8 +74,8 @@ public:
         bool interrupted = false;  // Its host exited while the hook ran.
     };
     void on_hook_ended(std::function<void(HookResult const&)> ended);
-    // Nothing but their lifetimes silences addresses here. Before anything is started.
-    void no_gate();
+    // Without the gate, only their lifetimes silence addresses here. Its absence must be told before an address is started.
+    void set_gate(bool installed);
 
     void host_gone(std::string const& name);  // GuardEvent
     // An emergency stop kills the hosts. Unlike after a crash, the new hosts must start without a delay.

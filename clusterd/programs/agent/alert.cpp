@@ -3,7 +3,6 @@
 
 #include "agents/curl.hpp"
 #include "agents/text.hpp"
-#include "clusterd/programs/agent/mail.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/text/values.hpp"
 #include "config/text/words.hpp"
@@ -97,7 +96,6 @@ std::string post(host::Alert const& alert) {
 }  // namespace
 
 std::string send_alert(host::Alert const& alert) {
-    if (!alert.mail.to.empty()) return send_mail(alert);
     return alert.command.empty() ? post(alert) : run_command(alert);
 }
 

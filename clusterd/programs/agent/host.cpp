@@ -4,6 +4,7 @@
 #include "clusterd/programs/agent/single_line.hpp"
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/programs/agent/hook.hpp"
+#include "clusterd/programs/agent/mail.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/commands/installation.hpp"
 
@@ -229,13 +230,13 @@ void AgentHost::on(host::Look const& m) {
 
 void AgentHost::on(host::Alert const& m) {
     pool_->post([this, m] {
-        std::string error;
+        host::Alerted result;
         try {
-            error = send_alert(m);
+            result = m.mail.to.empty() ? host::Alerted{m.ticket, send_alert(m)} : send_mail(m);
         } catch (std::exception const& e) {
-            error = e.what();
+            result = {m.ticket, e.what()};
         }
-        post([this, ticket = m.ticket, error] { outbox_.send(worker_fd_, host::Alerted{ticket, error}); });
+        post([this, result] { outbox_.send(worker_fd_, result); });
     });
 }
 

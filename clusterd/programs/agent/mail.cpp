@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <deque>
 #include <map>
 
 namespace clusterd {
@@ -62,9 +63,23 @@ std::size_t give_mail(char* buffer, std::size_t size, std::size_t count, void* u
 }
 
 // libcurl reports only the number of a refusal, and the server's words say what to change.
-std::size_t keep_refusal(char* data, std::size_t size, std::size_t count, void* refusal) {
+struct MailReplies {
+    std::string last_refusal = {};
+    // The replies just before the invitation to send the text (354) are those to the recipients. An acceptance is empty.
+    std::deque<std::string> to_recipients = {};
+    bool text_invited = false;
+};
+
+std::size_t keep_reply(char* data, std::size_t size, std::size_t count, void* kept) {
+    auto& replies = *static_cast<MailReplies*>(kept);
     std::string_view const line(data, size * count);
-    if (line.starts_with('4') || line.starts_with('5')) *static_cast<std::string*>(refusal) = line;
+    bool const refuses = line.starts_with('4') || line.starts_with('5');
+    if (refuses) replies.last_refusal = one_line(std::string(line), 200);
+    if (line.starts_with("354")) replies.text_invited = true;
+    if (!replies.text_invited && line.size() > 3 && line[3] != '-') {
+        replies.to_recipients.push_back(refuses ? replies.last_refusal : "");
+        replies.to_recipients.pop_front();
+    }
     return line.size();
 }
 
@@ -85,18 +100,15 @@ Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
     return Done{};
 }
 
-}  // namespace
-
-std::string send_mail(host::Alert const& alert) {
+// Returns the error, or nothing if the server has accepted the mail for at least one recipient.
+std::string submit_mail(host::Alert const& alert, std::vector<std::string> const& addresses, MailReplies& replies) {
     if (auto const loaded = load_curl(); !loaded) return loaded.error();
-    auto const addresses = split_blanks(alert.mail.to);
     if (addresses.empty()) return "the alert has no recipient";
     CurlList recipients;
     for (std::string const& address : addresses) append(recipients, "<" + address + ">");
     std::string const sender = alert.mail.from.empty() ? addresses.front() : alert.mail.from;
     std::string const text = mail_text(alert, sender);
     std::string_view unsent = text;
-    std::string refusal;
     std::array<char, CURL_ERROR_SIZE> error{};
     CurlHandle const easy(curl().easy_init());  // It says QUIT when it is destroyed, and uses the variables above until then.
     if (!easy) return "cannot initialize libcurl, probably because memory is short";
@@ -105,15 +117,33 @@ std::string send_mail(host::Alert const& alert) {
     curl().easy_setopt(easy.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(alert.timeout)));
     curl().easy_setopt(easy.get(), CURLOPT_MAIL_FROM, ("<" + sender + ">").c_str());
     curl().easy_setopt(easy.get(), CURLOPT_MAIL_RCPT, recipients.get());
+    curl().easy_setopt(easy.get(), CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);  // libcurl before 8.2 knows only this spelling.
     curl().easy_setopt(easy.get(), CURLOPT_UPLOAD, 1L);
     curl().easy_setopt(easy.get(), CURLOPT_READFUNCTION, give_mail);
     curl().easy_setopt(easy.get(), CURLOPT_READDATA, &unsent);
-    curl().easy_setopt(easy.get(), CURLOPT_HEADERFUNCTION, keep_refusal);
-    curl().easy_setopt(easy.get(), CURLOPT_HEADERDATA, &refusal);
+    curl().easy_setopt(easy.get(), CURLOPT_HEADERFUNCTION, keep_reply);
+    curl().easy_setopt(easy.get(), CURLOPT_HEADERDATA, &replies);
     CURLcode const code = curl().easy_perform(easy.get());
     if (code == CURLE_OK) return {};
-    if (!refusal.empty()) return "the mail server answered: " + one_line(refusal, 200);
+    if (!replies.last_refusal.empty()) return "the mail server answered: " + replies.last_refusal;
     return one_line(error[0] != 0 ? error.data() : curl().easy_strerror(code));
+}
+
+}  // namespace
+
+host::Alerted send_mail(host::Alert const& alert) {
+    auto const addresses = split_blanks(alert.mail.to);
+    MailReplies replies{.to_recipients = std::deque<std::string>(addresses.size())};
+    if (std::string error = submit_mail(alert, addresses, replies); !error.empty()) return {alert.ticket, std::move(error)};
+    std::vector<std::string> refused, reasons;
+    for (std::size_t i = 0; i < addresses.size(); ++i) {
+        if (replies.to_recipients[i].empty()) continue;
+        refused.push_back(addresses[i]);
+        reasons.push_back(fmt::format("{} ({})", addresses[i], replies.to_recipients[i]));
+    }
+    if (refused.empty()) return {alert.ticket, ""};
+    return {alert.ticket, fmt::format("the mail server refused {}, and accepted the other recipients", fmt::join(reasons, " and ")),
+            fmt::format("{}", fmt::join(refused, " "))};
 }
 
 }  // namespace clusterd

@@ -3,11 +3,9 @@
 
 #include "clusterd/wire/host_message.hpp"
 
-#include <string>
-
 namespace clusterd {
 
-// Blocks for the alert's timeout at most. Returns the error, or an empty string if the server accepted the mail.
-std::string send_mail(host::Alert const& alert);
+// Blocks for the alert's timeout at most. A recipient whom the server refuses does not keep the mail from the others.
+host::Alerted send_mail(host::Alert const& alert);
 
 }  // namespace clusterd

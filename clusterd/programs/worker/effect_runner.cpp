@@ -39,7 +39,7 @@ void EffectRunner::perform(effect::ResourceAction const& action) {
     std::string const& refusal = uses_.enforcement.address_refusal();
     if (action.kind == ActionKind::start && is_address && !refusal.empty())
         return uses_.queue.dispatch(event::ResourceChanged{action.resource, action.action, ResourceState::failed,
-                                                           refusal + ". Then restart clusterd on this node", false});
+                                                           refusal, false});
     uses_.guard_state.action_began(action, uses_.loop.now().mono);
     if (action.kind == ActionKind::stop || action.kind == ActionKind::kill) {
         uses_.clients.gone(action.resource);

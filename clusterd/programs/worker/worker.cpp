@@ -5,6 +5,7 @@
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/finishing/finishing_duty.hpp"
+#include "clusterd/programs/worker/permit/gates_duty.hpp"
 #include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
 
@@ -282,7 +283,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
     hosts_->on_old_host([this] { versions_.found_old_agent_hosts(self_); });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
-    hosts_->on_alerted([this](std::uint64_t ticket, std::string const& error) { recorder_.alerts().answered(ticket, error); });
+    hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
 }
 
 void Worker::create_enforcement(guard::Shared* shared) {
@@ -292,7 +293,7 @@ void Worker::create_enforcement(guard::Shared* shared) {
     enforcement_ = std::make_unique<Enforcement>(
         loop_, *guard_, shared, std::move(gate),
         Enforcement::Callbacks{.permit_to_hosts = [this](effect::Permit const& permit) { hosts_->perform(permit); },
-                               .use_address_lifetimes = [this] { hosts_->no_gate(); },
+                               .use_address_lifetimes = [this](bool needed) { hosts_->set_gate(!needed); },
                                .cancel_waiting_starts = [this] { fences_->emergency_stop(); duties_.cancel_starts(); },
                                .addresses_closed = 
                                    [this] {
@@ -383,6 +384,7 @@ void Worker::create_duties() {
     DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); },
                               readiness, order, tell};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
+    duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });
     duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }
 

@@ -10,12 +10,18 @@ from tools import dies_with_us, environment, run as run_here, wait_for
 
 HOST = f"{config.SERVICE_NET}.{config.CLIENT_HOST}"
 SERVER = '''"""A mail server that requires STARTTLS and a login. Arguments: ADDRESS FOLDER"""
-import logging, signal, ssl, sys
+import logging, os, signal, ssl, sys
 from aiosmtpd import controller, handlers
 logging.disable(logging.WARNING)
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain(sys.argv[2] + "/mail.pem", sys.argv[2] + "/mail.key")
-controller.Controller(handlers.Mailbox(sys.argv[2] + "/mailbox"), hostname=sys.argv[1], port=2587, server_hostname="mail",
+class Mailbox(handlers.Mailbox):
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("duty@") and os.path.exists(sys.argv[2] + "/refuse"):
+            return "550-Sorry\\r\\n550 No such user"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+controller.Controller(Mailbox(sys.argv[2] + "/mailbox"), hostname=sys.argv[1], port=2587, server_hostname="mail",
                       ready_timeout=60, tls_context=tls, require_starttls=True, auth_required=True,
                       auth_callback=lambda _, user, password: (user, password) == (b"lab", b"a secret")).start()
 signal.pause()
@@ -34,7 +40,8 @@ def mails(base, *lines):
 
 @scenario(fresh=True, extra=ALERT, **config.PATIENT)
 def problems_by_mail(run):
-    """`alert test` names a mail server that is down and passes once it is up. A cut link is mailed, and so is its repair."""
+    """`alert test` names a mail server that is down and passes once it is up. A cut link is mailed, and so is its repair,
+    although the server refuses one recipient by then."""
     base = pathlib.Path(run.lab.base)
     run_here(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=mail", "-addext",
               f"subjectAltName=IP:{HOST}", "-keyout", f"{base}/mail.key", "-out", f"{base}/mail.pem"])
@@ -53,5 +60,11 @@ def problems_by_mail(run):
     run.lab.cut(links=(1,))
     begun = wait_for("the problem's mail", lambda: mails(base, "kind: problem", "code: link-down"), limit=60, every=0.2)[0]
     run.expect(begun["Subject"].startswith("[lab] warning: ") and "duty@" in begun["X-RcptTo"], str(begun))
+    (base / "refuse").touch()
+    failed = run.alpha.ctl("alert", "test")
+    run.expect(failed.returncode == 1 and "refused duty@example.com (550 No such user)" in failed.stdout, failed.stdout)
+    wait_for("a warning", lambda: any("for duty@example.com: " in each for each in run.view(run.alpha)["warnings"]), limit=60)
     run.lab.heal()
     wait_for("the mail about its end", lambda: mails(base, "kind: problem-ended", "code: link-down"), limit=60, every=0.2)
+    ended = mails(base, "kind: problem-ended", "code: link-down")
+    run.expect({mail["X-RcptTo"] for mail in ended} == {"ops@example.com"}, str(ended[0]))

@@ -94,6 +94,25 @@ TEST_F(AlertsTest, FromASeverityOnOneAfterTheOther) {
     EXPECT_TRUE(notes.empty() && alerts.warnings().empty());
 }
 
+TEST_F(AlertsTest, ARefusedRecipientIsRetriedAloneAndDelaysNobody) {
+    AlertSpec spec;
+    spec.mail.to = "ops@example.com late@example.com";
+    alerts.configure("shop", {spec});
+    happens("e1", Severity::error);
+    alerts.answered(sent.back().ticket, "450", "late@example.com");
+    answer("450");
+    EXPECT_EQ(alerts.warnings().size(), 1U);
+    happens("e2", Severity::error);
+    EXPECT_EQ(sent.back().mail.to, spec.mail.to);
+    answer();
+    loop.pass(seconds(1));
+    EXPECT_EQ(sent.back().mail.to, "late@example.com");
+    EXPECT_EQ(sent.back().mail.from, "ops@example.com");
+    answer();
+    EXPECT_EQ(told(), (std::vector<std::string>{"e1", "e1", "e2", "e1"}));
+    EXPECT_TRUE(alerts.warnings().empty());
+}
+
 TEST_F(AlertsTest, WhatFailsIsTriedAgainFurtherAndFurtherApartAndToldOnce) {
     alerts.configure("shop", {webhook()});
     happens("e1", Severity::error);

@@ -37,7 +37,7 @@ protected:
             calls.emplace_back("hosts");
             permit_in_memory = shared.permit_end_ns;
         };
-        all.use_address_lifetimes = [this] { calls.emplace_back("lifetimes"); };
+        all.use_address_lifetimes = [this](bool needed) { calls.emplace_back(needed ? "lifetimes" : "gate"); };
         all.cancel_waiting_starts = [this] { calls.emplace_back("cancel starts"); };
         all.addresses_closed = [this] { calls.emplace_back("closed"); };
         all.stopped = [this](event::EmergencyStopped const& result) { results.push_back(result.proven); };

@@ -84,7 +84,7 @@ REASON(gate_unavailable, "error",
        "to run resources expires. As a safe fallback, the kernel removes the addresses at that time (valid_lft)",
        "nftables cannot be used on this node. Instead, clusterd gives each virtual IP address a limited lifetime. This method is "
        "possible because the permit to run resources lasts at least 3 s.",
-       "Install nftables, then restart clusterd on this node.")
+       "Install or repair nftables. clusterd keeps trying to install its rules.")
 REASON(watchdog_not_armed, "error",
        "the watchdog is not armed: {error}",
        "The configured watchdog device cannot be used, so this machine is not reset automatically after a hang.",

@@ -217,16 +217,6 @@ void StatusReport::add_enforcement(Status& status) const {
         for (GroupStatus& group : status.groups)
             if (group.owner == self_ && group.protection == Protection::watchdog) group.protection = Protection::permit;
     }
-    if (std::string const& problem = from_.enforcement.port_gate().problem(); !problem.empty())
-        status.warn(Cause::address_gate, problem);
-    if (from_.addresses.empty()) return;
-    Gate const& gate = from_.enforcement.gate();
-    if (gate.state() == Gate::State::unavailable)
-        status.warn(Cause::address_gate, gate.reason() +
-                                             ". If all clusterd processes freeze, a floating address stays on this node until the "
-                                             "address's lifetime (valid_lft) expires");
-    else if (gate.state() != Gate::State::active && !gate.reason().empty())
-        status.warn(Cause::address_gate, "the address firewall (nftables) is not installed: " + gate.reason());
 }
 
 void StatusReport::add_node_warnings(Now now, Status& status) const {

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 
@@ -80,12 +81,42 @@ void Alerts::tell(EventRecord const& e, Severity audience) {
     for (auto const& r : receivers_) {
         if (std::max(severity_of(e.severity), audience) < r->spec.severity) continue;
         if (r->failures > 0 && e.code == cause_info(Cause::alerts_failing).code) continue;
-        if (r->waiting.size() >= most_waiting) {
-            r->waiting.erase(r->waiting.begin() + (r->ticket != 0 ? 1 : 0));
-            ++counts_.alerts_lost;
+        enqueue(*r, waiting_for(e));
+    }
+}
+
+void Alerts::enqueue(Receiver& r, Waiting alert) {
+    if (r.waiting.size() >= most_waiting) {
+        r.waiting.erase(r.waiting.begin() + (r.ticket != 0 ? 1 : 0));
+        ++counts_.alerts_lost;
+    }
+    r.waiting.push_back(std::move(alert));
+    if (r.ticket == 0 && !r.timer) next(r);
+}
+
+std::vector<Alerts::Receiver*> Alerts::all_queues() const {
+    std::vector<Receiver*> all;
+    for (auto const& r : receivers_) {
+        all.push_back(r.get());
+        for (auto const& [address, single] : r->refused) all.push_back(single.get());
+    }
+    return all;
+}
+
+// The receiver's first alert has reached everybody except these addresses.
+void Alerts::retry_for_refused(Receiver& r, std::vector<std::string> const& addresses) {
+    std::erase_if(r.refused, [&](auto const& entry) { return entry.second->waiting.empty() && std::ranges::count(addresses, entry.first) == 0; });
+    for (std::string const& address : addresses) {
+        auto& single = r.refused[address];
+        if (!single) {
+            single = std::make_unique<Receiver>();
+            single->spec = r.spec;
+            single->spec.mail.to = address;
+            if (r.spec.mail.from.empty()) single->spec.mail.from = split_blanks(r.spec.mail.to).front();
         }
-        r->waiting.push_back(waiting_for(e));
-        if (r->ticket == 0 && !r->timer) next(*r);
+        Waiting alert = r.waiting.front();
+        if (alert.tested) alert.tested = [](std::string const&) {};  // The test has its result. This one try is for the status.
+        enqueue(*single, std::move(alert));
     }
 }
 
@@ -105,13 +136,15 @@ void Alerts::next(Receiver& r) {
     callbacks_.send({r.ticket, r.spec.command, r.spec.webhook, r.spec.webhook_file, r.spec.header_file, r.spec.timeout, r.waiting.front().fields, r.spec.mail});
 }
 
-void Alerts::answered(std::uint64_t ticket, std::string const& error) {
-    auto const it = std::find_if(receivers_.begin(), receivers_.end(), [&](auto const& r) { return r->ticket == ticket && ticket != 0; });
-    if (it == receivers_.end()) return;  // too late, or of a configuration that no longer counts
+void Alerts::answered(std::uint64_t ticket, std::string const& error, std::string const& refused) {
+    auto const queues = all_queues();
+    auto const it = std::find_if(queues.begin(), queues.end(), [&](auto const& r) { return r->ticket == ticket && ticket != 0; });
+    if (it == queues.end()) return;  // too late, or of a configuration that no longer counts
     Receiver& r = **it;
-    if (!error.empty()) return failed(r, error);
+    if (!error.empty() && refused.empty()) return failed(r, error);
+    retry_for_refused(r, split_blanks(refused));
     ++counts_.alerts_sent;
-    if (r.waiting.front().tested) r.waiting.front().tested({});
+    if (r.waiting.front().tested) r.waiting.front().tested(error);
     r.waiting.pop_front();
     r.ticket = 0;
     r.failures = 0;
@@ -136,7 +169,7 @@ void Alerts::failed(Receiver& r, std::string const& error) {
 
 std::vector<std::string> Alerts::warnings() const {
     std::vector<std::string> all;
-    for (auto const& r : receivers_)
+    for (Receiver const* r : all_queues())
         if (r->failures > 0) all.push_back(fmt::format("cannot deliver alerts to {}: {}. Alerts waiting: {}", name_of(r->spec), r->error, r->waiting.size()));
     return all;
 }

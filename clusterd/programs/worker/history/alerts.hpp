@@ -4,6 +4,7 @@
 // The worker makes one and gives it every event that it records itself. An agent host does the telling, since that may block
 // (clusterd/programs/agent/alert.hpp); here is decided what is told to whom, and when it is tried again:
 //   * one alert at a time to each, in order; what fails is tried again after 1 s, then 2 s, up to 1 min, for 15 min in all;
+//   * a recipient who is refused a mail that others got has a separate queue for the retries, and so delays nobody;
 //   * of what waits the newest 100 are kept;
 //   * that alerts fail is an event, once, about which no alert is sent.
 #pragma once
@@ -17,6 +18,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,7 +38,7 @@ public:
     void tell(EventRecord const& event, Severity audience = Severity::info);  // to those who want the higher of the two severities
     // Each receiver gets it next, and only once. `done` is called when all have answered or failed.
     void test(EventRecord const& event, std::function<void(AlertTest const&)> done);
-    void answered(std::uint64_t ticket, std::string const& error);  // empty: it got through
+    void answered(std::uint64_t ticket, std::string const& error, std::string const& refused = {});  // as in host::Alerted
     std::vector<std::string> warnings() const;
 
 private:
@@ -53,8 +55,12 @@ private:
         int failures = 0;             // in a row
         bool told = false;            // that it fails
         std::string error;
+        std::map<std::string, std::unique_ptr<Receiver>> refused;  // by mail address
     };
     Waiting waiting_for(EventRecord const& e) const;
+    std::vector<Receiver*> all_queues() const;
+    void enqueue(Receiver& r, Waiting alert);
+    void retry_for_refused(Receiver& r, std::vector<std::string> const& addresses);
     void next(Receiver& r);
     void failed(Receiver& r, std::string const& error);
 

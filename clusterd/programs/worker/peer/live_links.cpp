@@ -56,7 +56,8 @@ void LiveLinks::end_renumbering_if_applied(Spec const& spec) {
 
 // The step may have begun inside a callback of a link, so the links are switched afterwards.
 void LiveLinks::after_step() {
-    if (followed_ == uses_.node.stored() && followed_config_ == uses_.node.config()) return;
+    bool const same_gate = reported_.lacks_gate[at(self_)] == uses_.enforcement.relies_on_lifetimes();
+    if (same_gate && followed_ == uses_.node.stored() && followed_config_ == uses_.node.config()) return;
     followed_ = uses_.node.stored();
     followed_config_ = uses_.node.config();
     switch_timer_ = uses_.loop.at(uses_.loop.now().mono, [this] { switch_links(); });

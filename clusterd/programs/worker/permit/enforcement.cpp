@@ -28,7 +28,14 @@ Enforcement::Enforcement(Loop& loop, GuardClient& guard, guard::Shared* shared, 
                      gate, [this](std::string const& text) { record_gate_event(Severity::warning, reasons::gate_notice(text)); })),
       gate_(loop, with_notices(std::move(gate), [this](std::string const& text) {
                 record_gate_event(Severity::warning, reasons::gate_notice(text));
-            })) {}
+            })) {
+    gate_.on_late_installation([this] {
+        protection_ = AddressProtection::gate;
+        address_refusal_.clear();
+        callbacks_.use_address_lifetimes(false);
+        record_gate_event(Severity::info, reasons::gate_notice("the rules are installed now"));
+    });
+}
 
 void Enforcement::set_permit(Instant end) {
     // The guard wakes up by itself at the end that it knows, so a plain renewal needs no message.
@@ -57,6 +64,7 @@ void Enforcement::revoke_permit_at_guard() {
 }
 
 void Enforcement::set_addresses(std::vector<std::string> const& addresses, std::vector<std::string> const& interfaces) {
+    has_addresses_ = !addresses.empty();
     gate_.add_interfaces(interfaces);
     if (auto const set = gate_.set_addresses(addresses); !set)
         record_gate_event(Severity::error, reasons::gate_update_failed(set.error()));
@@ -81,9 +89,16 @@ Enforcement::AddressProtection Enforcement::install_gate(Duration permit) {
             ". Install nftables on both nodes, or set a longer permit: <timing profile=\"wan\"/>, or permit=\"3s\" or more";
         return AddressProtection::impossible;
     }
-    callbacks_.use_address_lifetimes();
+    callbacks_.use_address_lifetimes(true);
     record_gate_event(Severity::warning, reasons::gate_unavailable(opened.error()));
     return AddressProtection::lifetimes;
+}
+
+std::string Enforcement::gate_problem() const {
+    if (!has_addresses_ || gate_.state() == Gate::State::active || gate_.reason().empty()) return {};
+    if (gate_.state() != Gate::State::unavailable) return "the address firewall (nftables) is not installed: " + gate_.reason();
+    return gate_.reason() +
+           ". If all clusterd processes freeze, a floating address stays on that node until its lifetime (valid_lft) expires";
 }
 
 void Enforcement::open_for_start(std::string const& address) {

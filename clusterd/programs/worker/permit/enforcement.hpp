@@ -27,7 +27,7 @@ class Enforcement {
 public:
     struct Callbacks {
         std::function<void(effect::Permit const&)> permit_to_hosts;
-        std::function<void()> use_address_lifetimes;  // There is no gate, so the agent hosts must let addresses expire.
+        std::function<void(bool)> use_address_lifetimes;  // While there is no gate, the agent hosts must let addresses expire.
         std::function<void()> cancel_waiting_starts;  // At an emergency stop, before the gate is closed.
         std::function<void()> addresses_closed;       // At an emergency stop, after the gate is closed.
         std::function<void(event::EmergencyStopped)> stopped;
@@ -56,6 +56,8 @@ public:
     void set_address_finishing(std::string const& address, bool finishing) { gate_.set_finishing(address, finishing); }
     // Why no floating address may start on this node, or empty.
     std::string const& address_refusal() const { return address_refusal_; }
+    // Why the floating addresses lack the gate, or empty.
+    std::string gate_problem() const;
     Gate const& gate() const { return gate_; }
 
     // Installs the port gate in the background if the configuration has a replicated resource.
@@ -75,7 +77,7 @@ public:
     Watchdog const& watchdog() const { return watchdog_; }
 
 private:
-    // require_gate() leaves `not_needed` for one of the other three. Only `gate` is final, because the permit can change.
+    // require_gate() leaves `not_needed` for one of the other three. Only `gate` is final, because the gate is retried.
     enum class AddressProtection { not_needed, gate, lifetimes, impossible };
     // begin_emergency_stop() goes to `requested`, and the first result that is passed to the core goes back.
     enum class Stop { none, requested };
@@ -97,6 +99,7 @@ private:
     Instant permit_end_ = long_ago;
     AddressProtection protection_ = AddressProtection::not_needed;
     std::string address_refusal_;  // Set only in the state `impossible`.
+    bool has_addresses_ = false;
     Stop stop_ = Stop::none;
     StopResult last_stop_;
     Watchdog watchdog_;
