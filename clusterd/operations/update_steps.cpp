@@ -67,7 +67,8 @@ Verdict fetch_packages(Turn const& turn) {
         add_progress(update, turn.view.now, turn.step.node + ": a restart is due for " + first_items(check.replaced));
     if (turn.attempt.result->message != "nothing" || was_changed(turn) || !update.paused.empty()) return Next{};
     keep_node_check(update, turn.step.node, *turn.attempt.result);
-    add_progress(update, turn.view.now, turn.step.node + (is_up_to_date(check) ? " is up to date" : " has nothing that it can install"));
+    add_progress(update, turn.view.now,
+                 turn.step.node + (is_up_to_date(check) ? " is up to date" : " has nothing that it can install"));
     auto const here = update.steps.begin() + update.step;
     return Next{static_cast<std::uint32_t>(std::ranges::find(here, update.steps.end(), StepKind::resume, &Step::kind) - here + 1)};
 }

@@ -38,8 +38,7 @@ void EffectRunner::perform(effect::ResourceAction const& action) {
     bool const is_address = uses_.addresses.contains(action.resource);
     std::string const& refusal = uses_.enforcement.address_refusal();
     if (action.kind == ActionKind::start && is_address && !refusal.empty())
-        return uses_.queue.dispatch(event::ResourceChanged{action.resource, action.action, ResourceState::failed,
-                                                           refusal, false});
+        return uses_.queue.dispatch(event::ResourceChanged{action.resource, action.action, ResourceState::failed, refusal, false});
     uses_.guard_state.action_began(action, uses_.loop.now().mono);
     if (action.kind == ActionKind::stop || action.kind == ActionKind::kill) {
         uses_.clients.gone(action.resource);

@@ -284,8 +284,8 @@ private:
         State const previous = operation.state;
         bool const must_store = entry.driver->advance(view);
         if (operation.state != previous && operation.state != State::running) {
-            bool const harmless =
-                (operation.state == State::done && operation.next.empty()) || operation.state == State::refused || operation.state == State::aborted;
+            bool const harmless = (operation.state == State::done && operation.next.empty()) || operation.state == State::refused ||
+                                  operation.state == State::aborted;
             record_event(harmless ? Severity::info : Severity::warning, operation,
                          fmt::format("{}: {}", word_for(operation.state), operation.message));
         }

@@ -28,8 +28,8 @@ public:
     struct Callbacks {
         std::function<void(effect::Permit const&)> permit_to_hosts;
         std::function<void(bool)> use_address_lifetimes;  // While there is no gate, the agent hosts must let addresses expire.
-        std::function<void()> cancel_waiting_starts;  // At an emergency stop, before the gate is closed.
-        std::function<void()> addresses_closed;       // At an emergency stop, after the gate is closed.
+        std::function<void()> cancel_waiting_starts;      // At an emergency stop, before the gate is closed.
+        std::function<void()> addresses_closed;           // At an emergency stop, after the gate is closed.
         std::function<void(event::EmergencyStopped)> stopped;
         std::function<void(effect::RecordEvent const&)> record;
     };
