@@ -47,6 +47,25 @@ void add_broken_clones(std::vector<Finding>& lacks, View const& view, std::strin
         }
 }
 
+// A fault in a node's routes concerns every group with an address. If both nodes have one, a move may change nothing.
+void add_route_faults(std::vector<Finding>& lacks, View const& view, Arrival const& arrival) {
+    auto const found = std::ranges::find(lacks, Cause::client_route, &Finding::cause);
+    if (arrival.alone || found == lacks.end()) return;
+    Finding fault = *found;
+    auto const owner = view.readiness_of(view.other_than(arrival.node));
+    if (owner && std::ranges::count(owner->lacks, Cause::client_route, &Finding::cause) > 0) fault.definite = false;
+    auto const is_address = [](ResourceSpec const& resource) { return resource.traits.floating_address; };
+    for (GroupSpec const& group : view.spec.groups)
+        if (std::ranges::any_of(group.resources, is_address)) lacks.emplace_back(fault).group = group.name;
+}
+
+// The standby can start with these files, but would serve an older version.
+void add_older_files(std::vector<Finding>& lacks, View const& view, std::string const& node) {
+    for (Finding const& warning : view.status.typed_warnings)
+        if (warning.cause == Cause::files_behind && view.owner_of(warning.group) != node)
+            lacks.push_back({.message = as_sentence(warning.message), .group = warning.group});
+}
+
 // A service that is down already has nothing to lose. A database's server runs on both nodes, so its state decides.
 bool endangers_service(View const& view, Arrival const& arrival, Finding const& lack) {
     Found const found = find_by_name(view.spec, lack.resource.empty() ? lack.group : lack.resource);
@@ -132,6 +151,8 @@ Evidence weigh_evidence(View const& view, std::vector<Arrival> const& arrivals) 
     for (Arrival const& arrival : arrivals) {
         std::vector<Finding> lacks = view.readiness_of(arrival.node).value_or(Readiness{}).lacks;
         add_broken_clones(lacks, view, arrival.node);
+        add_route_faults(lacks, view, arrival);
+        add_older_files(lacks, view, arrival.node);
         for (Finding const& lack : lacks) {
             bool const is_meant =
                 lack.resource.empty() ? arrival.groups.contains(lack.group) : arrival.resources.contains(lack.resource);

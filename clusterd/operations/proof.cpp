@@ -24,6 +24,10 @@ std::string cause_of_failover(View const& view, GroupStatus const& group, std::s
     return failed != moves.rend() && failed->outcome == MoveOutcome::failed ? failed->problem : group.cause;
 }
 
+std::string const& cause_of_stop(ResourceStatus const& resource) {
+    return resource.report.message.empty() ? resource.last_failure : resource.report.message;
+}
+
 }  // namespace
 
 bool needs_proof(ResourceSpec const& resource) {
@@ -59,13 +63,17 @@ void Proof::judge_group(View const& view, GroupStatus const& group, Verdict& ver
         verdict.failure = reasons::service_did_not_stay_up(
             group.name, node_, is_lost ? node_ + " was lost" : cause_of_failover(view, group, node_), group.name);
     if (is_lost || has_left) return;  // Another command may have moved it on.
+    judge_resources(view, group, verdict);
+}
+
+void Proof::judge_resources(View const& view, GroupStatus const& group, Verdict& verdict) const {
     Duration const elapsed = view.now.mono - began_;
     for (ResourceStatus const& resource : group.resources) {
         auto const started = started_.find(resource.name);
         if (started == started_.end() || resource.held_offline) continue;
         ResourceReport const& report = resource.report;
         if (report.state != ResourceState::online || report.since_wall_ms != started->second.since_wall_ms) {
-            std::string const& cause = report.message.empty() ? resource.last_failure : report.message;
+            std::string const& cause = cause_of_stop(resource);
             // A resource without a cause may have been stopped because another one has failed.
             if (!verdict.failure || !cause.empty())
                 verdict.failure =

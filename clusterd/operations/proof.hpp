@@ -31,6 +31,7 @@ private:
         bool has_checks = false;
     };
     void judge_group(View const& view, GroupStatus const& group, Verdict& verdict) const;
+    void judge_resources(View const& view, GroupStatus const& group, Verdict& verdict) const;
 
     std::string node_;
     Instant began_;

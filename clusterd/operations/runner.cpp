@@ -165,7 +165,8 @@ std::vector<Command> Runner::undoing_commands(Turn const& current) const {
         commands.push_back(current.command(Verb::resume, operation_.paused));
         commands.back().failback =
             operation_.ending == State::stopped && std::ranges::count(operation_.updated, operation_.paused) == 0;
-        commands.back().force = commands.back().failback;  // The node may be needed, so nothing must refuse this.
+        // The failback may be refused, and the node must be resumed all the same.
+        if (commands.back().failback) commands.push_back(current.command(Verb::resume, operation_.paused));
     }
     return commands;
 }

@@ -1,6 +1,6 @@
 """HTTP clients that keep their connections busy: busy_clients.py FILE COUNT ADDRESS
 
-Each opens a new connection only if the server asks for it, or after an error. FILE gets the counts of the answers as lines of JSON."""
+Each opens a new connection only if the server asks for it, or after an error. FILE gets the answers' counts as JSON."""
 import collections
 import http.client
 import json

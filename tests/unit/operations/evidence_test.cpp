@@ -35,6 +35,14 @@ TEST_F(Precautions, OnlyADefiniteFailureOfARunningResourceCancelsAMove) {
     EXPECT_FALSE(before_move().refusal());
 }
 
+TEST_F(Precautions, OlderFilesAndARouteThatBothNodesLackOnlyWarn) {
+    spec.groups[0].resources[0].traits.floating_address = true;
+    readiness.lacks = {{.cause = Cause::client_route, .message = "There is no default route.", .definite = true}};
+    status.warn(Cause::files_behind, "beta keeps older files", "", "web");
+    EXPECT_FALSE(before_move().refusal());
+    EXPECT_EQ(before_move().warnings().size(), 2U);
+}
+
 TEST_F(Precautions, AConflictOfFilesDoesNotStopAnUpdate) {
     readiness.lacks = {{.cause = Cause::files_conflict, .message = "a file differs", .resource = "app", .hinders = NodeIndex::b}};
     ASSERT_EQ(begin("update"), "");

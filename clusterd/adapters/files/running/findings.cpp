@@ -48,7 +48,8 @@ Finding conflict_finding(Exchange const& exchange, std::string const& reason, Pa
         return {Cause::files_pending, finding.message,
                 "Install the same package versions on both nodes; 'clusterctl compare' lists them."};
     if (is_gone && exchange.view(first.node).state == TreeState::unmounted) finding.next = "Mount the filesystem again.";
-    if (is_gone && !exchange.view(first.node).owner) finding.hinders = static_cast<NodeIndex>(first.node);
+    finding.definite = is_gone && !exchange.view(first.node).owner;
+    if (finding.definite) finding.hinders = static_cast<NodeIndex>(first.node);
     if (!set.group.empty() && first.why == Obstruction::never_equal)
         finding.hinders = exchange.view(0).owner ? NodeIndex::b : NodeIndex::a;
     return finding;

@@ -74,7 +74,9 @@ void run_restart_test_job(JobChannel& channel) {
     if (GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order->group) : nullptr) {
         std::optional<Readiness> const no_peer;
         InspectionRequests const requests(*parsed.spec, *group, no_peer);
-        trial::TrialPlan plan = trial::plan_trial(*parsed.spec, *group, *order);
+        GroupSpec without_files = *group;
+        without_files.files.clear();  // There is no sandbox here, so only the servers' own tests run, and no `validate` command.
+        trial::TrialPlan plan = trial::plan_trial(*parsed.spec, without_files, *order);
         for (trial::Candidate& candidate : plan.candidates) {
             choose_values_of_node(candidate.resource, order->node);
             if (std::string why = why_restart_fails(candidate, requests.of(candidate.resource, false)); !why.empty())

@@ -235,8 +235,7 @@ Readinesses Duties::with_findings(Readinesses both) const {
     for (Finding const& finding : findings()) {
         if (!finding.hinders) continue;
         // These are measured again and again. By contrast, the cause of an earlier failed start may be gone.
-        bool const is_measured = finding.cause == Cause::trial_failed || finding.cause == Cause::standby_firewall ||
-                                 finding.cause == Cause::client_route;
+        bool const is_measured = finding.cause == Cause::standby_firewall || finding.cause == Cause::client_route;
         if (auto& node = *finding.hinders == self_ ? both.own : both.peer)
             node->lacks.emplace_back(finding).definite = finding.definite || is_measured;
     }

@@ -28,6 +28,7 @@ struct CheckedCommand {
     Instant online_at = forever;
     Duration unhealthy_for{};
     bool is_asking = false;
+    bool is_withheld = false;  // The core does not have the command yet.
 };
 
 class CheckedCommands final : public Duty {
@@ -39,6 +40,7 @@ public:
         auto const* const given = std::get_if<event::CommandGiven>(&event);
         if (given == nullptr || cleared_.erase(given->command.id) != 0) return false;
         Command const& command = given->command;
+        cancel_overtaken_by(command);
         if (command.prove) open_.emplace(command.id, CheckedCommand{command});
         if (!command.moves_groups() || context_.node.would_refuse(context_.loop.now(), command)) return false;
         check_evidence(command);
@@ -68,6 +70,22 @@ public:
     }
 
 private:
+    // Otherwise a drain whose evidence is still being gathered would undo a later `resume`.
+    void cancel_overtaken_by(Command const& later) {
+        std::vector<std::string> overtaken;
+        for (auto const& [id, checked] : open_) {
+            Command const& earlier = checked.command;
+            bool const is_reversed = earlier.verb == Verb::move
+                                         ? later.verb == Verb::move && !later.to.empty() && later.to != earlier.to
+                                         : later.verb == (earlier.drain ? Verb::resume : Verb::pause);
+            if (checked.is_withheld && earlier.target == later.target && is_reversed) overtaken.push_back(id);
+        }
+        for (std::string const& id : overtaken) {
+            open_.erase(id);
+            context_.tell(update_of(id, Outcome::failed, reasons::move_cancelled("a later command has reversed it")));
+        }
+    }
+
     void check_evidence(Command command) {
         Status const status = context_.status();
         View const view = view_for_duty(context_, status);
@@ -76,7 +94,10 @@ private:
         CheckedCommand& checked = open_[command.id] = {command, arrival};
         if (command.verb != Verb::move) forget_what_is_down(checked.arrival, status);
         for (FailoverRecord const& move : view.failovers()) checked.earlier_moves.insert(move.id);
+        checked.is_withheld = true;
         checks_.run(view, {arrival}, command.force, [this, command](Evidence const& evidence) {
+            if (!open_.contains(command.id)) return;  // It was abandoned or overtaken.
+            open_.at(command.id).is_withheld = false;
             if (Reason const refusal = evidence.refusal()) {
                 open_.erase(command.id);
                 return context_.tell(update_of(command.id, Outcome::refused, refusal));

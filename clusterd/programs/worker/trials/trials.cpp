@@ -34,6 +34,7 @@ struct TriedGroup {
     // A real start can fail for a reason that the sandbox hides, so a pass disproves that failure only after a change.
     bool changed = false;
     int failures = 0;
+    bool is_current = true;  // The last trial could be run, so no failure was carried over from an earlier one.
     std::vector<TrialStatus> results = {};
 };
 
@@ -229,6 +230,8 @@ private:
     }
 
     void record(TriedGroup& state, std::vector<TrialStatus> results) {
+        bool const is_current = !any_trial_is(results, trial_outcome::not_run);
+        if (std::exchange(state.is_current, is_current) != is_current) told_.clear();
         for (TrialStatus& result : results) {
             result.node = order_.node;
             result.at = rfc3339(context_.loop.now().wall_ms);
@@ -279,7 +282,8 @@ private:
                                         .next = advice_for(*find_group(config_->spec, name)),
                                         .group = name,
                                         .resource = result.resource,
-                                        .hinders = context_.self});
+                                        .hinders = context_.self,
+                                        .definite = state.is_current});
         post_.report(std::move(findings));
         post_.tell_peer(told_);  // A failback that waits for the results must see the findings first.
     }
