@@ -38,10 +38,11 @@ void Cluster::disk_io(Machine& m, std::uint64_t request, bool is_write, std::fun
     StoreId const on = disk_of(m.self).id;
     if (d.hanging) {
         if (is_write) m.ghost = effect;
-        m.hung.push_back([this, &m, instance, request, is_write, effect, then] {
+        m.hung.push_back([this, &m, instance, request, is_write, effect, then, on] {
             if (m.instance == instance && m.disk_request_id == request && m.has_process()) {
                 if (is_write) m.ghost = nullptr;
-                disk_io(m, request, is_write, effect, then);
+                // The node may have changed disks during the hang. As in the worker, a request to the previous disk then fails.
+                disk_io(m, request, is_write, effect, [this, &m, then, on](bool ok) { then(ok && on == disk_of(m.self).id); });
             } else if (is_write && m.ghost) {
                 auto const late = std::move(m.ghost);
                 m.ghost = nullptr;
