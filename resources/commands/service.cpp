@@ -27,14 +27,16 @@
 #include <optional>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 namespace clusterd {
 namespace {
 
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
-constexpr Duration warning_review_pace = std::chrono::seconds(3);
 // A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
+// A unit is polled only while there is a warning about it, because systemd sends no signal for a link that is removed by hand.
+constexpr Duration unit_warning_pace = std::chrono::seconds(3);
 
 // RemainAfterExit= keeps a oneshot unit active after its run, so that the run is not mistaken for a failure and repeated.
 std::string supervision_drop_in(UnitState const& state) {
@@ -80,8 +82,7 @@ public:
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
             if (auto const adopted = adopt(**bus, *state); !adopted) return unknown(adopted.error());
-            watch();
-            return online(**bus, *state);
+            return watch_online(**bus, *state);
         }
         if (!state->ended() || state->job) {
             if (condition_.in_maintenance()) watch_for_start();
@@ -126,8 +127,7 @@ public:
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
         }
-        watch();
-        return online(**bus, *after);
+        return watch_online(**bus, *after);
     }
 
     DriverOutcome stop(Instant deadline) override {
@@ -203,11 +203,10 @@ private:
     // For the errors of take_control() and of systemd's calls on a unit, which already name the unit.
     static DriverOutcome failed_with(std::string const& message) { return {ResourceState::failed, message, true}; }
     static DriverOutcome unknown_with(std::string const& message) { return {ResourceState::unknown, message, true}; }
-    DriverOutcome online(SystemdManager& bus, UnitState const& state) {
+    // The unit runs. From now on its end is told, also one that came before this.
+    DriverOutcome watch_online(SystemdManager& bus, UnitState const& state) {
         std::string const warnings = warnings_about(bus, state);
-        std::lock_guard const lock(warnings_mutex_);
-        warnings_ = warnings;
-        if (!warnings.empty()) wake();
+        begin_watch(watched_, warnings);
         return {ResourceState::online, warnings, true};
     }
     std::string warnings_about(SystemdManager& bus, UnitState const& state) const {
@@ -342,13 +341,12 @@ private:
         std::uint64_t const one = 1;
         [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);
     }
-    // From now on its end is told; also one that came before this.
-    void watch() { begin_watch(watched_); }
     void watch_for_start() {
         if (!warm_) begin_watch(watched_offline_);
     }
-    void begin_watch(std::atomic<unsigned>& which) {
+    void begin_watch(std::atomic<unsigned>& which, std::string const& warnings = {}) {
         std::lock_guard const lock(watch_mutex_);
+        warnings_ = warnings;
         which = ++watches_;
         if (!watcher_.joinable()) watcher_ = std::thread([this] { run_watch(); });
         wake();
@@ -365,7 +363,8 @@ private:
             if (!state.runs() || !adopt(bus, state)) return;
             watched_offline_ = 0;
             watched_ = ++watches_;
-            return context_.changed(online(bus, state));
+            warnings_ = warnings_about(bus, state);
+            return context_.changed({ResourceState::online, warnings_, true});
         }
         watched_offline_ = 0;
         stray_ = true;
@@ -396,23 +395,17 @@ private:
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
         context_.changed(failed(how_it_ended(state) + logged));
     }
-    // Reports that a warning has changed or ended. Returns whether one remains.
-    bool review_warnings(SystemdManager& bus, UnitState const& state, unsigned which) {
-        std::string const current = warnings_about(bus, state);
-        std::scoped_lock const lock(watch_mutex_, warnings_mutex_);
-        if (watched_ != which || current == warnings_) return !warnings_.empty();
-        // The core drops the message of a start when a driver repeats it, and the second report then replaces the repetition.
-        context_.changed({ResourceState::online, warnings_, true});
-        warnings_ = current;
-        context_.changed({ResourceState::online, current, true});
-        return !current.empty();
-    }
     bool has_warnings() {
-        std::lock_guard const lock(warnings_mutex_);
-        return !warnings_.empty();
+        std::lock_guard const lock(watch_mutex_);
+        return watched_ != 0 && !warnings_.empty();
+    }
+    void review_warnings(SystemdManager& bus, UnitState const& state, unsigned which) {
+        std::string const warnings = warnings_about(bus, state);
+        if (!bus.state(unit_)) return;  // A systemd that did not respond has named no problem.
+        std::lock_guard const lock(watch_mutex_);
+        if (watched_ == which && std::exchange(warnings_, warnings) != warnings) context_.changed({ResourceState::online, warnings, true});
     }
     void run_watch() {
-        Instant review = forever;  // systemd sends no signal for the unit when it is disabled
         std::unique_ptr<SystemdManager> bus;
         while (!stopping_) {
             if (!bus) {
@@ -433,10 +426,8 @@ private:
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which);
-            if (!state || !state->runs() || which == 0 || !has_warnings()) review = forever;
-            else if (review == forever) review = boot_now() + warning_review_pace;
-            else if (boot_now() >= review) review = review_warnings(*bus, *state, which) ? boot_now() + warning_review_pace : forever;
-            bus->deadline(review == forever ? forever : boot_now() + warning_review_pace);
+            if (state && state->runs() && which != 0 && has_warnings()) review_warnings(*bus, *state, which);
+            bus->deadline(has_warnings() ? boot_now() + unit_warning_pace : forever);
             if (!state || !bus->wait_for_change(unit_, wake_fd_)) {
                 bus.reset();
                 rest();
@@ -454,13 +445,12 @@ private:
     bool const warm_;
     UnitCondition const condition_;
     int wake_fd_ = -1;
-    std::atomic<unsigned> watched_{0};  // which watch() it is whose end is told; 0: none
+    std::atomic<unsigned> watched_{0};  // which watch_online() it is whose end is told; 0: none
     std::atomic<unsigned> watched_offline_{0};  // likewise, of watch_for_start()
     std::atomic<bool> stray_{false};            // it was started outside the cluster, and the next stop reports that
     std::mutex watch_mutex_;                    // held while a watch begins or is ended by an action
+    std::string warnings_;                      // as last reported; guarded by watch_mutex_
     unsigned watches_ = 0;
-    std::mutex warnings_mutex_;
-    std::string warnings_;  // as last reported
     std::atomic<bool> stopping_{false};
     std::thread watcher_;
 };

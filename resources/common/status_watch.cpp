@@ -66,6 +66,7 @@ void StatusWatch::look_again_and_again() {
             if (stopping_) return;
         }
         if (outcome.state == ResourceState::online) {
+            if (outcome.message.empty() && warned_.exchange(false)) changed_(outcome);
             unknown = 0;
             continue;
         }

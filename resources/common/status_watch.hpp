@@ -7,6 +7,7 @@
 #include "resources/driver.hpp"
 #include "resources/common/one_shot.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <memory>
@@ -41,6 +42,8 @@ public:
 
     void begin(std::vector<Look> looks);  // the first of each after its pace. What isn't online is told once, and ends it; unknown only three times in a row
     void end();                           // a look under way is broken off; after it, nothing is told any more
+    // The driver has reported the resource online with a warning. The next look that finds nothing wrong withdraws it.
+    void note_warning() { warned_ = true; }
 
 private:
     bool pause_until(Instant when);  // false: it is over
@@ -52,6 +55,7 @@ private:
     std::vector<Look> looks_;
     std::mutex mutex_;
     std::condition_variable wake_;
+    std::atomic<bool> warned_{false};
     bool stopping_ = false;
     std::unique_ptr<OneShot> shot_;
     std::thread thread_;

@@ -55,11 +55,13 @@ public:
         Instant const until = soon(question_takes, deadline);
         DnsAnswer owner;
         if (auto const out = ask({.name = owner_name(update_.name), .txt = true}, until, owner); out.result != Health::ok) {
+            watch_.note_warning();
             watch();  // a server that is down takes no name away that this node has put there; the watch tells if it turns out otherwise
             return {ResourceState::online, say(out.message), true};
         }
         if (owner.code == 0 && !owner.texts.empty() && std::ranges::find(owner.texts, update_.token) == owner.texts.end()) return {ResourceState::offline, {}, true};  // the other node's by now
         DriverOutcome outcome = look(until);
+        if (outcome.state == ResourceState::unknown) watch_.note_warning();
         if (outcome.state == ResourceState::unknown) outcome.state = ResourceState::online;
         if (outcome.state == ResourceState::online) watch();
         return outcome;

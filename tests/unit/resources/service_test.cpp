@@ -287,6 +287,19 @@ TEST_F(Services, OneThatIsStartedAtBootIsReported) {
     EXPECT_THAT(driver_->start(in_time()).message, HasSubstr("systemctl disable web.service"));
 }
 
+TEST_F(Services, TheWarningEndsWhenTheUnitIsDisabled) {
+    systemd_->is["UnitFileState"] = "enabled";
+    ASSERT_NE(driver_->start(in_time()).message, "");
+    {
+        std::lock_guard const lock(systemd_->mutex);
+        systemd_->is["UnitFileState"] = "disabled";
+    }
+    auto const told = heard_.wait();
+    ASSERT_TRUE(told);
+    EXPECT_EQ(told->state, ResourceState::online);
+    EXPECT_EQ(told->message, "");
+}
+
 TEST_F(Services, WhatSystemdDoesntStopTheGuardKills) {
     driver_->start(in_time());
     systemd_->answers_jobs = false;
