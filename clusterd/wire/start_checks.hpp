@@ -5,6 +5,7 @@
 #include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,12 +41,17 @@ struct PreflightRequest {
     std::vector<RunningResource> running = {};  // The change stops or adjusts these, so what they occupy is no problem.
     std::optional<bool> disables_units = {};    // The command itself disables the new resources' units.
 };
+struct AddressHolder {
+    std::string resource = {}, address = {};
+    std::string mac = {}, interface = {};  // They are empty if the node that was asked has the address itself.
+};
 struct PreflightOfNode {
     std::string node = {};
     std::string error = {};  // Why the answer is missing or incomplete.
     std::vector<std::string> checked = {};
     std::vector<Finding> problems = {};
     std::vector<std::string> absent_secrets = {};  // The cluster copies these files if the other node has them.
+    std::optional<std::vector<AddressHolder>> address_holders = {};  // Version 0.3.0 leaves it out.
 };
 struct Preflight {
     std::vector<PreflightOfNode> nodes = {};

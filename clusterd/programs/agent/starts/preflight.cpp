@@ -4,6 +4,7 @@
 #include "clusterd/platform/guard/guard_events.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/programs/agent/starts/address_holders.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "config/credential_files.hpp"
 #include "config/parse.hpp"
@@ -39,6 +40,7 @@ public:
             for (ResourceSpec const& resource : group.resources)
                 if (wanted.contains(resource.name) && resource.possible[at(*self)]) check(resource, requests.of(resource, false));
         }
+        result_.address_holders = find_address_holders(addresses_);
         for (CredentialFile const& file : credential_files(config.spec, parsed.telling))
             if (access(file.path.c_str(), F_OK) != 0) result_.absent_secrets.push_back(file.path);
         return result_;
@@ -77,6 +79,7 @@ private:
     }
 
     void check(ResourceSpec const& resource, InspectionRequest const& request) {
+        if (resource.traits.floating_address) choose_values_of_node(addresses_.emplace_back(resource), node_);
         if (boot_now() >= deadline_) {
             result_.error = "not all resources could be checked within 10 s";
             return;
@@ -100,6 +103,7 @@ private:
     UnconnectedGuard guard_;
     GuardEvents events_;
     std::set<std::string> running_, occupied_;
+    std::vector<ResourceSpec> addresses_;
     PreflightOfNode result_;
 };
 

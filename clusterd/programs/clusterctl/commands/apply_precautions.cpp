@@ -1,11 +1,14 @@
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/attributes.hpp"
 #include "config/credential_files.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 
@@ -77,9 +80,38 @@ void excuse_copied_secrets(PreflightOfNode& node, PreflightOfNode const& peer, S
         std::erase_if(node.problems, [&path](Finding const& each) { return each.message.find(path + " ") != std::string::npos; });
 }
 
+// The cluster takes an address away from either of its nodes, as in a cut-over. An active address may be moving between them.
+std::set<std::string> addresses_of_the_pair(Preflight const& preflight, Spec const& active) {
+    std::set<std::string> addresses;
+    for (PreflightOfNode const& node : preflight.nodes)
+        for (AddressHolder const& holder : node.address_holders.value_or(std::vector<AddressHolder>{}))
+            if (holder.mac.empty()) addresses.insert(holder.address);
+    for (GroupSpec const& group : active.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.floating_address) continue;
+            if (auto const prefix = parse_address_prefix(Attributes(resource.attributes).text("address")))
+                addresses.insert(format_address(prefix->address));
+        }
+    return addresses;
+}
+
+void add_address_conflicts(Preflight& preflight, Spec const& active) {
+    std::set<std::string> const own = addresses_of_the_pair(preflight, active);
+    // A node of version 0.3.0 does not say whether it is the holder, so the conflict is then only a warning.
+    bool const certain = std::ranges::all_of(preflight.nodes, [](auto const& node) { return node.address_holders || !node.error.empty(); });
+    for (PreflightOfNode& node : preflight.nodes)
+        for (AddressHolder const& holder : node.address_holders.value_or(std::vector<AddressHolder>{})) {
+            if (own.contains(holder.address)) continue;
+            node.problems.push_back({.cause = certain ? Cause::address_conflict : Cause::other,
+                                     .message = fmt::format("the host with MAC address {} already uses {} on {}", holder.mac, holder.address, holder.interface),
+                                     .next = "choose a free address, or remove this one from that host",
+                                     .resource = holder.resource});
+        }
+}
+
 }  // namespace
 
-Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed) {
+Preflight preview_on_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed) {
     ConfigChange const change = compare(active.spec, proposed.spec);
     std::set<std::string> names = resources_with_new_needs(change, active.spec, proposed.spec);
     if (names.empty() || !change.fixed.empty()) return {};
@@ -95,6 +127,16 @@ Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, Co
         else
             preflight.nodes.push_back({.node = name_of(active.spec, node), .error = answer.error()});
     }
+    add_address_conflicts(preflight, active.spec);
+    return preflight;
+}
+
+Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed) {
+    Preflight preflight = preview_on_both_nodes(options, active, proposed);
+    for (PreflightOfNode const& node : preflight.nodes)
+        for (Finding const& problem : node.problems)
+            if (problem.cause == Cause::address_conflict)
+                throw Stop{exit_refused, printable(fmt::format("refused: {} could not start {}, because {}; {}", node.node, problem.resource, problem.message, problem.next))};
     return preflight;
 }
 

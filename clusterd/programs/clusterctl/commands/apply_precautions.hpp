@@ -14,6 +14,8 @@ struct ConfigVersion {
 };
 
 // A node that cannot be asked has an `error`. There are no nodes if the change starts nothing.
+Preflight preview_on_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed);
+// The same, but it refuses the change by throwing Stop if a third host has one of the new addresses.
 Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed);
 
 // Problems go to standard error. Returns true if there is one.
