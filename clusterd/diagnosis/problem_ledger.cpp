@@ -38,6 +38,26 @@ std::string ended_problem_text(ProblemKey const& key) {
 
 }  // namespace
 
+Status without_symptoms_of_new_resources(Status status) {
+    std::set<std::string_view> names;
+    for (GroupStatus& group : status.groups) {
+        for (ResourceStatus& resource : group.resources) {
+            if (resource.report.probation == Probation::none) continue;
+            names.insert(resource.name);
+            resource.report.restarts_in_window = 0;
+            resource.report.health = Health::none;
+            resource.on_standby.reset();
+        }
+    }
+    auto const is_symptom = [&names](Finding const& warning) {
+        return names.contains(warning.resource) && (warning.hinders || warning.cause == Cause::standby_not_ready);
+    };
+    for (Finding const& warning : status.typed_warnings)
+        if (is_symptom(warning)) std::erase(status.warnings, warning.line());
+    std::erase_if(status.typed_warnings, is_symptom);
+    return status;
+}
+
 void ProblemLedger::resume(ProblemKey const& key, Severity severity, Instant now) {
     problems_[key] = {.seen = now + resumed_problem_allowance, .reported = {severity, {""}}};
 }

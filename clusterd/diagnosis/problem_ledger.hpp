@@ -26,6 +26,9 @@ struct ProblemChange {
     std::string message;
 };
 
+// The failure of a resource on probation is one problem. Its restarts, checks and trials are not reported as further ones.
+Status without_symptoms_of_new_resources(Status status);
+
 class ProblemLedger {
 public:
     using Open = std::map<ProblemKey, Severity>;

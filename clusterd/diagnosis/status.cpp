@@ -204,6 +204,7 @@ void write_resource(Text& out, Status const& s, GroupStatus const& g, ResourceSt
     out.field(",\"stale_ms\":", r.stale_ms);
     if (!r.last_failure.empty()) out.field(",\"last_failure\":", r.last_failure);
     if (!r.address.empty()) out.field(",\"address\":", r.address);
+    if (r.report.probation != Probation::none) out.field(",\"probation\":", std::string_view(r.report.probation == Probation::failed ? "failed" : "begun"));
     if (r.held_offline) out.field(",\"held_offline\":", true);
     if (r.on_standby && g.owner) write_standby(out, s, other(*g.owner), *r.on_standby);
     if (s.replicated.contains(r.name)) out.raw(",\"replication\":" + write(replication_json(s, r.name)));
@@ -344,6 +345,7 @@ ResourceStatus read_resource(Fields const& in) {
     if (in.has("stale_ms")) r.stale_ms = in.integer("stale_ms");
     r.last_failure = in.text_or_null("last_failure");
     r.address = in.text_or_null("address");
+    if (in.has("probation")) r.report.probation = in.text("probation") == "failed" ? Probation::failed : Probation::begun;
     r.held_offline = in.has("held_offline") && in.flag("held_offline");
     if (in.has("standby")) r.on_standby = read_resource_report(in.object("standby"));
     return r;

@@ -119,6 +119,7 @@ void Cluster::learn(Machine& m, DecisionPtr const& d) { memory.known[at(m.self)]
 
 void Cluster::made(Machine& m, DecisionPtr const& d) {
     if (!d) return;
+    check_probations(*d);
     DecisionId const known = memory.known[at(m.self)];  // what it has stored, or was told as a new leader
     auto it = memory.decisions.find(d->id);
     if (it != memory.decisions.end() && !it->second.durable && it->second.instance != m.instance && leader_of(d->id.term) == m.self) {

@@ -505,6 +505,7 @@ private:
 
     // policy_checks.cpp
     static void check_moved(Decision const& before, Decision const& d);
+    void check_probations(Decision const& decision);
     void check_given_to_paused(Decision const& before, Decision const& d);
     void count_failovers(Decision const& before, Decision const& committed);
 

@@ -19,6 +19,20 @@ void Cluster::check_moved(Decision const& before, Decision const& d) {
     }
 }
 
+// Probation never keeps an older resource offline: the group can run without everything that is on probation.
+void Cluster::check_probations(Decision const& decision) {
+    for (GroupSpec const& group : decision.config->spec.groups) {
+        auto const decided = decision.groups.find(group.name);
+        if (decided == decision.groups.end() || decided->second.on_probation.empty()) continue;
+        probe("a resource was on probation");
+        std::set<std::string> const& listed = decided->second.on_probation;
+        std::set<std::string> const stopped = with_dependents(group, listed);
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.affects_group && stopped.contains(resource.name) && !listed.contains(resource.name))
+                throw Violation("probation", to_string(decision.id) + " excuses a resource that " + resource.name + " needs");
+    }
+}
+
 // A paused node is given nothing: it keeps what it has, and what may have begun there already.
 void Cluster::check_given_to_paused(Decision const& before, Decision const& d) {
     for (NodeIndex n : {NodeIndex::a, NodeIndex::b}) {

@@ -21,6 +21,16 @@ constexpr std::size_t least_group = 28;  // bytes: an empty name, four of one by
 
 enum : std::uint8_t { wanted_online = 1, away_by_failure = 2, has_draining_to = 4, has_drained_from = 8, all_flags = 15 };
 
+// A resource on probation is listed among the `fail` orders, with this prefix. No resource can have such a name, so a node of
+// version 0.3.0 reads the decision and ignores the entry.
+constexpr char probation_prefix = '?';
+
+std::map<std::string, std::uint64_t> with_probations(std::map<std::string, std::uint64_t> orders, std::set<std::string> const& resources) {
+    for (std::string const& resource : resources)
+        if (orders.size() < wire::max_resources) orders.emplace(probation_prefix + resource, 0);
+    return orders;
+}
+
 void write_orders(wire::Writer& w, std::map<std::string, std::uint64_t> const& orders) {
     w.count(orders.size());
     for (auto const& [resource, counter] : orders) w.string(resource), w.u64(counter);
@@ -28,7 +38,7 @@ void write_orders(wire::Writer& w, std::map<std::string, std::uint64_t> const& o
 
 void write_group(wire::Writer& w, GroupDecision const& g) {
     // A new field doesn't compile.
-    auto const& [owner, wanted, held, draining_to, cause, away, drained_from, failovers, maintenance_until, fail_orders, reset_orders] = g;
+    auto const& [owner, wanted, held, draining_to, cause, away, drained_from, failovers, maintenance_until, fail_orders, reset_orders, on_probation] = g;
     (void)maintenance_until;  // behind all groups
     w.enumeration(owner);
     w.u8(static_cast<std::uint8_t>((wanted ? wanted_online : 0) | (away ? away_by_failure : 0) |
@@ -46,7 +56,7 @@ void write_group(wire::Writer& w, GroupDecision const& g) {
         w.enumeration(failovers[i].from);
         w.string(failovers[i].resource);
     }
-    write_orders(w, fail_orders);
+    write_orders(w, with_probations(fail_orders, on_probation));
     write_orders(w, reset_orders);
 }
 
@@ -79,7 +89,10 @@ GroupDecision read_group(wire::Reader& r) {
         e.resource = r.string(wire::max_name);
         g.failovers.push_back(std::move(e));
     }
-    g.fail_orders = read_orders(r);
+    for (auto const& [name, counter] : read_orders(r)) {
+        if (name.starts_with(probation_prefix)) g.on_probation.insert(name.substr(1));
+        else g.fail_orders.emplace(name, counter);
+    }
     g.reset_orders = read_orders(r);
     return g;
 }

@@ -15,11 +15,12 @@ constexpr std::uint8_t version = 1;
 // A blocked resource is listed among the failed groups under this key. No group can have that name, so a peer that does not know
 // the flag ignores the entry.
 constexpr std::string_view blocked_key = "!blocked";
+constexpr std::string_view probation_key = "!new", failed_probation_key = "!new-failed";  // Likewise.
 constexpr std::size_t most_group_checks = 64, all_check_messages = 1u << 20;
 constexpr std::size_t all_messages = 4u << 20;  // bytes of them together: a report must fit into one frame, also when thousands have failed
 
 void write_resource(wire::Writer& w, ResourceReport const& r, std::size_t longest_message) {
-    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked] = r;  // a new field doesn't compile
+    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked, probation] = r;  // a new field doesn't compile
     w.enumeration(state);
     w.boolean(stopped);
     w.enumeration(health);
@@ -88,12 +89,17 @@ std::string encode_report(Report const& report) {
     w.count(resources.size());
     std::size_t const longest = std::min(wire::max_message, all_messages / std::max<std::size_t>(resources.size(), 1));
     for (auto const& [name, resource] : resources) w.string(name), write_resource(w, resource, longest);
-    std::vector<std::string const*> blocked;
-    for (auto const& [name, resource] : resources)
-        if (resource.blocked && failed_groups.size() + blocked.size() < wire::max_groups) blocked.push_back(&name);
-    w.count(failed_groups.size() + blocked.size());
+    std::vector<std::pair<std::string_view, std::string_view>> flags;
+    auto const flag = [&](std::string_view key, std::string_view name) {
+        if (report.failed_groups.size() + flags.size() < wire::max_groups) flags.emplace_back(key, name);
+    };
+    for (auto const& [name, resource] : resources) {
+        if (resource.blocked) flag(blocked_key, name);
+        if (resource.probation != Probation::none) flag(resource.probation == Probation::failed ? failed_probation_key : probation_key, name);
+    }
+    w.count(failed_groups.size() + flags.size());
     for (auto const& [group, resource] : failed_groups) w.string(group), w.string(resource);
-    for (std::string const* name : blocked) w.string(blocked_key), w.string(*name);
+    for (auto const& [key, name] : flags) w.string(key), w.string(name);
     if (copies.empty() && group_checks.empty()) return w.take();  // Without these, a peer of the first release can read the report.
     w.count(copies.size());
     for (auto const& [name, copy] : copies) w.string(name), wire::write_copy(w, copy);
@@ -121,8 +127,11 @@ Result<Report> decode_report(std::string_view bytes) {
     for (std::size_t n = r.count(wire::max_groups, 8); n > 0 && r.ok(); --n) {
         std::string group = r.string(wire::max_name);
         std::string resource = r.string(wire::max_name);
-        if (group != blocked_key) report.failed_groups[std::move(group)] = std::move(resource);
-        else if (auto const it = report.resources.find(resource); it != report.resources.end()) it->second.blocked = true;
+        auto const flagged = report.resources.find(resource);
+        if (group != blocked_key && group != probation_key && group != failed_probation_key) report.failed_groups[std::move(group)] = std::move(resource);
+        else if (flagged == report.resources.end()) continue;
+        else if (group == blocked_key) flagged->second.blocked = true;
+        else flagged->second.probation = group == probation_key ? Probation::begun : Probation::failed;
     }
     if (r.left() != 0) {
         for (std::size_t n = r.count(wire::max_groups, 40); n > 0 && r.ok(); --n) wire::read_copy(r, report.copies[r.string(wire::max_name)]);

@@ -94,6 +94,8 @@ std::string missing(Cluster& c, Scenario const& s) {
         std::set<std::string> held;  // with what needs it, also what a later configuration brought
         for (auto const& name : d.held_offline)
             if (find_by_name(newest->config->spec, name).group == &g) held.merge(with_dependents(g, name));
+        for (auto const& name : d.on_probation)  // The group does not move for it.
+            if (find_by_name(newest->config->spec, name).group == &g && !c.obstacle(d.owner, name).empty()) held.merge(with_dependents(g, name));
         auto const is_on = [](Machine const& there, std::string const& name) { return there.running.contains(name) && there.running.at(name).truth == Truth::on; };
         for (auto const& r : g.resources) {
             if (!held.contains(r.name) && !is_on(m, r.name)) return r.name + " is not online on " + name_of(d.owner);

@@ -4,6 +4,7 @@ import os
 import signal
 
 import failure_reasons
+import new_units
 import stray_units
 from containers import ADDRESS, NET, World, moved, say, served_all_along, settled, wait_active
 from machine import Loop
@@ -243,6 +244,7 @@ def stop(world):
 
 STEPS = [
     ("systemctl start in both: the unit runs on one", start),
+    *new_units.STEPS,
     *failure_reasons.STEPS,
     ("a move there and back", move),
     ("kill -9 of the unit's processes", killed),

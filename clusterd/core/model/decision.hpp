@@ -31,6 +31,7 @@ struct GroupDecision {
     std::int64_t maintenance_until = 0;       // wall clock, ms: what fails is shown and left alone until then; 0 = no maintenance
     std::map<std::string, std::uint64_t> fail_orders;   // `fail R`: a counter per resource; the owner fails R when it rises
     std::map<std::string, std::uint64_t> reset_orders;  // `reset R`: likewise, forget failures
+    std::set<std::string> on_probation = {};            // New resources that have not worked yet (probation.hpp).
     bool operator==(GroupDecision const&) const = default;
 };
 

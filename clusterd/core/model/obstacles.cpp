@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/probation.hpp"
 
 namespace clusterd {
 
@@ -31,7 +32,7 @@ ResourceSpec const* blocked_only_on(Spec const& spec, GroupSpec const& group, Gr
                                     NodeFacts const& target, NodeFacts const& owner) {
     if (!decision.wanted_online) return nullptr;
     for (ResourceSpec const& r : group.resources) {
-        bool const needed = r.affects_group && !decision.held_offline.contains(r.name);
+        bool const needed = group_needs(r, decision) && !decision.held_offline.contains(r.name);
         if (needed && is_blocked(spec, r, target) && !is_blocked(spec, r, owner)) return &r;
     }
     return nullptr;

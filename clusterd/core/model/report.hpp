@@ -22,6 +22,9 @@ struct CheckOutcome {
     bool empty_page = false;  // Likewise: the response has the header "Content-Length: 0".
 };
 
+// See probation.hpp. `failed`: the resource is on probation, and has failed on this node at least once.
+enum class Probation : std::uint8_t { none, begun, failed };
+
 struct ResourceReport {
     ResourceState state = ResourceState::unknown;
     bool stopped = false;        // certainly does nothing here; also of a failed one that was cleaned up
@@ -31,6 +34,7 @@ struct ResourceReport {
     std::int64_t retry_wall_ms = 0;  // 0 = no retry planned
     std::string message;             // one line for people; empty = nothing to say
     bool blocked = false;            // A precondition is missing on this node, such as the carrier. `message` names it.
+    Probation probation = Probation::none;
     bool operator==(ResourceReport const&) const = default;
 };
 

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/probation.hpp"
 
 #include <algorithm>
 
@@ -20,9 +21,9 @@ bool is_clone(ResourceSpec const& resource) {
 
 ResourceSpec const* failed_clone(GroupSpec const& group, Report const* report) {
     auto const has_failed = [report](ResourceSpec const& r) {
-        if (!report || !r.affects_group || !is_clone(r)) return false;
+        if (!report || !is_clone(r)) return false;
         auto const it = report->resources.find(r.name);
-        return it != report->resources.end() && it->second.state == ResourceState::failed;
+        return it != report->resources.end() && it->second.state == ResourceState::failed && group_needs(r, it->second);
     };
     auto const it = std::find_if(group.resources.begin(), group.resources.end(), has_failed);
     return it == group.resources.end() ? nullptr : &*it;

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/model/protection.hpp"
 
 #include <algorithm>
@@ -53,6 +54,7 @@ void forget_removed_resources(Spec const& after, ResourceNames const& parked, De
 }
 
 void put_configuration(Command const& command, std::int64_t wall_ms, Decision& decision) {
+    begin_probations(*command.config, decision);
     decision.unconfirmed = {};
     if (command.confirm_ms > 0) decision.unconfirmed = {wall_ms + command.confirm_ms, command.confirm_ms, decision.config->xml};
     decision.origin = {decision.origin.revision + 1, wall_ms, command.user, command.reason};

@@ -1,6 +1,7 @@
 #include "clusterd/core/node/stranded_groups.hpp"
 
 #include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 
 #include <algorithm>
@@ -23,7 +24,7 @@ GroupService service_on(NodeView const& node, NodeIndex where, GroupSpec const& 
     bool any_possible = false;
     for (ResourceSpec const& resource : group.resources) {
         auto const found = report->resources.find(resource.name);
-        if (found == report->resources.end() || !resource.affects_group || held.contains(resource.name)) continue;
+        if (found == report->resources.end() || !group_needs(resource, found->second) || held.contains(resource.name)) continue;
         ResourceState const state = found->second.state;
         if (state == ResourceState::online_pending || state == ResourceState::offline_pending) return GroupService::changing;
         all_online = all_online && (!resource.possible[at(where)] || state == ResourceState::online);
@@ -34,7 +35,7 @@ GroupService service_on(NodeView const& node, NodeIndex where, GroupSpec const& 
 
 // The group would stay offline even if decisions could be made.
 bool stays_offline_anyway(NodeView const& node, GroupSpec const& group, std::set<std::string> const& held) {
-    auto const is_needed = [&](ResourceSpec const& resource) { return resource.affects_group && !held.contains(resource.name); };
+    auto const is_needed = [&](ResourceSpec const& resource) { return group_needs(resource, *node.decided(group)) && !held.contains(resource.name); };
     if (std::none_of(group.resources.begin(), group.resources.end(), is_needed)) return true;
     Report const* const theirs = node.known_reports()[at(node.peer())];
     if (theirs && theirs->failed_groups.contains(group.name)) return true;

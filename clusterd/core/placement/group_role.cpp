@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/penalty.hpp"
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/model/warm.hpp"
 
 #include <algorithm>
@@ -17,7 +18,7 @@ ResourceState reported_state(Report const& report, ResourceSpec const& resource)
 bool serves_clients(GroupSpec const& group, GroupDecision const& decided, Report const& report) {
     std::set<std::string> not_needed = decided.held_offline;
     for (ResourceSpec const& resource : group.resources)
-        if (!resource.affects_group && reported_state(report, resource) != ResourceState::online) not_needed.insert(resource.name);
+        if (!group_needs(resource, decided) && reported_state(report, resource) != ResourceState::online) not_needed.insert(resource.name);
     not_needed = with_dependents(group, std::move(not_needed));
     bool any_online = group.resources.empty();
     for (ResourceSpec const& resource : group.resources) {
@@ -40,7 +41,7 @@ bool still_runs(GroupSpec const& group, RoleFacts const& facts) {
 bool lacks_precondition(GroupSpec const& group, Report const& report) {
     return std::ranges::any_of(group.resources, [&](ResourceSpec const& resource) {
         auto const found = report.resources.find(resource.name);
-        return resource.affects_group && resource.possible[at(report.node)] && found != report.resources.end() &&
+        return resource.possible[at(report.node)] && found != report.resources.end() && group_needs(resource, found->second) &&
                found->second.blocked;
     });
 }

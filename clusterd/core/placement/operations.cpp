@@ -1,5 +1,6 @@
 #include "clusterd/core/placement/operations.hpp"
 
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/catalogue.hpp"
@@ -112,7 +113,7 @@ Looked look(Operations::View const& v, Found const& f) {
     for (auto const& r : f.group->resources) {
         auto const e = l.report ? l.report->resources.find(r.name) : decltype(l.report->resources.end()){};
         bool const waits = l.report && e != l.report->resources.end() && e->second.blocked && e->second.state == ResourceState::offline;
-        bool const moves = r.affects_group && l.could_move && !is_blocked(v.spec, r, {there});
+        bool const moves = group_needs(r, it->second) && l.could_move && !is_blocked(v.spec, r, {there});
         if (waits && !moves) l.held_back = reasons::command_resource_waiting(r.name, name_of(v.spec, it->second.owner), e->second.message);
     }
     if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report) && !copy_will_be_chosen(v, *f.group))
@@ -278,6 +279,19 @@ Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
     return {Outcome::done, pausing ? reasons::drain_done(o.command.target) : reasons::resume_with_failback_done(o.command.target)};
 }
 
+// A program that exits at once is online for a moment after each start, and that is no success.
+bool Operations::watches_new_resources(View const& view, Open& o) {
+    Duration const watched = view.now.mono - o.started.emplace(o.started.value_or(view.now.mono));
+    return any_group(view, o, [&](GroupSpec const& g) {
+        Looked const l = o.groups.contains(g.name) ? look(view, Found{&g, nullptr}) : Looked{};
+        return l.decision && std::ranges::any_of(l.decision->on_probation, [&](std::string const& name) {
+            ResourceReport const* const e = report_of(l, name);
+            if (!e || e->state != ResourceState::online || e->probation == Probation::none) return false;
+            return watched < (e->probation == Probation::failed ? 2 * probation_time : std::chrono::seconds(1));
+        });
+    });
+}
+
 // Both nodes act on it, and what it changes has found its place: is online, or has failed, or isn't wanted.
 Operations::Verdict Operations::judge_applied(View const& view, Open& o) const {
     if (view.acting->config->hash != o.command.config->hash) return {Outcome::done, reasons::apply_superseded()};
@@ -300,6 +314,7 @@ Operations::Verdict Operations::judge_applied(View const& view, Open& o) const {
     if (!failed.empty()) return {Outcome::failed, reasons::apply_left_resources_offline(failed)};
     if (view.acting->unconfirmed.until_wall_ms != 0)
         return {Outcome::done, confirmation_reminder(o.command)};
+    if (watches_new_resources(view, o)) return {};
     return {Outcome::done, reasons::apply_done()};
 }
 

@@ -45,6 +45,7 @@ private:
         bool told_to_confirm = false;             // apply --confirm
         std::optional<Instant> silent_since;      // the group's owner says nothing: it isn't there, or just joins
         std::size_t awaited = 0;                  // its place in the file: the group that was last seen on its way
+        std::optional<Instant> started = {};      // apply: since when a resource on probation is watched
     };
     struct Verdict {
         Outcome outcome = Outcome::running;
@@ -57,6 +58,7 @@ private:
     Verdict judge_offline(View const& view, Open& o) const;
     Verdict judge_drained(View const& view, Open& o) const;
     Verdict judge_applied(View const& view, Open& o) const;
+    static bool watches_new_resources(View const& view, Open& o);
     template <class Is>
     static bool any_group(View const& view, Open& o, Is const& is);
     void tell_progress(View const& view, Open& o, Effects& out) const;

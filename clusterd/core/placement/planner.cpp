@@ -1,5 +1,6 @@
 #include "clusterd/core/placement/planner.hpp"
 
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/placement/check_rules.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
@@ -82,6 +83,7 @@ public:
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
             if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
             if (ResourceSpec const* const replicated = replicated_resource(g)) d = &update_copies(g, *replicated);
+            if (!d->on_probation.empty()) d = &end_probations(g, *d);
             consider(g, *d);
         }
         return std::move(plan_);
@@ -238,6 +240,7 @@ private:
         d.wanted_online = g.start != GroupSpec::Start::manual;
         d.away_by_failure = g.preferred ? owner != *g.preferred : kept_apart(g) && !able(g, other(owner));
         keep_offline(g, d);
+        take_probations_from_companions(view_.spec, g, edit());
         d.cause = encode_cause({Why::first_start});
         because(Severity::info, g, reasons::group_placed(name(owner)), EventKind::first_start);
         return d;
@@ -278,6 +281,13 @@ private:
     GroupDecision& prune_ledger(GroupSpec const& g, GroupDecision& d) {
         forget_old(d.failovers, oldest(g));
         return d;
+    }
+
+    GroupDecision const& end_probations(GroupSpec const& g, GroupDecision const& seen) {
+        Report const* const of_owner = view_.reports[at(seen.owner)];
+        if (!of_owner || of_owner->under != current_.id) return seen;
+        for (std::string const& resource : passed_probations(g, seen, *of_owner)) edit(g).on_probation.erase(resource);
+        return *decided(g);
     }
 
     GroupDecision& end_maintenance(GroupSpec const& g, GroupDecision& d, Reason const& why) {

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -72,7 +73,7 @@ namespace {
 
 // It, or what it needs, has given up, and the group does without.
 bool done_without(GroupSpec const& g, ResourceSpec const& resource, Report const& r) {
-    if (resource.affects_group) return false;
+    if (group_needs(resource, r.resources.at(resource.name))) return false;
     auto const needed = with_dependencies(g, resource.name);
     return std::any_of(needed.begin(), needed.end(), [&r](std::string const& name) {
         auto const it = r.resources.find(name);

@@ -7,6 +7,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/model/protection.hpp"
 
 #include <algorithm>
@@ -76,7 +77,7 @@ void Reconciler::let_wait(std::size_t place, Reason const& why) {
 bool Reconciler::on_its_way(Group const& g) {
     std::set<Local const*> optional;  // It waits for a precondition, and its group does not need it.
     for (Local const* l : g.members)
-        if (l->waiting.holds_start && !l->spec->affects_group) optional.insert(l), optional.insert(l->dependents.begin(), l->dependents.end());
+        if (l->waiting.holds_start && !l->is_needed()) optional.insert(l), optional.insert(l->dependents.begin(), l->dependents.end());
     return std::any_of(g.members.begin(), g.members.end(), [&](Local const* l) { return l->wanted && !l->warm.ahead() && !l->hands_off && l->state != ResourceState::online && !optional.contains(l); });
 }
 
@@ -114,7 +115,7 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     std::map<std::string, ResourceState> there;  // what is to come online on the peer; what failed or is held isn't, nor what needs it
     for (auto const& r : first.resources) {
         auto const told = rights.peer->resources.find(r.name);
-        bool const failed = told != rights.peer->resources.end() && (told->second.retry_wall_ms != 0 || (told->second.blocked && !r.affects_group && told->second.state == ResourceState::offline));
+        bool const failed = told != rights.peer->resources.end() && (told->second.retry_wall_ms != 0 || (told->second.blocked && !group_needs(r, d) && told->second.state == ResourceState::offline));
         if (r.possible[at(d.owner)] && !failed && !d.held_offline.contains(r.name))
             there.emplace(r.name, told == rights.peer->resources.end() ? ResourceState::unknown : told->second.state);
     }

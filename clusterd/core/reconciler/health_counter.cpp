@@ -51,6 +51,13 @@ Health HealthCounter::worst() const {
     return Health::none;
 }
 
+bool HealthCounter::confirms_start(std::vector<HealthSpec> const& specs) const {
+    return std::ranges::equal(checks_, specs, [](Check const& check, HealthSpec const& spec) {
+        if (check.result == Health::unknown) return spec.unknown_failures == 0 && check.failed_in_row == 0;
+        return passes(check.result) && !check.start_period.never_passed();
+    });
+}
+
 BrokenInvariant HealthCounter::broken_invariant() const {
     CLUSTERD_INVARIANT(!running_ || !checks_.empty());
     for (Check const& check : checks_) {

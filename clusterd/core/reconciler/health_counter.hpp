@@ -37,6 +37,9 @@ public:
     [[nodiscard]] Verdict verdict(std::size_t index, HealthSpec const& spec) const;
     // The worst of the latest results, or `none` if there are none.
     [[nodiscard]] Health worst() const;
+    [[nodiscard]] bool has_no_complaint() const { return worst() == Health::ok || worst() == Health::none; }
+    // Every check passes, apart from those that cannot be run and may stay so.
+    [[nodiscard]] bool confirms_start(std::vector<HealthSpec> const& specs) const;
 
     [[nodiscard]] BrokenInvariant broken_invariant() const;
 

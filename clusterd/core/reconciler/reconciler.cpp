@@ -179,6 +179,7 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         }
         follow_finishing(now, g, rights, d, making_way, out);
         mark_wanted(now, g, rights, decision, d, making_way);
+        if (d) follow_probation(now, g, *d);
         bool const staying = g.stays_until != forever && g.stays_until != long_ago;
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, l->clone && d ? d->owner : self_);
         bool const blocked = weigh_obstacles(now, g, rights, obstacles, d, out);

@@ -138,6 +138,13 @@ private:
         OperatorOrders orders;
         Waiting waiting;
         Repair repair;
+        Probation probation = Probation::none;
+        bool listed_as_new = false;  // By the decision, which may not know yet that the probation has ended.
+
+        bool on_probation() const { return probation != Probation::none; }
+        bool is_needed() const { return spec->affects_group && !on_probation(); }
+        // On probation, the finding in status sends the one alert.
+        Severity severity_of(Severity failure) const { return on_probation() ? Severity::info : failure; }
 
         BrokenInvariant broken_invariant() const {
             bool const pending = state == ResourceState::online_pending || state == ResourceState::offline_pending;
@@ -234,6 +241,11 @@ private:
     bool weigh_obstacles(Now now, Group& g, Rights const& rights, Report const* obstacles, GroupDecision const* d, Effects& out);
     Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
     bool is_cut_off(Local const& subject) const;
+
+    // reconciler_probation.cpp
+    static void follow_probation(Now now, Group const& group, GroupDecision const& decided);
+    static Instant earliest_end_of_probation(Local const& local);
+    static bool has_worked(Now now, Local const& local);
 
     // reconciler_repair.cpp
     static bool is_repairable(Local const& l);

@@ -78,8 +78,8 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     case ResourceState::online:
         l.warm.start_ended();
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
-        // A new worker first takes a driver's remark for the resource's message. A remark that is repeated must not stay for ever.
-        if (l.state == ResourceState::online && !asked && l.message == why) l.message.clear();
+        // A driver's remark replaces the one from the start or the probe.
+        if (l.state == ResourceState::online && !asked && (l.message == why || l.health.has_no_complaint())) l.message.clear();
         if (l.state != ResourceState::online) set_state(now, l, ResourceState::online, why, out);
         else if (!asked) l.but = why;
         run_checks(l, is_to_be_checked(l), out);
@@ -107,8 +107,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && is_cut_off(l));
     HealthCounter::Check const& counted = l.health.checks()[i];
     bool const starting = counted.start_period.lasts(now.mono);
-    bool const all_ok = l.health.worst() == Health::ok || l.health.worst() == Health::none;
-    if (all_ok) l.message.clear();
+    if (l.health.has_no_complaint()) l.message.clear();
     else if (e.result != Health::ok) l.message = text_of((starting ? reasons::health_check_starting : reasons::health_check_result)(check.type, e.message));
     if (l.hands_off) return;  // shown
     HealthCounter::Verdict const verdict = l.health.verdict(i, check);
@@ -138,11 +137,12 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
         out.push_back(record_of(Severity::info, EventKind::note, reasons::warm_start_failed(why), subject(l, seen)));
         return;
     }
+    if (l.on_probation()) l.probation = Probation::failed;
     RestartSpec const& r = l.spec->restart;
     if (restart_here && l.restarts.has_restart_left(r)) {
         l.restarts.restart(now.mono, r);
         Reason const reason = reasons::resource_restarted(why, l.restarts.used(), r.limit);
-        out.push_back(caused_by(why, record_of(Severity::warning, EventKind::restarted, reason, subject(l, seen))));
+        out.push_back(caused_by(why, record_of(l.severity_of(Severity::warning), EventKind::restarted, reason, subject(l, seen))));
         return;
     }
     give_up(now, l, why, restart_here, seen, out);
@@ -150,9 +150,9 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
 
 void Reconciler::give_up(Now now, Local& l, std::string const& why, bool restart_here, std::string const& evidence, Effects& out) {
     if (!l.restarts.give_up(now, *l.spec)) return;
-    auto const reason = restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
+    auto const reason = l.on_probation() ? reasons::resource_failed_on_probation : restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
     std::int64_t const seconds = to_ms(l.restarts.retry_delay()) / 1000;
-    out.push_back(caused_by(why, record_of(Severity::error, EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
+    out.push_back(caused_by(why, record_of(l.severity_of(Severity::error), EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {

@@ -37,7 +37,7 @@ bool Reconciler::part_is_online(Group const& group, GroupDecision const& decided
     return std::ranges::all_of(group.members, [&](Local const* member) {
         ResourceSpec const& spec = *member->spec;
         bool const needed = spec.possible[at(self_)] && !decided.held_offline.contains(spec.name) && (spec.affects_group || !warm);
-        if (!needed || member->warm.is_warm() != warm) return true;
+        if (!needed || member->on_probation() || member->warm.is_warm() != warm) return true;
         return member->state == ResourceState::online && !member->repair.pending() && shown_obstacle(*member) == nullptr;
     });
 }

@@ -44,6 +44,7 @@ Instant Reconciler::wakeup(Now now, Group const& g) {
     if (g.checks && g.checks->next_wakeup() > now.mono) at = std::min(at, g.checks->next_wakeup());
     for (Local const* l : g.members) {
         if (Instant const recheck = next_recheck(*l); recheck > now.mono) at = std::min(at, recheck);
+        if (Instant const proven = earliest_end_of_probation(*l); proven > now.mono) at = std::min(at, proven);
         if (l->repair.pending() && l->action == 0 && l->repair.due > now.mono) at = std::min(at, l->repair.due);
         if (l->restarts.retry_at() > now.mono) at = std::min(at, l->restarts.retry_at());
         bool const waits = l->action == 0 && l->attempts.not_before() > long_ago &&
@@ -94,7 +95,8 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .restarts_in_window = l.restarts.used(),
             .retry_wall_ms = l.restarts.retry_wall_ms(),
             .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : l.waits ? text_of(l.waits) : l.start_due ? text_of(l.held) : own_message,
-            .blocked = obstacle != nullptr};
+            .blocked = obstacle != nullptr,
+            .probation = l.probation};
 }
 
 bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool giving_up) {
@@ -104,7 +106,7 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
         std::string const* gave_up = nullptr;  // the first by name
         for (Local const* l : g.members) {
             report_.set_resource(l->told, l->spec->name, report_of(*l));
-            if (l->restarts.gave_up() && l->spec->affects_group && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
+            if (l->restarts.gave_up() && l->is_needed() && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
         if (g.leaves_for && g.leaves_for->told.value().blocked) gave_up = &g.leaves_for->spec->name;
         report_.set_failed_group(g.spec->name, gave_up);

@@ -91,7 +91,7 @@ void Reconciler::log_waiting(Local& l, Effects& out) {
     w.logged = waits;
     if (!waits && !w.obstacle.empty()) return;  // It is no longer wanted here.
     Reason const reason = waits ? reasons::resource_waits_for_precondition(w.obstacle) : reasons::resource_wait_ended();
-    out.push_back(caused_by({}, record_of(waits ? Severity::warning : Severity::info, EventKind::waiting, reason, subject(l))));
+    out.push_back(caused_by({}, record_of(waits ? l.severity_of(Severity::warning) : Severity::info, EventKind::waiting, reason, subject(l))));
 }
 
 // Returns the peer's report, or null if that report is known to list no blocked resource. If most groups are due, one pass over
@@ -132,7 +132,7 @@ Reconciler::Local const* Reconciler::better_on_peer(Group const& g, Rights const
     NodeFacts const peer{rights.peer, rights.peer_networks_up};
     if (blocked_only_on(*spec_, *g.spec, d, peer, {&report(), ~rights.networks_down}) != nullptr) return nullptr;
     auto const found = std::find_if(g.members.begin(), g.members.end(), [&](Local const* l) {
-        return l->wanted && l->spec->affects_group && shown_obstacle(*l) != nullptr && !is_blocked(*spec_, *l->spec, peer);
+        return l->wanted && l->is_needed() && shown_obstacle(*l) != nullptr && !is_blocked(*spec_, *l->spec, peer);
     });
     return found == g.members.end() ? nullptr : *found;
 }

@@ -56,7 +56,7 @@ bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecisio
     }
     auto const serves = [&](Local const* l) {
         bool const asked_for = !l->warm.is_warm() && l->spec->possible[at(self_)] && !d->held_offline.contains(l->spec->name);
-        return !asked_for || l->state == ResourceState::online || l->state == ResourceState::unknown;
+        return !asked_for || l->on_probation() || l->state == ResourceState::online || l->state == ResourceState::unknown;
     };
     bool const known = std::none_of(g.members.begin(), g.members.end(), [](Local const* l) { return l->state == ResourceState::unknown; });
     bool const ready = rights.joined && rights.peer && known && !prepares && warmed_up(*g.spec, report(), *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided

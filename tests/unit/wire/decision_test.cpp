@@ -24,6 +24,16 @@ void expect_same(Decision const& a, Decision const& b) {
     EXPECT_EQ(a.transition, b.transition);
 }
 
+TEST(DecisionBytes, ProbationNeedsNoNewVersion) {
+    Decision d = sample_decision();
+    d.groups.at("web").on_probation = {"web-docs"};
+    std::string const bytes = encode_decision(d);
+    EXPECT_EQ(bytes[4], 1);
+    auto const back = decode_decision(bytes);
+    ASSERT_TRUE(back) << back.error();
+    EXPECT_EQ(back->decision.groups, d.groups);
+}
+
 TEST(DecisionBytes, ComeBackAsTheyWere) {
     Decision const d = sample_decision();
     auto const back = decode_decision(encode_decision(d));

@@ -14,6 +14,12 @@ REASON(resource_restart_limit_reached, "cause seconds",
        "`affects-group=\"yes\"` (the default) and the other node can run the group.",
        "Fix the resource, then run `clusterctl reset RESOURCE` to start the resource immediately.")
 
+REASON(resource_failed_on_probation, "cause seconds",
+       "failed: {cause}. The resource is new and has never worked, so its group stays on this node. The next attempt is in "
+       "{seconds} s",
+       "A resource that is added to a running group is on probation until it has worked once. Its failure does not move the group.",
+       "Fix the cause and run `clusterctl reset RESOURCE`, or run `clusterctl remove RESOURCE`.")
+
 REASON(resource_not_restartable, "cause seconds",
        "failed: {cause}; a restart on this node cannot fix the failure. If the group stays on this node, the next attempt is in "
        "{seconds} s",

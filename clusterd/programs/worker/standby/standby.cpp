@@ -194,7 +194,7 @@ std::vector<Finding> Standby::warnings(bool peer_up) const {
     ConfigPtr const config = callbacks_.config();
     DecisionPtr const decision = callbacks_.decision();
     std::size_t untold = 0;
-    auto const add = [&](std::string text, std::string group = {}) { out.size() < most_warnings ? out.push_back({Cause::standby_not_ready, std::move(text), {}, std::move(group)}) : void(++untold); };
+    auto const add = [&](std::string text, std::string group = {}, std::string about = {}) { out.size() < most_warnings ? out.push_back({Cause::standby_not_ready, std::move(text), {}, std::move(group), std::move(about)}) : void(++untold); };
     Readinesses found = both_;  // status shows the limits of placement in other ways
     if (decision && peer_up) add_differences(found, config->spec, *decision);
     for (auto const* r : {&found.own, &found.peer}) {
@@ -208,7 +208,7 @@ std::vector<Finding> Standby::warnings(bool peer_up) const {
             if (has_it_now) continue;
             std::string const todo = lack.next.empty() ? "" : " (" + lack.next + ")";
             add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.message, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.message, todo),
-                f.group ? f.group->name : "");
+                f.group ? f.group->name : "", resource);
         }
     }
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)
