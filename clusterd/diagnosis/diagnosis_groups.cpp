@@ -136,7 +136,9 @@ private:
         if (group_.maintenance_until != 0)
             return "The resource is started again when you run: clusterctl maintenance off " + group_.name;
         std::int64_t const retry = resource.report.retry_wall_ms;
-        std::string const probation = resource.report.probation == Probation::none ? "" : "The resource is new and on probation, so its failure does not move the group. ";
+        std::string const probation = resource.report.probation == Probation::none
+                                          ? ""
+                                          : "The resource is new and on probation, so its failure does not move the group. ";
         return probation + (retry > 0 ? "The next attempt to start the resource is at " + found_.time(retry) + ". " : "") +
                "After fixing the cause, start the resource: clusterctl reset " + resource.name;
     }
@@ -151,7 +153,8 @@ private:
             add(Cause::resource_failed, name + " failed", why, advice_for_failure(resource), &resource);
         } else if (report.probation == Probation::failed && group_.wanted_online && !resource.held_offline) {
             // The finding lasts through the retries, so that they send no further alerts.
-            add(Cause::resource_failed, name + " failed", " and is being tried again" + (why.empty() ? "." : why), advice_for_failure(resource), &resource);
+            add(Cause::resource_failed, name + " failed", " and is being tried again" + (why.empty() ? "." : why),
+                advice_for_failure(resource), &resource);
         } else if (report.state == ResourceState::unknown && group_.wanted_online) {
             add(Cause::resource_unknown, name + " is in an unknown state", why, {}, &resource);
         } else if (report.health != Health::ok && report.health != Health::none) {

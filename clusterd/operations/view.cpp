@@ -147,7 +147,8 @@ std::string need_for_this_node(View const& view) {
             ResourceReport const& report = resource.report;
             bool const stuck = report.blocked || (report.state == ResourceState::failed && report.retry_wall_ms != 0);
             if (!stuck || resource.held_offline) continue;
-            if (Found const spec = find_by_name(view.spec, resource.name); can_move(*spec.group) && group_needs(*spec.resource, report))
+            if (Found const spec = find_by_name(view.spec, resource.name);
+                can_move(*spec.group) && group_needs(*spec.resource, report))
                 return with_detail(fmt::format("{} cannot run on {}", resource.name, peer), report.message);
         }
     }

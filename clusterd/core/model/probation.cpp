@@ -57,7 +57,8 @@ private:
         if (listed_.empty()) return;
         ResourcesByName const active = resources_by_name(decision_.config->spec, listed_);
         for (auto& [name, group] : decision_.groups)
-            std::erase_if(group.on_probation, [&](std::string const& each) { return is_.contains(each) || !active.contains(each); });
+            std::erase_if(group.on_probation,
+                          [&](std::string const& each) { return is_.contains(each) || !active.contains(each); });
     }
 
     bool has_proven_resource(GroupSpec const& group) const {
@@ -67,7 +68,8 @@ private:
     // Null if a failover of the group would disturb nothing. A group that is not placed yet uses the list of a companion.
     GroupDecision* list_for(GroupSpec const& group) {
         auto const own = decision_.groups.find(group.name);
-        bool const has_entries = std::ranges::any_of(group.resources, [this](auto const& each) { return listed_.contains(each.name); });
+        bool const has_entries =
+            std::ranges::any_of(group.resources, [this](auto const& each) { return listed_.contains(each.name); });
         for (GroupSpec const* member : companions_of(after_, group)) {
             auto const placed = decision_.groups.find(member->name);
             if (placed == decision_.groups.end() || !has_proven_resource(*member)) continue;

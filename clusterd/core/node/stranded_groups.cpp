@@ -35,7 +35,9 @@ GroupService service_on(NodeView const& node, NodeIndex where, GroupSpec const& 
 
 // The group would stay offline even if decisions could be made.
 bool stays_offline_anyway(NodeView const& node, GroupSpec const& group, std::set<std::string> const& held) {
-    auto const is_needed = [&](ResourceSpec const& resource) { return group_needs(resource, *node.decided(group)) && !held.contains(resource.name); };
+    auto const is_needed = [&](ResourceSpec const& resource) {
+        return group_needs(resource, *node.decided(group)) && !held.contains(resource.name);
+    };
     if (std::none_of(group.resources.begin(), group.resources.end(), is_needed)) return true;
     Report const* const theirs = node.known_reports()[at(node.peer())];
     if (theirs && theirs->failed_groups.contains(group.name)) return true;

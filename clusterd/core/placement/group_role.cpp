@@ -18,7 +18,8 @@ ResourceState reported_state(Report const& report, ResourceSpec const& resource)
 bool serves_clients(GroupSpec const& group, GroupDecision const& decided, Report const& report) {
     std::set<std::string> not_needed = decided.held_offline;
     for (ResourceSpec const& resource : group.resources)
-        if (!group_needs(resource, decided) && reported_state(report, resource) != ResourceState::online) not_needed.insert(resource.name);
+        if (!group_needs(resource, decided) && reported_state(report, resource) != ResourceState::online)
+            not_needed.insert(resource.name);
     not_needed = with_dependents(group, std::move(not_needed));
     bool any_online = group.resources.empty();
     for (ResourceSpec const& resource : group.resources) {

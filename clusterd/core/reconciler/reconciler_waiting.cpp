@@ -91,7 +91,8 @@ void Reconciler::log_waiting(Local& l, Effects& out) {
     w.logged = waits;
     if (!waits && !w.obstacle.empty()) return;  // It is no longer wanted here.
     Reason const reason = waits ? reasons::resource_waits_for_precondition(w.obstacle) : reasons::resource_wait_ended();
-    out.push_back(caused_by({}, record_of(waits ? l.severity_of(Severity::warning) : Severity::info, EventKind::waiting, reason, subject(l))));
+    out.push_back(caused_by(
+        {}, record_of(waits ? l.severity_of(Severity::warning) : Severity::info, EventKind::waiting, reason, subject(l))));
 }
 
 // Returns the peer's report, or null if that report is known to list no blocked resource. If most groups are due, one pass over

@@ -29,7 +29,8 @@ struct NewResource : testing::Test, Applying {
     }
     void remove_until_rollback(std::string const& name) {
         Command command{"", Verb::apply};
-        command.config = edited([&](Spec& spec) { std::erase_if(spec.groups[0].resources, [&](auto& each) { return each.name == name; }); });
+        command.config =
+            edited([&](Spec& spec) { std::erase_if(spec.groups[0].resources, [&](auto& each) { return each.name == name; }); });
         command.confirm_ms = 2000;
         ASSERT_EQ(order(a, command), Outcome::done);
     }

@@ -66,7 +66,8 @@ private:
         while (auto const claim = network.listener->next()) {
             auto const place = std::ranges::find(network.addresses, claim->address) - network.addresses.begin();
             std::string const& resource = network.resources.at(static_cast<std::size_t>(place));
-            found_[resource] = {resource, format_address(claim->address), net::format_mac(claim->mac), network.listener->link().name};
+            found_[resource] = {resource, format_address(claim->address), net::format_mac(claim->mac),
+                                network.listener->link().name};
         }
     }
 

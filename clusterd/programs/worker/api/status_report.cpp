@@ -250,8 +250,7 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
                     "Raise the attribute 'permit' of <timing>, or use a kernel with a higher CONFIG_HZ.");
     warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());
     warn_unless_empty(status, Cause::key_change, from_.key_change.warning(from_.heartbeats.links().other_key_heard()));
-    for (Finding const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))])))
-        status.warn(warning);
+    for (Finding const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))]))) status.warn(warning);
 }
 
 std::vector<Finding> StatusReport::takeover_problems() const {

@@ -64,8 +64,9 @@ private:
 
     void review() {
         if (!post_.has_peer()) of_peer_.clear();
-        Diagnosis const diagnosis =
-            diagnose(without_symptoms_of_new_resources(context_.status()), [](std::int64_t time) { return rfc3339(time); }, most_problems_per_cause);
+        Diagnosis const diagnosis = diagnose(
+            without_symptoms_of_new_resources(context_.status()), [](std::int64_t time) { return rfc3339(time); },
+            most_problems_per_cause);
         auto const changes = ledger_.update(context_.loop.now().mono, diagnosis, of_peer_);
         for (ProblemChange const& change : changes) {
             effect::RecordEvent const event{change.ended ? Severity::info : change.severity, change.key.group, change.key.resource,
