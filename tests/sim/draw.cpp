@@ -423,7 +423,9 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     s.setup.seed = seed;
     s.setup.carries_cues = is_resting_seed(seed);
     s.resource_trouble = s.mode == Mode::storm && r.chance(0.4);
-    s.setup.config = sample_config(timing, &r);
+    auto const config = std::make_shared<Config>(*sample_config(timing, &r));
+    config->spec.most_on_probation = 0;  // Recorded seeds rely on this. See add_ordinary_days().
+    s.setup.config = config;
     s.setup.links = r.chance(0.3) ? 2 : 1;
     for (double& rate : s.setup.rate) rate = 1.0 + (r.real() - 0.5) * 0.0098;
     s.conditions = draw_conditions(r, s.mode, timing);

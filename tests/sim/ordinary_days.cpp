@@ -8,6 +8,7 @@ namespace {
 
 ConfigPtr with_recovery(Config const& plain, Random r) {
     auto config = std::make_shared<Config>(plain);
+    config->spec.most_on_probation = Spec{}.most_on_probation;
     for (GroupSpec& g : config->spec.groups) {
         g.ride_out = std::chrono::milliseconds(r.chance(0.2) ? 0 : r.between(100, 2000));
         g.failover_backoff = g.failover_limit > 0 && r.chance(0.5);

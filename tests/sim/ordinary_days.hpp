@@ -5,7 +5,7 @@
 
 namespace clusterd::sim {
 
-// Adds these faults to some scenarios, and switches on repairs, back-off and start periods in their configurations.
+// Adds these faults to some scenarios, and switches on repairs, back-off, probation and start periods in their configurations.
 void add_ordinary_days(Scenario& s);
 
 // The resource of the group that stays blocked in the liveness phase, if Rest::blocked names a node.

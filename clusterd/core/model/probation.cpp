@@ -9,9 +9,6 @@
 namespace clusterd {
 namespace {
 
-// The lists must fit into a report, and into a decision's area on the quorum disk.
-constexpr std::size_t most_on_probation = 1000;
-
 class ProbationLists {
 public:
     ProbationLists(Config const& next, Decision& decision)
@@ -31,7 +28,7 @@ public:
             GroupDecision* const list = list_for(*group);
             if (list == nullptr) continue;
             for (std::string const& resource : dispensable_in(*group))
-                if (++total <= most_on_probation) list->on_probation.insert(resource);
+                if (++total <= after_.most_on_probation) list->on_probation.insert(resource);
         }
     }
 

@@ -298,6 +298,7 @@ struct Spec {
     std::vector<NetworkSpec> networks;
     std::vector<FenceSpec> fences;  // those of one node are tried in this order
     std::vector<GroupSpec> groups;
+    std::size_t most_on_probation = 1000;  // The list must fit into a report and onto the quorum disk. Only the simulator changes it.
     bool operator==(Spec const&) const = default;
 };
 
