@@ -106,6 +106,22 @@ TEST(Replication, WhatIsFoundInTheStoreIsActedOnButNotConfirmed) {
     EXPECT_FALSE(r.may_decide());
 }
 
+// The next decision overwrites that area, so a slot that named the old one would name data that is gone.
+TEST(Replication, ANewTermNeverNamesADecisionThatWasOnlyStaged) {
+    Now const now = at_time(0s);
+    ResumeState resume;
+    resume.role = Role::alone;
+    resume.incarnation = 11;
+    resume.highest = resume.alone_term = resume.was_in = 11;
+    resume.permit_end = now.mono + 1s;
+    Membership membership({NodeIndex::a, 11, 5, true}, {11, 0, 11}, resume, now);
+    membership.stage_decision({9, 1}, 1);
+    Replication replication(5, nullptr, {11, 0, 11});
+    Effects out;
+    replication.advance(now, membership, false, out);
+    EXPECT_FALSE(membership.staged_decision().exists());
+}
+
 // It was paused with its clock: its permit seems to hold, and the other one took over and decided meanwhile. (Found as seed 985.)
 TEST(Replication, WhoeverIsAloneDecidesNothingOnTopOfALaterTerm) {
     for (Term const other : {9U, 14U}) {
