@@ -134,6 +134,9 @@ private:
         CheckedFile const proposed = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
         std::optional<ResourceSpec> const resource = resource_of_server(proposed.spec, plan.server);
         if (!resource) throw Stop{exit_refused, "a resource with another port already has this server. Use 'clusterctl edit'"};
+        // Another host's address is refused before the server is touched.
+        if (!order_.addition.address.empty())
+            ask_both_nodes(pair_.options, {active.xml, active.spec}, {proposed.xml, proposed.spec});
 
         procedures::DatabaseAdoption adoption = adoption_of(plan, *resource, proposed.spec);
         adoption.revision = revision;
