@@ -323,7 +323,9 @@ private:
     int lowest_port_at(IpAddress const& address) const {
         std::set<int> ports;
         for (auto const& [listening, port] : wanted_.listeners)
-            if (port < 32768 && (listening.empty() || listening == format_address(address))) ports.insert(port);
+            if (port < 32768 &&
+                (listening.empty() || (listening == "0.0.0.0" && !address.v6) || listening == format_address(address)))
+                ports.insert(port);
         return ports.empty() ? 0 : *ports.begin();
     }
 

@@ -32,7 +32,10 @@ Stop at_step(Stop failure, std::string const& command, std::string const& step) 
     if (failure.code != exit_interrupted && !step.empty())
         failure.message = fmt::format("{} failed at the step \"{}\": {}", command, step, failure.message);
     failure.message = trim_end(as_sentence(failure.message));
-    failure.result = fmt::format(R"({{"step":{}}})", step.empty() ? "null" : json_text(step));
+    // The outcome of a command to the cluster keeps its members.
+    bool const has_outcome = failure.result.find("\"outcome\":") != std::string::npos && !failure.result.starts_with("{\"step\"");
+    failure.result = fmt::format(R"({{"step":{}{})", step.empty() ? "null" : json_text(step),
+                                 has_outcome ? "," + failure.result.substr(1) : "}");
     return failure;
 }
 

@@ -19,7 +19,7 @@ UnitListener listener_of(std::string const& text) {
         auto const number = static_cast<std::uint32_t>(std::strtoul(text.substr(8 * word, 8).c_str(), nullptr, 16));
         std::memcpy(address.bytes.data() + 4 * word, &number, sizeof number);
     }
-    bool const everywhere = address.bytes == IpAddress().bytes;
+    bool const everywhere = address.v6 && address.bytes == IpAddress().bytes;
     return {everywhere ? "" : format_address(address), static_cast<int>(std::strtol(text.substr(colon + 1).c_str(), nullptr, 16))};
 }
 

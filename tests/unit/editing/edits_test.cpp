@@ -131,8 +131,9 @@ TEST(Add, AServiceIsCheckedOnItsLowestPortAtItsAddress) {
     std::string const xml = cluster(web_group());
     EXPECT_THAT(added(xml, {.subject = "nginx", .listeners = {{"", 443}, {"", 80}}}),
                 HasSubstr(R"(url="http://10.0.0.100/" status="200-599")"));
-    Addition service{.subject = "slapd", .listeners = {{"127.0.0.1", 25}, {"", 389}, {"", 40000}}};
+    Addition service{.subject = "slapd", .listeners = {{"127.0.0.1", 25}, {"0.0.0.0", 389}, {"", 40000}}};
     EXPECT_THAT(added(xml, service), HasSubstr(R"(type="tcp" address="10.0.0.100" port="389")"));
+    EXPECT_THAT(added(xml, {.subject = "a", .address = "fd00::9/64", .listeners = service.listeners}), Not(HasSubstr("<health")));
     service.depends = "";
     EXPECT_THAT(added(xml, service), Not(HasSubstr("<health")));
     EXPECT_THAT(added(xml, {.subject = "a", .port = 0, .listeners = {{"", 80}}}), Not(HasSubstr("<health")));

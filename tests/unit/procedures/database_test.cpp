@@ -170,6 +170,20 @@ TEST(AddDatabase, AServerThatCannotStartReturnsToItsUnitDespiteEveryMishap) {
         }
 }
 
+TEST(AddDatabase, ALaterRemovalDoesNotBringTheOldDataBack) {
+    AdoptedDatabaseWorld whole("other orders");
+    ASSERT_TRUE(whole.play({}));
+    for (int moment = 1; moment <= whole.moments(); ++moment) {
+        AdoptedDatabaseWorld world("other orders");
+        world.play({{Mishap::kill, moment}});
+        if (!world.primary || world.box(0).enabled.empty()) continue;
+        world.revisions.push_back(world.without);
+        settle_addition(world, false);
+        EXPECT_EQ(world.box(1).files["data"], "orders");
+        EXPECT_TRUE(world.box(1).running.empty());
+    }
+}
+
 TEST(HandBack, SurvivesEveryMishap) {
     for (NodeIndex const keeper : {NodeIndex::a, NodeIndex::b})
         break_everywhere([&] { return std::make_unique<HandedDatabaseWorld>(keeper); });

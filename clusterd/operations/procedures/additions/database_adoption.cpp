@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace clusterd::procedures {
 namespace {
 
@@ -66,10 +68,18 @@ void add_replica_steps(ProcedureSteps& steps, DatabaseAdoption const& plan, Adop
                      [=](MachinePair& pair) { activate(pair, means.proposed, plan.copies_files ? means.staged : means.active); }});
 }
 
+constexpr char const* withdrawal_entry = "withdraw_database";
+
+// The cluster may have run the database until another command removed it. Either node may then have the newest data.
+bool may_have_been_removed_by_hand(MachinePair& pair, DatabaseAdoption const& plan) {
+    if (pair.nodes[0]->status().origin.revision < plan.revision + (plan.copies_files ? 3U : 2U)) return false;
+    return std::ranges::count(pair.node(plan.primary).perform(ReadJournal{}).entries, withdrawal_entry, &JournalEntry::action) == 0;
+}
+
 // Only a server that clusterd cannot start returns to its unit, and only while no other copy can have its data.
 bool cluster_keeps_database(MachinePair& pair, DatabaseAdoption const& plan) {
     await_earlier_commands(pair);
-    if (!is_configured(pair, plan.resource)) return false;
+    if (!is_configured(pair, plan.resource)) return may_have_been_removed_by_hand(pair, plan);
     Status const status = pair.nodes[0]->status();
     ReplicationStatus const replication = replication_in(status, plan.resource);
     if (plan.proposed.empty()) return replication.last_primary.has_value();
@@ -84,6 +94,7 @@ void withdraw_database(MachinePair& pair, DatabaseAdoption const& plan) {
         pair.say(fmt::format("Returning the server on {} to {}", plan.primary, plan.adopted.server.unit));
         pair.node(plan.primary).on_undo(plan.adopted);
     }
+    pair.node(plan.primary).perform(NoteInverse{withdrawal_entry, packed(ReadJournal{})});
     restore_revision(pair, plan.revision, plan.proposed);
     std::string const active = pair.nodes[0]->configuration();
     activate(pair, without_staging_group(active), active);

@@ -29,8 +29,8 @@ void release_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
     PackagedDatabase const& server = plan.release.server;
     for (PackagedDatabase const& rival : pair.node(plan.replica).perform(InspectDatabases{server.type}).servers)
         if (rival.unit == server.unit && rival.running)
-            throw Stop{exit_failed, fmt::format("{} runs on {}, but {} had the primary. Stop it, and keep any new data", rival.unit,
-                                                plan.replica, plan.primary)};
+            return pair.warn(fmt::format("{} has been started on {}, so it stays stopped on {}, which had the primary.", rival.unit,
+                                         plan.replica, plan.primary));
     for (std::string const& note : pair.node(plan.primary).perform(plan.release)) pair.say(plan.primary + ": " + note);
 }
 

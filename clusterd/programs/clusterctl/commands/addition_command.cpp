@@ -5,6 +5,7 @@
 #include "clusterd/operations/procedures/additions/resource_addition.hpp"
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 
 #include <fmt/format.h>
 
@@ -101,14 +102,20 @@ int AdditionCommand::apply(std::string const& original, CheckedFile file) {
 // The command's own failure is reported as it is. A resource that fails to start stays in the configuration.
 int AdditionCommand::perform(procedures::Procedure steps, std::function<int()> const& give) {
     std::optional<Stop> refusal;
+    bool was_given = false;
     steps.steps.front().run = [&](procedures::MachinePair& pair) {
+        was_given = true;
         refusal = procedures::failure_from(give);
         if (refusal) throw Stop{*refusal};
         if (options_.no_wait) await_earlier_commands(pair);
     };
     auto const failure = procedures::failure_from([&] { run_procedure(pair_, steps); });
-    if (refusal || failure) throw Stop{refusal ? *refusal : *failure};
-    return exit_done;
+    if (failure && !was_given) throw Stop{*failure};
+    // The result of a successful command has been printed, and --json has only one.
+    if (failure && (!refusal || !pair_.step.empty()))
+        fmt::print(stderr, "clusterctl: {}\n", escape_controls(failure->message, Escaping::lines));
+    if (refusal) throw Stop{*refusal};
+    return failure ? failure->code : exit_done;
 }
 
 }  // namespace clusterd::tool

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 
+#include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
@@ -18,6 +19,7 @@
 
 #include <ifaddrs.h>
 #include <netinet/in.h>
+#include <unistd.h>
 #include <bit>
 #include <cstdio>
 #include <cstring>
@@ -194,6 +196,11 @@ int remove_name(Options const& options, EditRequest const& request) {
     auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
     if (request.with_dependents) dependents = editing::Dependents::remove;
     if (request.hand_back) return hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
+    // An unfinished hand-back would later take this removal for its own.
+    if (!request.dry_run && ::access(procedures::journal_directory("/var/lib/clusterd").c_str(), R_OK) == 0) {
+        DaemonPair pair(options, true);
+        if (auto const failure = pair.attempt([&pair] { settle_addition(pair, false); })) pair.warn(failure->message);
+    }
     return edit_configuration(options, request, [&](std::string const& xml, Spec const& spec) {
         Result<editing::Edit> edit = editing::with_removal(xml, request.removed, dependents);
         if (edit) warn_of_released_databases(spec, *edit);

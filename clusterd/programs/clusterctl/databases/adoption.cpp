@@ -68,7 +68,6 @@ public:
         : options_(options), order_(order), pair_(options, order.choices.yes) {}
 
     std::optional<int> run() {
-        pair_.require_revision(order_.choices.revision);
         std::array const nodes{pair_.nodes[0]->name, pair_.nodes[1]->name};
         if (!manages_packaged_servers(pair_, nodes[0])) return std::nullopt;
         if (!manages_packaged_servers(pair_, nodes[1])) {
@@ -82,6 +81,7 @@ public:
             bool const is_same = adoption.adopted.server.type == wish.type && is_wanted_server(adoption.adopted.server, wish);
             if (is_same && is_configured(pair_, adoption.resource)) return finish(adoption, await_first_primary(pair_, adoption));
         }
+        pair_.require_revision(order_.choices.revision);
         auto const ask = [this](std::string const& node, DatabaseRequest const& request) {
             return pair_.node(node).perform(procedures::InspectDatabases{request.server.type, request.root_password});
         };

@@ -37,8 +37,21 @@ PackagedDatabase packaged_server_of(DaemonPair const& pair, std::string const& n
 }
 
 int finish_hand_back(DaemonPair const& pair, procedures::DatabaseHandBack const& plan) {
+    PackagedDatabase const& server = plan.release.server;
+    for (PackagedDatabase const& found : pair.node(plan.primary).perform(procedures::InspectDatabases{server.type}).servers)
+        if (found.unit == server.unit && !found.running)
+            throw Stop{exit_failed, fmt::format("{} has left the cluster, but {} does not run on {}. Its data is in {}",
+                                                plan.resource, server.unit, plan.primary, server.data)};
     return pair.finish(fmt::format("{} runs on {} without the cluster. Point the clients to that machine.",
                                    plan.release.server.unit, plan.primary));
+}
+
+// The runner needs both journals, but the clients must not wait for a lost replica. Its unit was disabled before the stop.
+void serve_without_replica(DaemonPair& pair, procedures::DatabaseHandBack const& plan, procedures::Procedure const& procedure) {
+    if (manages_packaged_servers(pair, plan.replica)) return;
+    if (!procedure.has_passed_the_point(pair)) return procedure.way_back.front().run(pair);
+    pair.node(plan.primary).perform(plan.release);
+    pair.say(fmt::format("{} runs on {} without the cluster.", plan.release.server.unit, plan.primary));
 }
 
 }  // namespace
@@ -92,7 +105,12 @@ int hand_back_database(Options const& options, std::string const& name, editing:
     pair.list(changes_of(procedure));
     if (dry_run) return pair.finish_dry_run(procedure);
     pair.confirm();
-    run_procedure(pair, procedure);
+    if (auto const failure = procedures::failure_from([&] { run_procedure(pair, procedure); })) {
+        pair.ignore_interruptions(true);
+        if (auto const second = procedures::failure_from([&] { serve_without_replica(pair, plan, procedure); }))
+            pair.warn(second->message);
+        throw Stop{*failure};
+    }
     return finish_hand_back(pair, plan);
 }
 

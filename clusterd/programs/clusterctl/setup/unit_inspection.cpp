@@ -34,7 +34,7 @@ std::vector<ListeningPort> ports_of_socket(std::string const& socket, std::vecto
 std::vector<std::string> users_of(std::vector<std::string> const& processes, std::string const& configured) {
     std::set<std::string> users{configured};
     for (std::string const& process : processes) {
-        struct stat status {};
+        struct stat status{};
         passwd const* const entry = ::stat(("/proc/" + process).c_str(), &status) == 0 ? ::getpwuid(status.st_uid) : nullptr;
         if (entry != nullptr) users.insert(entry->pw_name);
     }
@@ -57,7 +57,8 @@ UnitFacts inspect_unit(std::string const& unit) {
     facts.triggers = split_blanks(properties["TriggeredBy"]);
     if (properties["Type"] == "oneshot") facts.wrapped_units = split_blanks(properties["ConsistsOf"]);
     if (properties["DynamicUser"] != "yes") facts.users = users_of(processes, properties["User"]);
-    for (auto const& [address, port] : machine::listeners_of(processes)) facts.ports.push_back({address, port});
+    for (auto const& [address, port] : machine::listeners_of(processes))
+        facts.ports.push_back({address == "0.0.0.0" ? "" : address, port});
     std::vector<ListeningPort> const socket_ports = ports_of_socket(socket_of(unit), facts.triggers);
     facts.socket_activated = !socket_ports.empty();
     if (facts.socket_activated) facts.ports = socket_ports;

@@ -85,7 +85,7 @@ private:
         bool is_running = false;
         Duration pause = std::chrono::milliseconds(500);
         Instant not_before{};
-        std::uint64_t revision = 0;  // It was active when the last start failed.
+        std::uint64_t revision = 0;  // It was active when a lasting failure was last seen.
     };
 
     std::string const& name(NodeIndex node) const { return context_.node.spec().nodes[at(node)].name; }
@@ -211,8 +211,9 @@ private:
     void fail(AdoptedServer const& server, std::string const& problem) {
         Attempt& attempt = attempts_[server.resource];
         DecisionPtr const decision = context_.node.decision();
+        bool const is_lasting = post_.has_peer() && attempt.pause == longest_hand_back_pause;
         attempt = {problem, false, std::min(2 * attempt.pause, longest_hand_back_pause), context_.loop.now().mono + attempt.pause,
-                   decision ? decision->origin.revision : 0};
+                   is_lasting && decision ? decision->origin.revision : 0};
         ledger_.attempt_failed(server);
         follow();
     }
