@@ -32,6 +32,7 @@ public:
         status.nodes[0].name = "alpha";
         status.nodes[1].name = "beta";
         status.origin.revision = revisions.size() - 1;
+        status.origin.reason = reason;
         if (is_managed()) status.groups.push_back({.name = "new", .state = GroupState::online, .owner = NodeIndex::a});
         return status;
     }
@@ -42,11 +43,14 @@ public:
     std::string const without = pair_with_group(""), with = pair_with_group("new");
     Texts revisions{without};
     bool has_pushed = false;
+    std::string reason;
 
 protected:
     void obey(Command const& order) override {
         if (order.base != hash_config(revisions.back())) throw Stop{exit_refused, "the configuration has changed"};
-        if (order.config->xml != revisions.back()) revisions.push_back(order.config->xml);
+        if (order.config->xml == revisions.back()) return;
+        revisions.push_back(order.config->xml);
+        reason = order.reason;
     }
 };
 

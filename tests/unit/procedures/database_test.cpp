@@ -184,6 +184,19 @@ TEST(AddDatabase, ALaterRemovalDoesNotBringTheOldDataBack) {
     }
 }
 
+TEST(HandBack, ARemovalByAnotherCommandStartsNoServer) {
+    HandedDatabaseWorld whole(NodeIndex::a);
+    ASSERT_TRUE(whole.play({}));
+    for (int moment = 1; moment <= whole.moments(); ++moment) {
+        HandedDatabaseWorld world(NodeIndex::a);
+        world.play({{Mishap::kill, moment}});
+        if (!world.is_managed()) continue;
+        world.revisions.push_back(world.without);
+        settle_addition(world, false);
+        EXPECT_TRUE(world.box(0).running.empty()) << moment;
+    }
+}
+
 TEST(HandBack, SurvivesEveryMishap) {
     for (NodeIndex const keeper : {NodeIndex::a, NodeIndex::b})
         break_everywhere([&] { return std::make_unique<HandedDatabaseWorld>(keeper); });

@@ -2,6 +2,8 @@
 
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/operations/procedures/additions/first_primary.hpp"
+#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/config_hash.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -20,8 +22,31 @@ void stop_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
     });
     if (node_with_all_writes(status, plan.resource) != index_in(status, plan.primary))
         throw Stop{exit_failed, "the primary has just moved. Repeat the command"};
-    // This harmless entry records the check. Without it, a removal by another command says nothing about the data.
-    pair.node(plan.primary).on_undo(RetireDatabase{plan.release.server});
+}
+
+// The revision carries the journal's id, because a removal by another command says nothing about where the newest data is.
+std::string mark_of_removal(MachinePair& pair, DatabaseHandBack const& plan) {
+    return "hand-back [" + pair.node(plan.primary).perform(ReadJournal{}).head.id + "]";
+}
+
+void remove_handed_database(MachinePair& pair, DatabaseHandBack const& plan, HandBackMeans const& means) {
+    pair.give({.verb = Verb::apply,
+               .config = unread_config(means.proposed),
+               .base = hash_config(means.active),
+               .reason = mark_of_removal(pair, plan)});
+}
+
+void restart_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
+    if (!is_configured(pair, plan.resource))
+        return pair.warn(plan.resource +
+                         " has left the cluster, but another command has changed the configuration, so either node may have the "
+                         "newest data. If no server runs, add the database again, and then hand it back.");
+    std::string const group = replication_in(pair.nodes[0]->status(), plan.resource).group;
+    if (!plan.was_serving || group.empty()) return;
+    // A resource that fails to start is the cluster's concern, and must not keep the next attempt from running.
+    auto const failure = pair.attempt([&] { pair.give({.verb = Verb::online, .target = group}); });
+    if (failure && (failure->code != exit_failed || failure->result.empty())) throw Stop{*failure};
+    if (failure) pair.warn(failure->message);
 }
 
 void release_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
@@ -53,7 +78,7 @@ Procedure hand_back_procedure(DatabaseHandBack const& plan, HandBackMeans const&
     Procedure procedure{.kind = "hand back",
                         .command = "remove " + plan.name + " --hand-back",
                         .plan = pack(plan),
-                        .undone = "The database stays in the cluster."};
+                        .undone = "The database was not handed back."};
     // The primary's unit must not start at a boot either, until clusterd's settings are removed.
     procedure.steps.push_back({"disable the units",
                                fmt::format("Disable {} on {}. Its copy of the data stays.", unit, plan.replica), "",
@@ -65,7 +90,7 @@ Procedure hand_back_procedure(DatabaseHandBack const& plan, HandBackMeans const&
          fmt::format("Stop these resources, and remove them from the cluster: {}.", fmt::join(means.removed, ", ")), "",
          [=](MachinePair& pair) { stop_handed_database(pair, plan); }});
     procedure.steps.push_back(
-        {"apply the configuration", "", "", [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
+        {"apply the configuration", "", "", [=](MachinePair& pair) { remove_handed_database(pair, plan, means); }});
     procedure.final_steps.push_back(
         {"start the unit",
          fmt::format("Enable and start {} on {}. The server will listen only where its own configuration says.", unit,
@@ -73,19 +98,10 @@ Procedure hand_back_procedure(DatabaseHandBack const& plan, HandBackMeans const&
          "", [=](MachinePair& pair) { release_handed_database(pair, plan); }});
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
-        return !is_configured(pair, plan.resource) && !pair.node(plan.primary).perform(ReadJournal{}).entries.empty();
+        return !is_configured(pair, plan.resource) &&
+               pair.nodes[0]->status().origin.reason.starts_with(mark_of_removal(pair, plan));
     };
-    procedure.way_back.push_back({"start the database", "", "", [=](MachinePair& pair) {
-                                      std::string const group = replication_in(pair.nodes[0]->status(), plan.resource).group;
-                                      if (!plan.was_serving || group.empty()) return;
-                                      // A resource that fails to start is the cluster's concern, and must not keep the next attempt
-                                      // from running.
-                                      auto const failure =
-                                          pair.attempt([&] { pair.give({.verb = Verb::online, .target = group}); });
-                                      if (failure && (failure->code != exit_failed || failure->result.empty()))
-                                          throw Stop{*failure};
-                                      if (failure) pair.warn(failure->message);
-                                  }});
+    procedure.way_back.push_back({"start the database", "", "", [=](MachinePair& pair) { restart_handed_database(pair, plan); }});
     return procedure;
 }
 

@@ -24,7 +24,9 @@ TerminalPair::TerminalPair(Options const& given, bool yes) : options(given), dia
 
 void TerminalPair::give(Command command) {
     Daemon daemon(options.socket);
-    await_outcome(daemon, options, submit(daemon, options, std::move(command)));
+    Options recorded = options;
+    if (!command.reason.empty()) recorded.reason = command.reason + (options.reason.empty() ? "" : ": " + options.reason);
+    await_outcome(daemon, options, submit(daemon, recorded, std::move(command)));
 }
 
 Instant TerminalPair::now() const {
