@@ -97,7 +97,6 @@ private:
         bool const is_degraded = code == ocf_exit::degraded || code == ocf_exit::degraded_promoted;
         if (code == ocf_exit::success || code == ocf_exit::running_promoted || is_degraded) {
             may_be_running_ = true;
-            if (asked && is_degraded) watch_.note_warning();
             std::string const message = fmt::format("the monitor action reported that the service is running but degraded ({}){}{}", code, result.output.empty() ? "" : ": ", result.output);
             return {ResourceState::online, is_degraded ? say(message) : "", true};
         }

@@ -95,14 +95,6 @@ TEST_F(Ocf, TheEnvironmentIsTheStandardsAndSecretsComeFromFiles) {
     EXPECT_THAT(outcome.message, Not(HasSubstr("sesame")));
 }
 
-TEST_F(Ocf, TheWarningOfAProbeEndsWithItsCause) {
-    Driver& driver = agent("[ $1 = monitor ] && mkdir " + world.dir + "/probed && exit 190; exit 0", {{"monitor-every", "100ms"}});
-    EXPECT_THAT(driver.probe(in(10s)).message, HasSubstr("degraded"));
-    DriverOutcome const told = world.wait_told();
-    EXPECT_EQ(told.state, ResourceState::online);
-    EXPECT_EQ(told.message, "");
-}
-
 TEST_F(Ocf, ADeeperMonitorRunsAtItsOwnPace) {
     Driver& driver = agent("[ $1 = monitor ] && [ \"$OCF_CHECK_LEVEL\" = 20 ] && { echo the data is bad; exit 1; }; exit 0", {{"check-level", "20"}, {"check-every", "100ms"}});
     EXPECT_EQ(driver.start(in(10s)).state, ResourceState::online);
