@@ -66,7 +66,7 @@ public:
     }
 
     bool is_complete() const override {
-        if (going_back) return World::state() == KeepalivedPair().state() && (vote.empty() || warned_);
+        if (going_back) return state() == KeepalivedPair().state() + vote && (vote.empty() || warned_);
         return is_a_pair() && has_group(box(0)) && parse_cutover_record(box(1).files.at(cutover_record_path))->finished;
     }
 

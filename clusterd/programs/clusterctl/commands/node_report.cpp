@@ -1,9 +1,9 @@
 // See node_report.hpp.
 #include "clusterd/programs/clusterctl/commands/node_report.hpp"
 
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/json_fields.hpp"

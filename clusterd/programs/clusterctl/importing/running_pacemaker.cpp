@@ -1,8 +1,8 @@
 #include "clusterd/programs/clusterctl/importing/running_pacemaker.hpp"
 
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "config/text/values.hpp"
 
 #include <map>

@@ -62,13 +62,11 @@ void offer_database_duty(procedures::Performer& performer, NodeDuties const& dut
     auto const or_leave = [&performer](std::function<void()> const& work) {
         if (auto const failure = failure_from(work)) performer.leave(failure->message);
     };
-    performer.offer<InspectDatabases>([=](auto const& given) {
-        return duties.database({inspect, {.type = given.type}, given.root_password});
-    });
+    performer.offer<InspectDatabases>(
+        [=](auto const& given) { return duties.database({inspect, {.type = given.type}, given.root_password}); });
     performer.offer<EquipDatabase>([=](auto const& given) { return duties.database({equip, given.server}).notes; });
-    performer.offer<AdmitToDatabase>([=](auto const& given) {
-        duties.database({admit, given.server, given.root_password, given.password_file});
-    });
+    performer.offer<AdmitToDatabase>(
+        [=](auto const& given) { duties.database({admit, given.server, given.root_password, given.password_file}); });
     performer.offer<MakeRoomForDatabase>([=](auto const& given) { duties.database({make_room, given.server}); });
     performer.offer<RetireDatabase>([=](auto const& given) { duties.database({retire, given.server}); });
     performer.offer<ReleaseDatabase>([=](auto const& given) { return duties.start(release, given).notes; });

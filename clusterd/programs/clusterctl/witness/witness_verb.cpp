@@ -1,8 +1,8 @@
 #include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
 
+#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
