@@ -81,8 +81,10 @@ def prepare(world):
 def failed_setup(world):
     listing = "find /etc/nginx /etc/letsencrypt /var/tmp/clusterd-setup* -printf '%p %m %l\\n' | sort"
     before = world.type("beta", listing)
+    # A trial start does not see the daemon's socket, so only the real start fails.
     world["beta"].write("/etc/systemd/system/nginx.service.d/fail.conf",
-                        "[Service]\nExecStartPre=/bin/sh -c 'echo edit >/etc/nginx/note; false'\n")
+                        "[Service]\nExecStartPre=/bin/sh -c 'test -S /run/clusterd/clusterd.sock || exit 0; "
+                        "echo edit >/etc/nginx/note; false'\n")
     has(world.shell("alpha", SETUP, 1), "Copying /etc/nginx to beta", "All changes were undone")
     has(world.shell("beta", "cat /etc/nginx/note; rm /etc/nginx/note"), "edit")
     world.type("alpha", "rm -f /etc/nginx/note")
