@@ -62,7 +62,9 @@ def install_shop(world):
         program = "/bin/sleep infinity" if node.name == "alpha" else "/usr/bin/no-such-sleep infinity"
         node.write("/etc/systemd/system/shop.service", f"[Service]\nType=exec\nUser=shop\nExecStart={program}\n"
                    "[Install]\nWantedBy=multi-user.target\nAlias=store.service\n")
-        node.write("/etc/systemd/system/shop.socket", "[Socket]\nListenStream=8080\n[Install]\nWantedBy=sockets.target\n")
+        # The drill's emergency stop exhausts the trigger limit, and the group can return within the default interval of 2 s.
+        node.write("/etc/systemd/system/shop.socket",
+                   "[Socket]\nListenStream=8080\nTriggerLimitIntervalSec=500ms\n[Install]\nWantedBy=sockets.target\n")
         node.systemctl("daemon-reload")
         node.systemctl("enable", "--now", "shop.socket")
     world["alpha"].systemctl("enable", "--now", "shop.service")
