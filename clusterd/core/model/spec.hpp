@@ -143,12 +143,13 @@ struct ResourceTraits {
     bool on_shared_disk = false;      // It uses a disk that both nodes reach, unless it depends on a mirrored resource.
     bool reservable = false;          // With protection="reservation", the disk itself rejects the other node's writes.
     bool mirrored = false;            // Each node has its own copy of the data, which the attribute `drbd` names.
+    bool copied = false;              // Each node has its own copy of the data, which is marked under the resource's name.
     bool replicated = false;          // A server runs on both nodes, and "online" means primary (copies.hpp).
     bool acknowledges_early = false;  // That server acknowledges a write before the replica has it.
     bool agent_replicates = false;    // An agent decides which copy may be promoted, so the core keeps no marks.
     bool shares_data = false;         // It writes data that both nodes use, in a way that no trait above describes.
     bool uses_block_device() const { return on_shared_disk || mirrored; }
-    bool holds_shared_data() const { return uses_block_device() || shares_data; }  // The same files are used on either node.
+    bool holds_shared_data() const { return uses_block_device() || copied || shares_data; }  // The same files are used on either node.
     bool operator==(ResourceTraits const&) const = default;
 };
 

@@ -76,6 +76,15 @@ struct FinishingStatus {
     std::int64_t connections = 0;
     std::int64_t remaining_ms = 0;  // Then they are reset.
 };
+// A <data> directory, as the group's owner sees it. A number is -1 if it is not known.
+struct DataStatus {
+    std::string resource = {};
+    std::string path = {};
+    std::string storage = {};          // "copy", "mirror" or "shared"
+    std::int64_t standby_age_ms = -1;  // What a failover would lose now. Only a copy has an age.
+    std::int64_t total_bytes = -1;     // This and the next describe the filesystem that holds the data.
+    std::int64_t free_bytes = -1;
+};
 struct GroupStatus {
     std::string name;
     GroupState state = GroupState::unknown;
@@ -95,6 +104,7 @@ struct GroupStatus {
     std::vector<GroupCheckStatus> checks = {};
     std::vector<TrialStatus> trials = {};
     std::optional<FinishingStatus> finishing = {};
+    std::vector<DataStatus> data = {};
 };
 struct QuorumStatus {
     std::string disk;

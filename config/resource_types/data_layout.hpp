@@ -1,0 +1,28 @@
+// Where the contents of a <data> directory are stored. These paths are a stored format.
+//
+// Each directory has a home, which is named after its path, so that renaming the resource or its group keeps the data. The home
+// is on the filesystem that `storage` names, or on each node for a copy. Its folder `files` is mounted on the directory's path.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace clusterd {
+
+inline constexpr std::string_view data_directory = "/var/lib/clusterd-data";
+inline constexpr std::string_view data_copies_directory = "/var/lib/clusterd-data/copies";
+inline constexpr std::string_view data_files_folder = "files";
+
+// The name of the home of an absolute, plain path: /var/lib/my-app becomes var-lib-my%2Dapp.
+inline std::string data_home_name(std::string_view path) {
+    std::string name;
+    for (char const character : path.substr(1)) {
+        if (character == '-' || character == '%')
+            name += character == '-' ? "%2D" : "%25";
+        else
+            name += character == '/' ? '-' : character;
+    }
+    return name;
+}
+
+}  // namespace clusterd
