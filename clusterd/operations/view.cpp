@@ -104,9 +104,10 @@ std::string copies_obstacle(View const& view, std::string const& group) {
         }
     }
     for (auto const& [name, old] : view.status.old_copies) {
-        GroupSpec const* const mirrored = view.status.replicated.contains(name) ? nullptr : group_of_mirror(view.spec, name);
-        if (mirrored != nullptr && (group.empty() || mirrored->name == group))
-            return fmt::format("the mirror {} on {} is outdated", name, view.status.nodes[at(old.node)].name);
+        GroupSpec const* const mirrored = view.status.replicated.contains(name) ? nullptr : group_of_mark(view.spec, name);
+        if (mirrored == nullptr || (!group.empty() && mirrored->name != group)) continue;
+        char const* const kind = marked_resource(*mirrored, name)->traits.copied ? "copy of" : "mirror";
+        return fmt::format("the {} {} on {} is outdated", kind, name, view.status.nodes[at(old.node)].name);
     }
     return {};
 }

@@ -114,6 +114,7 @@ enum class Truth : std::uint8_t { off, starting, on, stopping, remains, dying };
 
 struct Cluster;
 struct RunningFarewell;
+class CopiedFiles;
 class ReplicatedService;
 
 // What a machine really runs for one resource, whatever any node believes.
@@ -363,6 +364,7 @@ struct Cluster {
     std::map<StoreId, QuorumDisk> former_disks;
     std::map<std::string, Mirror> mirrors;  // by DRBD's name
     std::map<std::string, std::unique_ptr<ReplicatedService>> services;  // by resource; only those of the first configuration
+    std::map<std::string, std::shared_ptr<CopiedFiles>> copied;          // by resource, from its first action on
     SyncChannel sync;
     Memory memory;
     Ns now = 0;

@@ -173,11 +173,12 @@ private:
         });
     }
 
-    // The primary continued without this node's replica, and was then lost too. No configuration makes a promotion safe.
+    // The owner continued without this node's copy, and was then lost too. No configuration makes a start safe.
     bool was_left_behind(NodeIndex n, GroupSpec const& g) const {
         ResourceSpec const* const replicated = replicated_resource(g);
-        DecisionPtr const decision = replicated && c_.machine(n).node ? c_.machine(n).node->decision() : nullptr;
-        if (!decision) return false;
+        DecisionPtr const decision = c_.machine(n).node ? c_.machine(n).node->decision() : nullptr;
+        if (decision && old_storage(g, *decision, n) && !healthy(other(n), g)) return true;
+        if (!decision || !replicated) return false;
         auto const mark = decision->old_copies.find(replicated->name);
         return mark != decision->old_copies.end() && mark->second.node == n && !healthy(other(n), g);
     }

@@ -1,5 +1,6 @@
 // What really runs on a machine: each resource with its host, which does one action after another, slowly, badly or not at all.
 #include "clusterd/simulation/cluster.hpp"
+#include "clusterd/simulation/copied_files.hpp"
 #include "clusterd/simulation/replicated_service.hpp"
 
 #include "clusterd/core/membership/fencing.hpp"
@@ -44,6 +45,7 @@ void Cluster::everything_off(Machine& m, bool addresses_too) {
         r.queue.clear();
         r.checks = false;
         ++r.checks_serial;
+        if (auto const files = copied.find(name); files != copied.end()) files->second->emergency_stop(m.self);
         bool const stays = r.truth == Truth::dying && m.powered && r.dies_at > now;  // its kernel keeps it, whoever was its parent
         if (!stays && (addresses_too || !r.address)) set_truth(m, r, Truth::off);
     }
@@ -102,6 +104,13 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
     };
     if (m.emergency)  // until it is over the guard starts no host that could do anything
         return end(10'000 * ms, [this, &m, q](Running& x) { report(m, x, q, ResourceState::unknown, "an emergency stop is under way"); });
+    if (r.spec->traits.copied && q.action.kind != ActionKind::probe) {
+        if (!copied.contains(name)) copied[name] = std::make_shared<CopiedFiles>(*this, name);
+        CopiedFiles::Progress const progress = copied.at(name)->before(m.self, q.action);
+        if (progress == CopiedFiles::Progress::waiting) return end(50 * ms, [q](Running& x) { x.queue.push_front(q); });
+        if (progress == CopiedFiles::Progress::overdue)
+            return end(ms, [this, &m, q](Running& x) { report(m, x, q, ResourceState::failed, "the peer's copy could not be marked"); });
+    }
     switch (q.action.kind) {
     case ActionKind::probe:
         end(random.between(ms / 10, 3 * ms), [this, &m, q](Running& x) {

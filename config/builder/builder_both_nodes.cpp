@@ -18,7 +18,7 @@ ResourceSpec const* first_with_trait(GroupSpec const& group, bool ResourceTraits
     return found == group.resources.end() ? nullptr : &*found;
 }
 
-// The decision keeps the state of a mirror's copies under the DRBD name, and that of a replicated resource under its own name.
+// The decision keeps the state of a mirror's copies under the DRBD name, and that of any other resource under its own name.
 ResourceSpec const* mirror_of_drbd_resource(Spec const& spec, std::string const& name) {
     for (GroupSpec const& group : spec.groups) {
         for (ResourceSpec const& resource : group.resources)
@@ -46,12 +46,20 @@ void check_http_port(Validation& validation, ResourceSpec const& resource) {
                               {fmt::format("<{} name=\"{}\">", resource.type, resource.name), resource.line});
 }
 
+void check_mark_name(Validation& validation, Spec const& spec, ResourceSpec const& resource) {
+    if (ResourceSpec const* const mirror = mirror_of_drbd_resource(spec, resource.name)) {
+        validation.error(resource, fmt::format("the name is also the DRBD name of the mirror {} at {}. Rename this resource",
+                                               quoted(mirror->name), validation.place(mirror->line)));
+    }
+}
+
 }  // namespace
 
 void SpecBuilder::check_both_nodes() {
     for (GroupSpec const& group : spec_.groups) {
         for (ResourceSpec const& resource : group.resources) {
             if (resource.traits.replicated) check_http_port(validation_, resource);
+            if (resource.traits.replicated || resource.traits.copied) check_mark_name(validation_, spec_, resource);
             if (resource.traits.replicated)
                 check_replicated(group, resource);
             else if (is_clone(resource))
@@ -81,16 +89,6 @@ void SpecBuilder::check_replicated(GroupSpec const& group, ResourceSpec const& r
             fmt::format("the group already has the replicated resource {} at {}, and a group can have only one. Move this "
                         "resource into a group of its own",
                         quoted(first->name), at(first->line)));
-    }
-    if (ResourceSpec const* const mirror = first_with_trait(group, &ResourceTraits::mirrored)) {
-        error(
-            fmt::format("a replicated resource cannot be in the same group as the mirror {}, because their current copies may "
-                        "be on different nodes. Move this resource into a group of its own",
-                        quoted(mirror->name)));
-    }
-    if (ResourceSpec const* const mirror = mirror_of_drbd_resource(spec_, resource.name)) {
-        error(fmt::format("the name is also the DRBD name of the mirror {} at {}. Rename this resource", quoted(mirror->name),
-                          at(mirror->line)));
     }
     if (auto const needed = names_in(resource.depends); !needed.empty() && !resource.traits.agent_replicates) {
         error(

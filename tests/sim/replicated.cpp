@@ -1,6 +1,8 @@
 #include "tests/sim/replicated.hpp"
 
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/simulation/copied_files.hpp"
 #include "tests/hand_built_types.hpp"
 
 namespace clusterd::sim {
@@ -23,7 +25,8 @@ ResourceSpec replicated_address(std::string const& name) {
 
 class RandomReplicatedRun {
 public:
-    RandomReplicatedRun(std::uint64_t seed, BrokenPromise broken) : random_(seed ^ 0x5eed), pair_(draw_config(), seed) {
+    RandomReplicatedRun(std::uint64_t seed, BrokenPromise broken, OtherData data)
+        : random_(seed ^ 0x5eed), data_(data), pair_(with_other_data(draw_config(), data), seed) {
         ServerBehaviour& servers = pair_.service.behaviour;
         servers.broken = broken;
         servers.id_survives_crash = random_.chance(0.7);
@@ -48,6 +51,7 @@ public:
             pair_.start();
             pair_.run_until([this] { return pair_.is_in_sync(); });
             while (pair_.cluster.now < 60'000 * ms) {
+                if (data_ != OtherData::none && random_.chance(0.5)) disturb_other_data();
                 inject_fault();
                 if (restores() && random_.chance(0.3)) handle_a_copy();
                 pair_.run(random_.between(0, longest_pause_));
@@ -136,6 +140,23 @@ private:
         }
     }
 
+    void disturb_other_data() {
+        Cluster& cluster = pair_.cluster;
+        Ns const until = cluster.now + random_.between(50, 6000) * ms;
+        if (data_ == OtherData::mirror) cluster.mirrors["r0"].cut_until = until;
+        if (cluster.copied.contains("files") && random_.chance(0.7)) cluster.copied.at("files")->cut_until = until;
+        if (data_ == OtherData::copied_in_own_group && random_.chance(0.6)) pair_.give(NodeIndex::a, Verb::move, "app");
+    }
+
+    // Every group runs, and could move.
+    bool is_well() {
+        if (!pair_.is_in_sync()) return false;
+        if (data_ == OtherData::none) return true;
+        std::string const storage = data_ == OtherData::mirror ? "r0" : "files";
+        return pair_.cluster.machine(NodeIndex::a).node->decision()->old_copies.empty() &&
+               (pair_.cluster.active(NodeIndex::a, storage) || pair_.cluster.active(NodeIndex::b, storage));
+    }
+
     bool restores() const { return pair_.cluster.setup.seed >= first_seed_with_restores; }
 
     void give_copy_command(Verb verb, NodeIndex node) {
@@ -164,6 +185,13 @@ private:
         if (record.kept) give_copy_command(Verb::discard, *record.kept);
         if (CopyOrders const open = CopyOrders::read(record.properties); open.undecided[0] || open.undecided[1])
             return give_copy_command(Verb::use, random_.chance(0.5) ? NodeIndex::a : NodeIndex::b);
+        // A copied directory catches up while its group is offline, but the mark of a mirror stays.
+        NodeIndex const owner = decision->groups.at("db").owner;
+        if (data_ == OtherData::mirror && !record.is_current(owner) && old_storage(spec.groups[0], *decision, other(owner))) {
+            pair_.service.accept_loss();
+            pair_.give(NodeIndex::a, Verb::accept_loss, "store", clusterd::name_of(spec, owner));
+            return;
+        }
         if (record.is_current(NodeIndex::a) || record.is_current(NodeIndex::b)) return;
         pair_.service.accept_loss();
         pair_.give(NodeIndex::a, Verb::accept_loss, "store",
@@ -174,15 +202,16 @@ private:
         pair_.service.behaviour.call_fails = 0;
         pair_.service.behaviour.demotion_drains = 1;
         pair_.run(10'000 * ms);
-        for (int round = 0; round < 100 && !pair_.is_in_sync(); ++round) {
+        for (int round = 0; round < 100 && !is_well(); ++round) {
             if (round % 5 == 0) pair_.give(NodeIndex::a, Verb::online, "db");
             act_as_operator();
-            pair_.run_until([this] { return pair_.is_in_sync(); }, 3000 * ms, 200 * ms);
+            pair_.run_until([this] { return is_well(); }, 3000 * ms, 200 * ms);
         }
-        return pair_.is_in_sync();
+        return is_well();
     }
 
     Random random_;
+    OtherData data_;
     ReplicatedPair pair_;
     std::array<double, static_cast<std::size_t>(Fault::count)> weights_{};
     Ns longest_pause_ = 0;
@@ -214,6 +243,34 @@ ConfigPtr replicated_config(ReplicationSpec const& replication, bool acknowledge
     reader.name = "reader";
     reader.follows_replica = "store";
     reader.resources = {replicated_address("read-ip")};
+    return config;
+}
+
+ConfigPtr with_other_data(ConfigPtr const& base, OtherData data) {
+    if (data == OtherData::none) return base;
+    auto config = std::make_shared<Config>(*base);
+    ResourceSpec storage;
+    storage.retry_after = storage.retry_at_most = std::chrono::seconds(5);
+    if (data == OtherData::mirror) {
+        set_type(storage, "mirror");
+        storage.name = storage.attributes["drbd"] = "r0";
+    } else {
+        storage.name = "files";
+        storage.type = "data";
+        storage.traits.copied = true;
+        storage.attributes["path"] = "/srv/files";
+    }
+    std::vector<GroupSpec>& groups = config->spec.groups;
+    if (data != OtherData::copied_in_own_group) {
+        groups[0].resources[1].depends.children.push_back({Dependency::Kind::name, storage.name, {}});
+        groups[0].resources.push_back(storage);
+        return config;
+    }
+    GroupSpec& group = groups.emplace_back();
+    group.name = "app";
+    group.preferred = NodeIndex::a;
+    group.resources = {storage, replicated_address("app-ip")};
+    group.resources[1].depends.children.push_back({Dependency::Kind::name, storage.name, {}});
     return config;
 }
 
@@ -254,8 +311,8 @@ bool ReplicatedPair::is_in_sync() {
     return server(NodeIndex::a).streaming || server(NodeIndex::b).streaming;
 }
 
-std::string run_replicated_seed(std::uint64_t seed, BrokenPromise broken) {
-    return RandomReplicatedRun(seed, broken).run();
+std::string run_replicated_seed(std::uint64_t seed, BrokenPromise broken, OtherData data) {
+    return RandomReplicatedRun(seed, broken, data).run();
 }
 
 }  // namespace clusterd::sim

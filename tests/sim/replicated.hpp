@@ -8,6 +8,10 @@ namespace clusterd::sim {
 // The group `db` has the replicated resource `store` and an address that depends on it. Alpha is preferred.
 ConfigPtr replicated_config(ReplicationSpec const& replication, bool acknowledges_early, bool with_reader = false);
 
+// What else keeps data: the copied directory `files` or the mirror `r0` in the group `db`, or `files` in the group `app`.
+enum class OtherData : std::uint8_t { none, copied, mirror, copied_in_own_group };
+ConfigPtr with_other_data(ConfigPtr const& base, OtherData data);
+
 class ReplicatedPair {
 public:
     explicit ReplicatedPair(ConfigPtr config, std::uint64_t seed = 1);
@@ -37,6 +41,6 @@ private:
 inline constexpr std::uint64_t first_seed_with_restores = 1'000'000;
 
 // Runs random faults, ends them, and expects a primary with a current replica. It returns what went wrong, or nothing.
-std::string run_replicated_seed(std::uint64_t seed, BrokenPromise broken = BrokenPromise::none);
+std::string run_replicated_seed(std::uint64_t seed, BrokenPromise broken = BrokenPromise::none, OtherData data = OtherData::none);
 
 }  // namespace clusterd::sim

@@ -30,7 +30,7 @@ ResourceSpec const* unverifiable_resource(Decision const& decision) {
         // In maintenance, an administrator may have started anything by hand.
         bool const in_maintenance = decided != decision.groups.end() && decided->second.maintenance_until != 0;
         for (ResourceSpec const& resource : group.resources) {
-            bool const has_own_copy = resource.traits.mirrored || resource.traits.replicated;
+            bool const has_own_copy = resource.traits.mirrored || resource.traits.copied || resource.traits.replicated;
             if (in_maintenance || has_own_copy || waits_for_fence(resource)) return &resource;
         }
     }

@@ -1,6 +1,7 @@
 // See reunion.hpp.
 #include "clusterd/core/membership/reunion.hpp"
 
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/model/warm.hpp"
 
@@ -50,7 +51,7 @@ void take_entry(std::string const& key, Entries const& from, Entries& into) {
 void take_group(GroupSpec const& group, Decision const& from, Decision& into) {
     take_entry(group.name, from.groups, into.groups);
     for (ResourceSpec const& resource : group.resources) {
-        if (resource.traits.mirrored) take_entry(resource.attributes.at("drbd"), from.old_copies, into.old_copies);
+        if (std::string const* const key = mark_name(resource)) take_entry(*key, from.old_copies, into.old_copies);
         if (!resource.traits.replicated) continue;
         take_entry(resource.name, from.old_copies, into.old_copies);
         take_entry(resource.name, from.copies, into.copies);

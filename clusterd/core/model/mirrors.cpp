@@ -4,19 +4,31 @@
 
 namespace clusterd {
 
-namespace {
-bool is_mirror(ResourceSpec const& r, std::string const& drbd) {
-    auto const it = r.traits.mirrored ? r.attributes.find("drbd") : r.attributes.end();
-    return it != r.attributes.end() && it->second == drbd;
+std::string const* mark_name(ResourceSpec const& resource) {
+    if (resource.traits.copied) return &resource.name;
+    auto const drbd = resource.traits.mirrored ? resource.attributes.find("drbd") : resource.attributes.end();
+    return drbd == resource.attributes.end() ? nullptr : &drbd->second;
 }
-bool has_mirror(GroupSpec const& g, std::string const& drbd) {
-    return std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return is_mirror(r, drbd); });
+
+ResourceSpec const* marked_resource(GroupSpec const& group, std::string const& name) {
+    for (ResourceSpec const& resource : group.resources)
+        if (std::string const* const key = mark_name(resource); key && *key == name) return &resource;
+    return nullptr;
 }
-}  // namespace
+
+GroupSpec const* group_of_mark(Spec const& spec, std::string const& name) {
+    auto const it = std::ranges::find_if(spec.groups, [&](GroupSpec const& g) { return marked_resource(g, name) != nullptr; });
+    return it == spec.groups.end() ? nullptr : &*it;
+}
+
+std::string const* old_storage(GroupSpec const& group, Decision const& decision, NodeIndex n) {
+    for (auto const& [name, old] : decision.old_copies)
+        if (old.node == n && marked_resource(group, name)) return &name;
+    return nullptr;
+}
 
 std::string const* old_copy(GroupSpec const& group, Decision const& decision, NodeIndex n) {
-    for (auto const& [drbd, old] : decision.old_copies)
-        if (old.node == n && has_mirror(group, drbd)) return &drbd;
+    if (std::string const* const storage = old_storage(group, decision, n)) return storage;
     ResourceSpec const* const replicated = decision.copies.empty() ? nullptr : replicated_resource(group);
     auto const record = replicated ? decision.copies.find(replicated->name) : decision.copies.end();
     return record != decision.copies.end() && !record->second.is_current(n) ? &record->first : nullptr;
@@ -30,8 +42,8 @@ ResourceSpec const* replicated_resource(GroupSpec const& group) {
 bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n) { return group.possible[at(n)] && !old_copy(group, decision, n); }
 
 GroupSpec const* group_of_mirror(Spec const& spec, std::string const& drbd) {
-    auto const it = std::find_if(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& g) { return has_mirror(g, drbd); });
-    return it == spec.groups.end() ? nullptr : &*it;
+    GroupSpec const* const group = group_of_mark(spec, drbd);
+    return group && marked_resource(*group, drbd)->traits.mirrored ? group : nullptr;
 }
 
 }  // namespace clusterd

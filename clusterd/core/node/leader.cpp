@@ -250,7 +250,7 @@ void Leader::decide_apply(PlanView const& view, QueuedCommand const& request, Dr
 void Leader::accept(PlanView const& view, Command const& command, Answer answer) {
     answers_.push_back(std::move(answer));
     GroupSpec const* const group =
-        command.verb == Verb::outdate ? group_of_mirror(view.spec, command.target) : find_by_name(view.spec, command.target).group;
+        command.verb == Verb::outdate ? group_of_mark(view.spec, command.target) : find_by_name(view.spec, command.target).group;
     if (group && command.verb == Verb::reset)
         for (GroupSpec const* member : companions_of(view.spec, *group)) failback_holds_.forget(member->name);
     bool const loses_data = command.verb == Verb::accept_loss;

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/model/protection.hpp"
 
@@ -53,6 +54,27 @@ void forget_removed_resources(Spec const& after, ResourceNames const& parked, De
     }
 }
 
+// A copied directory keeps its data under a new name, so its mark must follow.
+void carry_marks_to_new_names(Spec const& before, Spec const& after, Decision& decision) {
+    std::map<std::string, OldCopy> by_path;
+    for (auto const& [name, mark] : decision.old_copies)
+        if (ResourceSpec const* const old = find_by_name(before, name).resource; old && old->traits.copied)
+            by_path[old->attributes.at("path")] = mark;
+    std::map<std::string, OldCopy> carried;
+    for (GroupSpec const& group : after.groups) {
+        for (ResourceSpec const& resource : group.resources) {
+            auto const mark = resource.traits.copied ? by_path.find(resource.attributes.at("path")) : by_path.end();
+            if (mark != by_path.end()) carried[resource.name] = mark->second;
+        }
+    }
+    auto const was_carried = [&](auto const& entry) {
+        ResourceSpec const* const old = find_by_name(before, entry.first).resource;
+        return old && old->traits.copied && std::ranges::any_of(carried, [&](auto const& c) { return c.second == entry.second; });
+    };
+    std::erase_if(decision.old_copies, was_carried);
+    for (auto& [name, mark] : carried) decision.old_copies[name] = std::move(mark);
+}
+
 void put_configuration(Command const& command, std::int64_t wall_ms, Decision& decision) {
     begin_probations(*command.config, decision);
     decision.unconfirmed = {};
@@ -62,6 +84,7 @@ void put_configuration(Command const& command, std::int64_t wall_ms, Decision& d
     LiveSteps::switch_to(after, decision);
     ResourceNames const parked = carry_holds_to_new_groups(decision.config->spec, after, decision);
     forget_removed_resources(after, parked, decision);
+    carry_marks_to_new_names(decision.config->spec, after, decision);
     decision.config = command.config;
     decision.making_way.clear();
 }
@@ -266,6 +289,7 @@ bool Reconfiguration::undo_stale_change(Decision& draft) const {
         bool const peer_waits = node_.spec().timing.permit <= timing_in_force(&draft, found).longest_permit();
         if (other_disk && !draft.transition.vote_suspended && peer_waits) {
             LiveSteps::switch_to(node_.spec(), draft);
+            carry_marks_to_new_names(found, node_.spec(), draft);
             draft.config = node_.config;
             return true;
         }

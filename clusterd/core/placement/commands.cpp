@@ -71,7 +71,7 @@ private:
         return changed();
     }
 
-    // The owner asks before its DRBD goes on without the peer. Withdrawn once the peer has caught up, or by an operator who does without what it lacks.
+    // The owner asks before it goes on without the peer. Withdrawn once the peer has caught up, or by an operator who does without what it lacks.
     CommandVerdict outdate() {
         auto const old = d_.old_copies.find(c_.target);
         if (!c_.on) {
@@ -80,7 +80,7 @@ private:
             d_.old_copies.erase(old);
             return changed();
         }
-        GroupSpec const* const g = group_of_mirror(view_.spec, c_.target);
+        GroupSpec const* const g = group_of_mark(view_.spec, c_.target);
         auto const node = find_node(view_.spec, c_.to);
         auto const d = g ? d_.groups.find(g->name) : d_.groups.end();
         if (!node || d == d_.groups.end()) return refuse(reasons::no_such_mirror_or_node(c_.target, c_.to));
@@ -92,7 +92,7 @@ private:
     }
 
     CommandVerdict refuse_old_copy(GroupSpec const& g, NodeIndex to) const {
-        if (ResourceSpec const* const r = replicated_resource(g); r && r->traits.agent_replicates) return refuse(reasons::move_without_promotion_score(g.name, name(to), r->name));
+        if (ResourceSpec const* const r = replicated_resource(g); r && r->traits.agent_replicates && !old_storage(g, d_, to)) return refuse(reasons::move_without_promotion_score(g.name, name(to), r->name));
         return refuse(reasons::move_to_outdated_replica(g.name, name(to), *old_copy(g, d_, to)));
     }
 

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_draft.hpp"
 
@@ -47,7 +48,8 @@ private:
     Reason accept_loss(NodeIndex node) {
         if (entries_.record && (orders().undecided[0] || orders().undecided[1])) return use(node);
         if (is_current(node)) return reasons::copy_is_current(resource_.name, name(node));
-        if (is_current(other(node)) && view_.member(other(node)))
+        bool const runs_only_here = old_storage(group_, decision_, other(node)) && !old_storage(group_, decision_, node);
+        if (is_current(other(node)) && view_.member(other(node)) && !runs_only_here)
             return reasons::copy_is_current(resource_.name, name(other(node)));
         if (!can_become_current(copy(node))) return reasons::copy_is_not_usable(resource_.name, name(node));
         choose(node);

@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_draft.hpp"
 #include "clusterd/core/placement/copy_questions.hpp"
@@ -155,6 +156,8 @@ private:
     void give_back() {
         NodeIndex const previous = other(owner());
         if (!entries_.record->is_current(previous)) return;
+        // Neither node could run the group then. While the group stays here, its other data catches up.
+        if (old_storage(group_, decision_, previous) != nullptr) return;
         make_only_current(previous, entries_.record->ids[at(previous)], own_mark());
         explain(Severity::warning, EventKind::copy_outdated,
                 reasons::copy_marked_outdated(resource_.name, name(owner()), reasons::mark_for_short_replica()));
@@ -179,6 +182,7 @@ private:
             if (!has_data(chosen) && (has_data(other(chosen)) || !can_become_current(copy(chosen)))) chosen = other(chosen);
         } else {
             if (chosen != view_.self || record.is_current(chosen) || !has_data(chosen) || !view_.may_take_over) return;
+            if (old_storage(group_, decision_, chosen) != nullptr) return;  // The loss would not let the group start.
             if (record.is_current(other(chosen)) && view_.alone_for < wait_for_current_peer) return;
         }
         if (can_become_current(copy(chosen))) accept_loss_with(chosen);

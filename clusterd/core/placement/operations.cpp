@@ -116,7 +116,7 @@ Looked look(Operations::View const& v, Found const& f) {
         bool const moves = group_needs(r, it->second) && l.could_move && !is_blocked(v.spec, r, {there});
         if (waits && !moves) l.held_back = reasons::command_resource_waiting(r.name, name_of(v.spec, it->second.owner), e->second.message);
     }
-    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report) && !copy_will_be_chosen(v, *f.group))
+    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && (marked_resource(*f.group, *mirror) || (!copy_may_return(*f.group, l.report) && !copy_will_be_chosen(v, *f.group))))
         l.held_back = reasons::command_replica_outdated(f.group->name, *mirror, name_of(v.spec, it->second.owner), name_of(v.spec, elsewhere));
     if (ResourceSpec const* const replicated = replicated_resource(*f.group); replicated) {
         Reason const choice = awaited_copy_choice(v, *replicated);
@@ -266,7 +266,8 @@ Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
         if (it == view.acting->groups.end()) return false;
         GroupDecision const& d = it->second;
         if (d.draining_to) return true;
-        if (pausing ? d.owner == node && possible_now(g, *view.acting, other(*node)) : d.drained_from == node && d.owner != node && possible_now(g, *view.acting, *node)) {
+        bool const was_cancelled = d.drained_from == node && g.possible[at(to)] && old_storage(g, *view.acting, to);
+        if (pausing ? d.owner == node && (was_cancelled || possible_now(g, *view.acting, other(*node))) : d.drained_from == node && d.owner != node && possible_now(g, *view.acting, *node)) {
             std::string const& owner = name_of(view.spec, d.owner);
             stays = {Outcome::failed, d.maintenance_until != 0 ? reasons::group_stays_in_maintenance(g.name, owner) : reasons::group_did_not_move(g.name, owner, describe_cause(d.cause))};
             return true;

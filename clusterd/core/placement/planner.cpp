@@ -342,9 +342,10 @@ private:
             .kind = Why::newest_replica_lost, .node = name(seen.owner), .subject = mirror, .survivor = name(view_.self)};
         if (decode_cause(seen.cause) == cause) return;
         edit(g).cause = encode_cause(cause);
-        ResourceSpec const* const replicated = replicated_resource(g);
-        auto const needs = !replicated ? reasons::takeover_needs_newest_replica
-                           : replicated->traits.agent_replicates ? reasons::takeover_needs_promotion_score : reasons::takeover_needs_current_copy;
+        ResourceSpec const* const storage = marked_resource(g, mirror);
+        ResourceTraits const& traits = (storage ? storage : replicated_resource(g))->traits;
+        auto const needs = traits.mirrored ? reasons::takeover_needs_newest_replica
+                           : traits.agent_replicates ? reasons::takeover_needs_promotion_score : reasons::takeover_needs_current_copy;
         Reason const reason = needs(reason_for(cause), cause.node, mirror);
         because(Severity::critical, g, reason, EventKind::old_copy);
     }
@@ -398,7 +399,9 @@ private:
     void call_off(GroupSpec const& g, NodeIndex to, GroupDecision& d) {
         if (drains_for_last_failover(d)) d.failovers.pop_back();  // there was none
         d.draining_to.reset();
-        d.cause = encode_cause({Why::target_unavailable, name(to)});
+        std::string const* const storage = old_storage(g, decision(), to);
+        bool const lacks_last_copy = storage && marked_resource(g, *storage)->traits.copied;
+        d.cause = encode_cause(lacks_last_copy ? GroupCause{Why::replica_outdated, name(to), *storage} : GroupCause{Why::target_unavailable, name(to)});
         because(Severity::warning, g, reasons::group_move_cancelled(name(to), name(d.owner)), EventKind::move_called_off);
     }
 

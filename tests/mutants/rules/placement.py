@@ -43,7 +43,7 @@ mutant("fence-not-waited-for", "A resource that needs fencing is taken over as s
 # ---- mirrored disks --------------------------------------------------------------------------------------------------
 
 mutant("old-copy-is-used", "A group is assigned to a node whose DRBD replica is outdated.",
-       ("mirrors.cpp", "if («old.node == n» && has_mirror", "false"))
+       ("mirrors.cpp", "if («old.node == n» && marked_resource", "false"))
 mutant("late-word-makes-an-old-copy-new",
        "A late report that a replica has caught up also clears the mark of a later disconnection.",
        (COMMANDS, "old == d_.old_copies.end() || «old->second.mark != c_.to») return nothing", "false"))

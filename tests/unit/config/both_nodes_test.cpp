@@ -53,10 +53,10 @@ TEST(BothNodes, ACloneDependsOnlyOnClones) {
                 HasSubstr("list this resource first"));
 }
 
-TEST(BothNodes, AReplicatedResourceIsTheOnlyCopyOfDataInItsGroup) {
+TEST(BothNodes, AGroupHasOneReplicatedResourceAndMayHaveMirrors) {
     EXPECT_EQ(problems_of_group(replicated_server("db") + "<dummy name='d' depends='db'/><dummy name='c' runs='both'/>"), "");
     EXPECT_THAT(problems_of_group(replicated_server("db") + replicated_server("db2")), HasSubstr("can have only one"));
-    EXPECT_THAT(problems_of_group(replicated_server("db") + "<mirror name='m' drbd='r0'/>"), HasSubstr("as the mirror \"m\""));
+    EXPECT_EQ(problems_of_group(replicated_server("db") + "<mirror name='m' drbd='r0'/>"), "");
     EXPECT_THAT(problems_of_groups("<group name='g'>" + replicated_server("r0") +
                                    "</group><group name='h'><mirror name='m' drbd='r0'/></group>"),
                 HasSubstr("also the DRBD name"));

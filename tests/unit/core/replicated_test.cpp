@@ -295,13 +295,15 @@ protected:
     CopyRecord planned_record() {
         PlanView view{config->spec};
         view.reports = {reports.data(), &reports[1]};
-        view.joined = true;
+        view.joined = joined;
+        view.may_take_over = !joined;
         std::vector<PlannedEvent> events;
         GroupSpec const& group = config->spec.groups[0];
         return plan_copies(view, decision, group, group.resources[0], events).record.value();
     }
 
     ConfigPtr config = replicated_config({}, false);
+    bool joined = true;
     Decision decision;
     std::array<Report, 2> reports;
     CopyReport& primary = reports[0].copies["store"];
@@ -312,6 +314,25 @@ TEST_F(ReplicaTarget, CountsOnlyWhenItIsReached) {
     EXPECT_TRUE(replica_becomes_current());
     replica.state.position.offset = 99;
     EXPECT_FALSE(replica_becomes_current());
+}
+
+TEST_F(ReplicaTarget, AShortReplicaKeepsTheGroupWhileThePeerLacksItsFiles) {
+    config = with_other_data(config, OtherData::copied);
+    decision.copies["store"].ids = {10, 20};
+    decision.old_copies = {{"files", {beta, 1, "mark"}}};
+    primary = {.state = {.role = CopyRole::replica, .id = 10}, .falls_short = true};
+    EXPECT_TRUE(planned_record().is_current(alpha));
+    decision.old_copies.clear();
+    EXPECT_FALSE(planned_record().is_current(alpha));
+}
+
+TEST_F(ReplicaTarget, NoLossIsAcceptedAutomaticallyOnANodeThatLacksTheFiles) {
+    config = with_other_data(replicated_config({.accepts_loss = true}, false), OtherData::copied);
+    joined = false;
+    primary = {.state = {.role = CopyRole::replica, .id = 11, .has_data = true}};
+    EXPECT_TRUE(planned_record().is_current(alpha));
+    decision.old_copies["files"] = {alpha, 1, "mark"};
+    EXPECT_FALSE(planned_record().is_current(alpha));
 }
 
 TEST_F(ReplicaTarget, ACopyWhoseServerCannotStartIsKeptAtTheFirstStart) {

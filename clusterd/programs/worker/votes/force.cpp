@@ -34,6 +34,10 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
     text += "If you force quorum, every cluster state update that this node has not received is lost. Such updates include moves, pauses, other commands and configuration changes.\n";
     bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.traits.mirrored; }); });
     if (mirrored) text += "A lost cluster state update may have marked this node's replica of a mirrored disk as outdated. Data that " + peer + " wrote without this node may then be lost too.\n";
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.traits.copied)
+                text += fmt::format("A lost cluster state update may have marked this node's copy of {} as outdated. Files that {} wrote without this node may then be missing.\n", resource.name, peer);
     for (auto const& [name, replication] : s.replicated)
         if (!replication.by_agent) text += fmt::format("After that, no copy of {0} is known to be current. 'clusterctl status' then shows what 'clusterctl copy accept-loss {0}' would lose.\n", name);
     if (std::string const sign = sign_of_life(s); !sign.empty())
