@@ -2,21 +2,23 @@
 #include "clusterd/wire/mirror_step.hpp"
 
 #include "clusterd/wire/actions/codec.hpp"
+#include "clusterd/wire/actions/growth.hpp"
 #include "clusterd/wire/actions/mirrors.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace clusterd {
 
-BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove)
+BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove, inspect_room, reserve, enlarge, resize)
 BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
 BOOST_DESCRIBE_STRUCT(MirrorLink, (), (own, peer))
-BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount, node_id))
+BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount, node_id, file_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
 BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
-                      (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings))
+                      (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings, file_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem_bytes, mirror_id, fingerprint))
-BOOST_DESCRIBE_STRUCT(MirrorReply, (), (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports))
+BOOST_DESCRIBE_STRUCT(MirrorReply, (), (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports, has_file))
 
 namespace {
 
@@ -32,11 +34,23 @@ bool is_plain_mirror_word(std::string const& word) {
            word.find_first_not_of(allowed) == std::string::npos;
 }
 
+bool is_mirror_file_size(std::int64_t bytes) {
+    return bytes >= 0 && bytes <= std::int64_t{1} << 50 && bytes % mirror_file_unit == 0;
+}
+
+// The job creates and deletes this file, so it must be the mirror's own.
+bool has_proper_file(MirrorRecord const& record) {
+    if (!record.file_bytes) return true;
+    MirrorRecord proper = record;
+    proper.keep_in_files(*record.file_bytes);
+    return is_mirror_file_size(*record.file_bytes) && record.disk == proper.disk && record.peer_disk == proper.disk;
+}
+
 bool is_complete_mirror_record(MirrorRecord const& record) {
     auto const words = {record.name, record.id, record.secret, record.link.own, record.link.peer};
     // To drbdadm, "all" means every mirror.
     return std::ranges::all_of(words, is_plain_mirror_word) && record.name != "all" && record.id.size() == 16 &&
-           record.node_id.value_or(0) <= 1 && record.disk.starts_with('/') &&
+           record.node_id.value_or(0) <= 1 && record.disk.starts_with('/') && has_proper_file(record) &&
            (record.mount.empty() || record.mount.starts_with('/'));
 }
 
@@ -48,6 +62,12 @@ MirrorRecord MirrorRecord::for_peer() const {
     std::swap(swapped.disk, swapped.peer_disk);
     if (node_id) swapped.node_id = static_cast<std::uint8_t>(1 - *node_id);
     return swapped;
+}
+
+void MirrorRecord::keep_in_files(std::int64_t bytes) {
+    file_bytes = bytes;
+    disk = peer_disk = std::string(mirror_files_directory) + name + ".img";
+    mount = std::string(mirror_mounts_directory) + name;
 }
 
 std::int64_t mirror_capacity(std::int64_t disk_bytes) {
@@ -78,11 +98,13 @@ Result<MirrorRecord> parse_mirror_record(std::string_view text) {
 Result<MirrorRequest> parse_mirror_request(std::string_view text) {
     auto request = parse_mirror_message<MirrorRequest>(text, "the request");
     if (!request) return request;
-    bool const name_suffices = request->step == MirrorStep::look || request->step == MirrorStep::start;
+    using enum MirrorStep;
+    bool const name_suffices = std::ranges::count(std::array{look, start, reserve, enlarge, resize}, request->step) > 0;
     if (name_suffices ? !is_plain_mirror_word(request->record.name) : !is_complete_mirror_record(request->record))
         return Error{"the mirror has an invalid name, address or path"};
     if (!request->filesystem.empty() && request->filesystem != "ext4" && request->filesystem != "xfs")
         return Error{"a new filesystem must be ext4 or xfs"};
+    if (!is_mirror_file_size(request->file_bytes.value_or(0))) return Error{"the size of the mirror's file is invalid"};
     return request;
 }
 
@@ -101,11 +123,25 @@ CLUSTERD_MESSAGE(InspectMirrorDisk, (record, filesystem));
 CLUSTERD_MESSAGE(ShrinkFilesystem, (disk, bytes));
 CLUSTERD_MESSAGE(PrepareMirror, (record, overwrite, fingerprint, filesystem, filesystem_bytes));
 CLUSTERD_MESSAGE(RemoveMirror, (mirror, id, overwrite));
-CLUSTERD_MESSAGE(MakeMirrorSource, (record));
+CLUSTERD_MESSAGE(MakeMirrorSource, (record, filesystem));
+CLUSTERD_MESSAGE(InspectMirrorRoom, (record));
+CLUSTERD_MESSAGE(ReserveMirrorRoom, (mirror, bytes));
+CLUSTERD_MESSAGE(EnlargeMirrorFile, (mirror, bytes));
+CLUSTERD_MESSAGE(ResizeMirror, (mirror));
 CLUSTERD_MESSAGE(StartMirror, (mirror, reconnect));
 CLUSTERD_MESSAGE(MirrorAddition, (mirror, id, mount, source, target, resources, revision, proposed, timeout));
 CLUSTERD_MESSAGE(MirrorRestoration, (mirror, target));
 BOOST_DESCRIBE_STRUCT(ReleasedHalf, (), (node, removal))
 CLUSTERD_MESSAGE(MirrorRelease, (mirror, halves));
+
+BOOST_DESCRIBE_STRUCT(MountedFilesystem, (), (device, mount, type))
+CLUSTERD_MESSAGE(DiskSize, (bytes));
+CLUSTERD_MESSAGE(RescanDisk, (device));
+CLUSTERD_MESSAGE(MirrorSizes, (disk, usable, is_synchronised));
+CLUSTERD_MESSAGE(MeasureMirror, (mirror));
+CLUSTERD_MESSAGE(FilesystemSizes, (device, occupied, total, available));
+CLUSTERD_MESSAGE(MeasureFilesystem, (filesystem));
+CLUSTERD_MESSAGE(GrowFilesystem, (filesystem));
+CLUSTERD_MESSAGE(StorageGrowth, (subject, owner, mirror, filesystem, file_bytes, mirror_bytes, filesystem_bytes));
 
 }  // namespace clusterd::procedures

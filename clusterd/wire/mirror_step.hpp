@@ -14,6 +14,11 @@ namespace clusterd {
 
 inline constexpr std::size_t longest_mirror_message = 1U << 20U;
 
+// The files of mirrors are in the first folder, and are mounted in the second. Their sizes are multiples of the unit.
+inline constexpr std::string_view mirror_files_directory = "/var/lib/clusterd-data/mirrors/";
+inline constexpr std::string_view mirror_mounts_directory = "/var/lib/clusterd-data/volumes/";
+inline constexpr std::int64_t mirror_file_unit = 1 << 20;
+
 struct MirrorLink {
     std::string own = {};
     std::string peer = {};
@@ -32,17 +37,26 @@ struct MirrorRecord {
     std::string peer_disk = {};
     std::string mount = {};
     std::optional<std::uint8_t> node_id = {};  // For DRBD 9: 0 or 1. It is set only if it does not follow from `link`.
+    // It is set if both disks are files. A file may have grown since, but DRBD's metadata never ends before this size.
+    std::optional<std::int64_t> file_bytes = {};
 
     MirrorRecord for_peer() const;
+    // Also sets the paths, which follow from the name.
+    void keep_in_files(std::int64_t bytes);
 };
 
 enum class MirrorStep : std::uint8_t {
     look,         // Reports the record and DRBD's state, and the names and numbers that are in use.
     inspect,      // Reports what the disk holds. It fails if the disk, the mount point or the port is unusable.
     prepare,      // Stores the record, writes to the disk, and starts DRBD.
-    make_source,  // Declares this half of a new mirror to be the data.
+    make_source,  // Declares this half of a new mirror to be the data. In two new files, it creates the filesystem instead.
     start,        // Finds the disk, and starts DRBD. A mirror without a record is left alone.
-    remove,       // Stops DRBD, and deletes the record.
+    remove,       // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
+    // Version 0.3.0 lacks the following steps.
+    inspect_room,  // Fails unless the record's file can have the record's size.
+    reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a file of that size.
+    enlarge,       // Enlarges the file to `file_bytes`.
+    resize,        // Makes DRBD use what both disks have gained.
 };
 
 enum class MirrorOverwrite : std::uint8_t { nothing, metadata, everything };
@@ -57,13 +71,14 @@ struct MirrorSurroundings {
 
 struct MirrorRequest {
     MirrorStep step = MirrorStep::look;
-    MirrorRecord record = {};                              // `look` and `start` need only the name.
+    MirrorRecord record = {};                              // The steps that use the stored record need only the name.
     MirrorOverwrite overwrite = MirrorOverwrite::nothing;  // For `prepare` and `remove`.
     std::string fingerprint = {};                          // `prepare` refuses a disk that has changed since `inspect`.
-    std::string filesystem = {};                           // The type that `prepare` creates, if any.
+    std::string filesystem = {};                           // The type that `prepare` or `make_source` creates, if any.
     std::int64_t filesystem_bytes = 0;
     bool reconnect = false;  // `start` also attaches and connects a mirror that DRBD already runs.
     MirrorSurroundings surroundings = {};
+    std::optional<std::int64_t> file_bytes = {};
 };
 
 struct MirrorDisk {
@@ -78,12 +93,13 @@ struct MirrorDisk {
 struct MirrorReply {
     std::string error = {};
     MirrorDisk disk = {};  // After `look`, it has the size and the sector size of the DRBD device.
-    std::optional<MirrorRecord> record = {};
+    std::optional<MirrorRecord> record = {};  // `look` gives it the present size of its file.
     std::string disk_state = {};  // DRBD's word. It is empty if DRBD does not run the mirror.
     bool connected = false;
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};
     std::vector<std::int64_t> used_ports = {};
+    std::optional<bool> has_file = {};  // After `look`. Version 0.3.0, which knows no files, does not send it.
 
     bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
 };

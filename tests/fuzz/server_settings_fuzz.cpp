@@ -5,6 +5,7 @@
 #include "clusterd/wire/adopted_server.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "clusterd/wire/machine_facts.hpp"
+#include "config/text/sizes.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 
@@ -18,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::nfsd_states_use_device(text, 8, 1);
     clusterd::mirror_obstacle(clusterd::read_mirror_state(text), "r0");
     clusterd::what_mirror_lacks(text);
+    if (auto const size = clusterd::parse_size(text); size && (*size <= 0 || *size % clusterd::mirror_file_unit != 0)) std::abort();
     clusterd::MirrorReply used;
     clusterd::mirrors::note_used_by_drbd(text, used);
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)

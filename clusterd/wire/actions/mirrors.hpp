@@ -49,6 +49,34 @@ struct MakeMirrorSource {
     static constexpr char const* name = "make_mirror_source";
     using Reply = NoReply;
     MirrorRecord record;
+    std::string filesystem = {};
+};
+
+struct InspectMirrorRoom {
+    static constexpr char const* name = "inspect_mirror_room";
+    using Reply = NoReply;
+    MirrorRecord record;
+};
+
+// With a size that the file has reached, such as 0, it is its own inverse.
+struct ReserveMirrorRoom {
+    static constexpr char const* name = "reserve_mirror_room";
+    using Reply = NoReply;
+    std::string mirror;
+    std::int64_t bytes = 0;
+};
+
+struct EnlargeMirrorFile {
+    static constexpr char const* name = "enlarge_mirror_file";
+    using Reply = NoReply;
+    std::string mirror;
+    std::int64_t bytes = 0;
+};
+
+struct ResizeMirror {
+    static constexpr char const* name = "resize_mirror";
+    using Reply = NoReply;
+    std::string mirror;
 };
 
 struct StartMirror {

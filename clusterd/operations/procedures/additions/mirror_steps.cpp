@@ -99,9 +99,9 @@ Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means)
     // The source comes first. If both nodes see one shared disk, the other node then finds it changed, and does not erase it.
     steps.push_back(preparing_step(plan.source, means.source, means.source_change, means.shrinks_by > 0));
     steps.push_back(preparing_step(plan.target, means.target, means.target_change, false));
-    steps.push_back({"connect the disks", "", "Connecting the disks", [=](MachinePair& pair) {
+    steps.push_back({"connect the disks", means.link_change, "Connecting the disks", [=](MachinePair& pair) {
                          await_mirror_connection(pair, plan.source, record, plan.timeout);
-                         pair.node(plan.source).perform(MakeMirrorSource{record});
+                         pair.node(plan.source).perform(MakeMirrorSource{record, means.filesystem});
                      }});
     steps.push_back({"apply the configuration", "", "", [=](MachinePair& pair) { pair.apply(means.proposed, means.active); }});
     steps.push_back(

@@ -12,6 +12,8 @@ struct MirrorMeans {
     std::string source_change = {}, target_change = {};
     std::int64_t shrinks_by = 0;             // Bytes of the filesystem that the source keeps.
     std::string active = {}, proposed = {};  // The configurations.
+    std::string filesystem = {};             // Two new files get it through DRBD, and need no synchronisation.
+    std::string link_change = {};
 };
 
 Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means = {});

@@ -2,6 +2,7 @@
 
 #include "clusterd/operations/procedures/additions/database_adoption.hpp"
 #include "clusterd/operations/procedures/additions/database_hand_back.hpp"
+#include "clusterd/operations/procedures/additions/growth.hpp"
 #include "clusterd/operations/procedures/additions/mirror_steps.hpp"
 #include "clusterd/operations/procedures/additions/resource_addition.hpp"
 
@@ -15,6 +16,7 @@ Procedure addition_of_journal(JournalHead const& head) {
     if (head.kind == "add mirror") return mirror_procedure(unpack<MirrorAddition>(head.plan));
     if (head.kind == "mirror restore") return restoration_procedure(unpack<MirrorRestoration>(head.plan));
     if (head.kind == "mirror release") return release_procedure(unpack<MirrorRelease>(head.plan));
+    if (head.kind == "grow") return growth_procedure(unpack<StorageGrowth>(head.plan));
     throw Stop{exit_refused,
                "refused: 'clusterctl " + head.command + "' of another version did not finish. Repeat it with that version"};
 }

@@ -5,6 +5,7 @@
 
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/programs/agent/mirrors/growth_actions.hpp"
 
 namespace clusterd::procedures {
 
@@ -15,6 +16,7 @@ inline std::string perform_for_daemon(ProcedureJobOrder const& order) {
     performer.offer<LoadJournal>([&](auto const&) { return files.load(cluster_journal); });
     performer.offer<StoreJournal>([&](auto const& action) { files.store(cluster_journal, action.text); });
     performer.offer<FindProcedures>([&](auto const&) { return find_procedures(directory, order.socket); });
+    mirrors::offer_growth_actions(performer);
     return performer.perform({order.action, cluster_journal});
 }
 

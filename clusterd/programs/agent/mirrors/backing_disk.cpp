@@ -25,15 +25,6 @@ namespace {
 constexpr std::int64_t head_bytes = 5 << 20;
 constexpr std::int64_t tail_bytes = 1 << 20;
 constexpr std::int64_t superblock_bytes = 4096;
-constexpr std::int64_t smallest_disk = 16 << 20;
-
-// Empty if the path is not a block device.
-std::filesystem::path sysfs_of(std::string const& path) {
-    struct stat facts{};
-    if (::stat(path.c_str(), &facts) != 0 || !S_ISBLK(facts.st_mode)) return {};
-    std::error_code ignored;
-    return std::filesystem::canonical(fmt::format("/sys/dev/block/{}:{}", major(facts.st_rdev), minor(facts.st_rdev)), ignored);
-}
 
 std::uint64_t big_endian(std::string_view bytes) {
     std::uint64_t number = 0;
@@ -81,15 +72,19 @@ public:
     }
 
     // The "device UUID" of DRBD's metadata. libblkid does not recognise all the states of that metadata.
-    std::string mirror_id() const {
-        std::string const block = read(superblock_offset(), superblock_bytes);
+    std::string mirror_id() const { return mirror_id_in(read(superblock_offset(), superblock_bytes)); }
+
+    static std::string mirror_id_in(std::string const& block) {
         std::uint64_t const magic = big_endian(block.substr(60, 4));
         if (magic != version_8 && magic != version_8_unclean && magic != version_9) return {};
         return fmt::format("{:016x}", big_endian(block.substr(magic == version_9 ? 48 : 40, 8)));
     }
 
+    // DRBD and xfs write past the cache.
+    void forget_cache() const { ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED); }
+
     std::optional<std::uint8_t> node_id() const {
-        ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED);  // DRBD writes past the cache.
+        forget_cache();
         std::string const block = read(superblock_offset(), superblock_bytes);
         std::uint64_t const id = big_endian(block.substr(92, 4));
         if (big_endian(block.substr(60, 4)) != version_9 || id > 1) return std::nullopt;
@@ -128,6 +123,13 @@ bool has_mirror_id(std::string const& path, std::string const& id) {
 
 }  // namespace
 
+std::filesystem::path sysfs_of(std::string const& path) {
+    struct stat facts{};
+    if (::stat(path.c_str(), &facts) != 0 || !S_ISBLK(facts.st_mode)) return {};
+    std::error_code ignored;
+    return std::filesystem::canonical(fmt::format("/sys/dev/block/{}:{}", major(facts.st_rdev), minor(facts.st_rdev)), ignored);
+}
+
 MirrorDisk examine_disk(std::string const& path) {
     OpenDisk const disk(path, O_RDONLY | O_EXCL);
     if (disk.property(BLKROGET) != 0) throw std::runtime_error(path + " is read-only. Choose another disk");
@@ -147,6 +149,12 @@ MirrorDisk examine_disk(std::string const& path) {
     if (found.contents.empty() && both_ends != std::string(both_ends.size(), '\0')) found.contents.emplace_back("unknown data");
     if (found.contents.size() == 1) found.filesystem_bytes = static_cast<std::int64_t>(filesystem_size(found.contents[0], head));
     return found;
+}
+
+std::int64_t filesystem_bytes_on(std::string const& path, std::string const& type) {
+    OpenDisk const disk(path, O_RDONLY);
+    if (type == "xfs") disk.forget_cache();
+    return static_cast<std::int64_t>(filesystem_size(type, disk.read(0, superblock_bytes)));
 }
 
 bool disks_overlap(std::string const& first, std::string const& second) {
@@ -173,6 +181,18 @@ std::string find_disk(MirrorRecord const& record) {
 
 std::optional<std::uint8_t> node_id_on_disk(std::string const& path) {
     return OpenDisk(path, O_RDONLY).node_id();
+}
+
+// DRBD moves its metadata before it uses new space, so everything behind the newest metadata is zero.
+std::optional<std::int64_t> end_of_metadata(std::string const& device, MirrorRecord const& record) {
+    OpenDisk const disk(device, O_RDONLY);
+    disk.forget_cache();
+    for (std::int64_t end = disk.size(); end >= std::max(record.file_bytes.value_or(0), smallest_disk); end -= mirror_file_unit) {
+        std::string const block = disk.read(end - superblock_bytes, superblock_bytes);
+        if (OpenDisk::mirror_id_in(block) == record.id) return end;
+        if (block.find_first_not_of('\0') != std::string::npos) break;
+    }
+    return std::nullopt;
 }
 
 void overwrite_disk(std::string const& path, MirrorOverwrite extent) {

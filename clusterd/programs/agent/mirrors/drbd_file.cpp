@@ -31,7 +31,8 @@ std::uint8_t own_node_id(MirrorRecord const& record) {
     return rank(record.link.own) > rank(record.link.peer) ? 0 : 1;
 }
 
-std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine) {
+std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine,
+                           bool with_fencing) {
     auto const endpoint = [&](std::string const& address) {
         return fmt::format("{}:{}", address.find(':') == std::string::npos ? address : "ipv6 [" + address + "]", record.port);
     };
@@ -39,7 +40,7 @@ std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const&
     MirrorLink const link = link_in_use(record, surroundings);
     // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds.
     std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100, 10, 200);
-    char const* const fencing = " fencing resource-and-stonith;";
+    char const* const fencing = with_fencing ? " fencing resource-and-stonith;" : " fencing dont-care;";
     return fmt::format(
         R"(# clusterd rewrites this file from {name}.json. Put your own settings in the section "common" of global_common.conf.
 resource "{name}" {{

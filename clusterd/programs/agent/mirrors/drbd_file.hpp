@@ -23,7 +23,9 @@ MirrorLink link_in_use(MirrorRecord const& record, MirrorSurroundings const& sur
 // DRBD 9 stores this ID in the metadata, and refuses the disk under any other. It does not depend on the link in use.
 std::uint8_t own_node_id(MirrorRecord const& record);
 
-std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine);
+// Without fencing, DRBD keeps writing when it loses its peer. The driver refuses such a mirror.
+std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine,
+                           bool with_fencing = true);
 
 // Adds the names, device numbers and ports in the output of `drbdadm dump`.
 void note_used_by_drbd(std::string_view dump, MirrorReply& reply);

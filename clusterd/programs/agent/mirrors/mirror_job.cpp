@@ -3,16 +3,16 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/agent/mirrors/backing_disk.hpp"
+#include "clusterd/programs/agent/mirrors/backing_file.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/mirrors/preconditions.hpp"
+#include "clusterd/programs/agent/mirrors/storage_tools.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <sys/stat.h>
 #include <sys/utsname.h>
@@ -25,35 +25,30 @@ namespace {
 
 constexpr char const* drbd_directory = "/etc/drbd.d/";
 
-template <class Value>
-Value value_or_throw(Result<Value> result) {
-    if (!result) throw std::runtime_error(result.error());
-    return std::move(*result);
-}
-
-Result<std::string> try_tool(std::vector<std::string> const& argv) {
-    std::vector<std::string> const environment{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"};
-    auto const done = os::run_child({.argv = argv, .program = find_program(argv[0]), .environment = environment},
-                                    {.timeout = std::chrono::minutes(8), .max_output = largest_inspected_text});
-    if (!done) return Error{fmt::format("cannot run {}: {}", argv[0], done.error())};
-    if (done->success()) return done->output;
-    // drbdadm repeats a failed command line, and the message may appear in status.
-    std::string output = done->output;
-    for (std::size_t secret = 0; (secret = output.find("--shared-secret")) != std::string::npos;)
-        output.erase(secret, output.find_first_of("'\n", secret) - secret);
-    return Error{fmt::format("'{}' exited with status {}. {}", fmt::join(argv, " "), done->status.code,
-                             fmt::join(split_lines(trim(output).substr(0, 600)), " "))};
-}
-
-void run_tool(std::vector<std::string> const& argv) {
-    value_or_throw(try_tool(argv));
-}
-
 void load_drbd() {
     if (find_program("drbdadm").empty()) throw std::runtime_error("drbdadm is missing. Install the package drbd-utils");
     if (!std::filesystem::exists("/proc/drbd") && !try_tool({"modprobe", "drbd"}))
         throw std::runtime_error(
             "the kernel module drbd cannot be loaded. Install the package that has it, until 'modprobe drbd' works");
+}
+
+void load_loop() {
+    if (!std::filesystem::exists("/dev/loop-control")) (void)try_tool({"modprobe", "loop"});
+}
+
+std::string shutdown_unit(std::string const& mirror) {
+    return "clusterd-mirror-" + mirror + ".service";
+}
+
+// While DRBD holds the loop device, a shutdown cannot unmount the filesystem that holds the file. After an orderly disconnection,
+// the primary would not have this copy marked as outdated. The command fails if the unit exists already.
+void stop_mirror_at_shutdown(MirrorRecord const& record) {
+    if (!std::filesystem::exists("/run/systemd/system")) return;
+    (void)try_tool({"systemd-run", "--no-block", "--collect", "--unit", shutdown_unit(record.name), "--description",
+                    "The file of the mirror " + record.name, "--remain-after-exit", "--property=Before=clusterd.service",
+                    "--property=After=network.target", "--property=IgnoreOnIsolate=yes", "--property=RequiresMountsFor=" + record.disk,
+                    fmt::format("--property=ExecStop=-{} disconnect --force {}", find_program("drbdadm"), record.name),
+                    fmt::format("--property=ExecStop=-{} down {}", find_program("drbdsetup"), record.name), "true"});
 }
 
 DrbdMachine this_machine() {
@@ -99,9 +94,21 @@ public:
                 break;
             case MirrorStep::start:
                 start(request_.reconnect);
-                break;
+                return {.record = stored_};
             case MirrorStep::remove:
                 remove();
+                break;
+            case MirrorStep::inspect_room:
+                check_room();
+                break;
+            case MirrorStep::reserve:
+                reserve();
+                break;
+            case MirrorStep::enlarge:
+                enlarge();
+                break;
+            case MirrorStep::resize:
+                resize();
                 break;
         }
         return {};
@@ -115,6 +122,17 @@ private:
 
     static bool has_disk(MirrorState const& state) { return !state.disk.empty() && state.disk != "Diskless"; }
     bool is_stored() const { return stored_ && stored_->id == request_.record.id; }
+    bool has_file() const { return stored_ && stored_->file_bytes && std::filesystem::exists(stored_->disk); }
+    std::int64_t file_size() const { return static_cast<std::int64_t>(std::filesystem::file_size(stored_->disk)); }
+    void store_record() const { value_or_throw(os::replace_file(record_path_, mirror_json(*stored_) + "\n")); }
+
+    // The path by which programs reach the record's disk, while DRBD does not have it.
+    std::string device_of(MirrorRecord const& record) {
+        if (!record.file_bytes) return record.disk;
+        load_loop();
+        if (!attached_) attached_.emplace(record.disk);
+        return attached_->device();
+    }
 
     MirrorReply look() const {
         load_drbd();
@@ -126,18 +144,42 @@ private:
         }
         if (auto const dump = try_tool({"drbdadm", "dump", "all"})) note_used_by_drbd(*dump, reply);
         for (auto const& file : std::filesystem::directory_iterator(drbd_directory)) reply.used_names.push_back(file.path().stem());
+        std::error_code absent;
+        for (auto const& file : std::filesystem::directory_iterator(mirror_files_directory, absent))
+            reply.used_names.push_back(file.path().stem());
+        if (has_file()) reply.record->file_bytes = file_size();
+        reply.has_file = has_file();
         return reply;
     }
 
-    MirrorDisk examine() const {
+    void check_room() const {
+        load_loop();
+        check_place_of_file(request_.record.disk, request_.record.file_bytes.value_or(0));
+    }
+
+    // A file that will be erased is created anew, so it counts with the wanted size.
+    MirrorDisk examine_file() {
+        MirrorRecord const& record = request_.record;
+        MirrorDisk disk{.sector_bytes = file_sector_bytes};
+        if (std::filesystem::exists(record.disk) && std::filesystem::file_size(record.disk) >= smallest_disk) {
+            if (has_file()) trim_file_to_metadata();
+            disk = examine_disk(device_of(record));
+        }
+        if (disk.mirror_id != record.id) check_room();
+        disk.bytes = *record.file_bytes;
+        return disk;
+    }
+
+    MirrorDisk examine() {
         load_drbd();
         if (!is_stored() && (stored_ || std::filesystem::exists(drbd_path_)))
             throw std::runtime_error(drbd_path_ + " belongs to another mirror of the same name");
+        if (request_.record.file_bytes) return examine_file();
         check_disk_is_spare(request_.record.disk, request_.surroundings);
         return examine_disk(request_.record.disk);
     }
 
-    MirrorDisk inspect() const {
+    MirrorDisk inspect() {
         MirrorDisk disk = examine();
         if (!request_.filesystem.empty() && find_program("mkfs." + request_.filesystem).empty())
             throw std::runtime_error(fmt::format("mkfs.{} is missing. Install the package {}", request_.filesystem,
@@ -162,15 +204,22 @@ private:
             (disk.filesystem_bytes <= 0 || disk.filesystem_bytes > mirror_capacity(disk.bytes)))
             throw std::runtime_error(record.disk + " has no room for DRBD's metadata behind its filesystem");
         std::filesystem::remove(link_);
-        value_or_throw(os::replace_file(record_path_, mirror_json(record) + "\n"));
         stored_ = record;
+        if (has_file() && request_.overwrite == MirrorOverwrite::nothing) stored_->file_bytes = file_size();
+        store_record();
         write_drbd_file();
         run_tool({"drbdadm", "dump", name_});  // An error in any of DRBD's files should appear before the disk is touched.
         if (!record.mount.empty()) std::filesystem::create_directories(record.mount);
-        point_link_at(record.disk);
-        if (request_.overwrite == MirrorOverwrite::everything) erase_and_format();
+        if (record.file_bytes) std::filesystem::permissions(mirror_mounts_directory, std::filesystem::perms::owner_all);
+        if (request_.overwrite == MirrorOverwrite::everything) record.file_bytes ? create_file() : erase_and_format();
+        point_link_at(device_of(record));
         if (request_.overwrite != MirrorOverwrite::nothing) create_metadata();
         start(true);
+    }
+
+    void create_file() {
+        attached_.reset();
+        create_backing_file(stored_->disk, *stored_->file_bytes);
     }
 
     // The filesystem is made below DRBD. Until the cluster knows the mirror, a lost connection would suspend DRBD's writes for
@@ -206,8 +255,8 @@ private:
     }
 
     // Returns whether the file has changed.
-    bool write_drbd_file() const {
-        std::string const text = drbd_file_text(*stored_, request_.surroundings, this_machine());
+    bool write_drbd_file(bool with_fencing = true) const {
+        std::string const text = drbd_file_text(*stored_, request_.surroundings, this_machine(), with_fencing);
         if (read_inspected_file(drbd_path_) == text) return false;
         value_or_throw(os::replace_file(drbd_path_, text));
         return true;
@@ -218,7 +267,21 @@ private:
         auto const id = this_machine().version_9 && std::filesystem::exists(link_) ? node_id_on_disk(link_) : std::nullopt;
         if (!id || *id == own_node_id(*stored_)) return;
         stored_->node_id = id;
-        value_or_throw(os::replace_file(record_path_, mirror_json(*stored_) + "\n"));
+        store_record();
+    }
+
+    // DRBD looks for its metadata at the end of the disk. Returns whether the file has the mirror's metadata.
+    bool trim_file_to_metadata() {
+        std::string const device = device_of(*stored_);
+        auto const end = end_of_metadata(device, *stored_);
+        if (end && *end < file_size()) resize_backing_file(stored_->disk, device, *end);
+        return end.has_value();
+    }
+
+    std::string attach_file() {
+        if (!trim_file_to_metadata()) throw std::runtime_error(stored_->disk + " lacks the mirror's metadata");
+        stop_mirror_at_shutdown(*stored_);
+        return device_of(*stored_);
     }
 
     void start(bool reconnect) {
@@ -230,7 +293,7 @@ private:
         if (now.there && std::filesystem::is_symlink(link_) && !changed && !reconnect) return;
         if (!has_disk(now)) {
             std::filesystem::remove(link_);
-            point_link_at(find_disk(*stored_));
+            point_link_at(stored_->file_bytes ? attach_file() : find_disk(*stored_));
             adopt_node_id_of_disk();
             write_drbd_file();
         }
@@ -243,8 +306,54 @@ private:
         MirrorState const now = state();
         if (!is_stored() || now.connection != "Connected" || now.disk != "Inconsistent" || now.peer_disk != "Inconsistent")
             throw std::runtime_error("a source can be chosen only while two new disks are connected. See 'drbdadm status'");
+        if (stored_->file_bytes) return format_both_files();
         run_tool({"drbdadm", "primary", "--force", name_});
         run_with_retries({"drbdadm", "secondary", name_});
+    }
+
+    void set_fencing(bool with_fencing) const {
+        write_drbd_file(with_fencing);
+        run_with_retries({"drbdadm", "adjust", name_});
+    }
+
+    // Two new files hold only zeros, so they are equal without a synchronisation, and the filesystem need not zero anything.
+    // The cluster does not know the mirror yet, so with fencing, a lost connection would suspend the writes for good.
+    void format_both_files() const {
+        run_tool({"drbdadm", "new-current-uuid", "--clear-bitmap", name_ + "/0"});
+        set_fencing(false);
+        run_with_retries({"drbdadm", "primary", name_});
+        auto const made = try_tool({"mkfs.ext4", "-q", "-b", "4096", "-i", "8192", "-m", "0", "-E",
+                                    "nodiscard,lazy_itable_init=1,lazy_journal_init=1", fmt::format("/dev/drbd{}", stored_->number)});
+        run_with_retries({"drbdadm", "secondary", name_});
+        set_fencing(true);
+        value_or_throw(made);
+        if (!state().mirrored()) throw std::runtime_error("DRBD lost its connection while the filesystem was created. See 'dmesg'");
+    }
+
+    // As an inverse, it must succeed on a node that has lost the file.
+    void reserve() {
+        if (!stored_ || !stored_->file_bytes) return;
+        if (!request_.file_bytes && has_disk(state())) fill_holes(stored_->disk);
+        if (!has_file()) return;
+        if (request_.file_bytes) reserve_room(stored_->disk, *request_.file_bytes);
+        if (file_size() > *stored_->file_bytes && has_disk(state())) {
+            stored_->file_bytes = end_of_metadata(link_, *stored_).value_or(*stored_->file_bytes);
+            store_record();
+        }
+    }
+
+    void enlarge() const {
+        if (!has_file() || !has_disk(state())) throw std::runtime_error("the mirror has no file. See 'clusterctl status'");
+        resize_backing_file(stored_->disk, link_, std::max(file_size(), request_.file_bytes.value_or(0)));
+    }
+
+    // What two files gain is zero in both. The old metadata differs, but a filesystem reads only what it has written.
+    void resize() const {
+        if (MirrorState const now = state(); !now.primary || now.connection != "Connected")
+            throw std::runtime_error("DRBD is not the primary, or is not connected. See 'clusterctl status'");
+        std::vector<std::string> argv{"drbdadm", "resize", name_};
+        if (has_file()) argv.insert(argv.begin() + 2, "--assume-clean");
+        run_tool(argv);
     }
 
     // udev opens a device for a moment after each change, and drbdadm gives its helpers only 5 s on a busy machine.
@@ -265,10 +374,21 @@ private:
         }
     }
 
-    void remove() const {
+    void free_file() {
+        if (std::filesystem::exists("/run/systemd/system")) (void)try_tool({"systemctl", "stop", shutdown_unit(name_)});
+        if (request_.overwrite == MirrorOverwrite::everything) delete_backing_file(stored_->disk);
+        if (request_.overwrite == MirrorOverwrite::metadata && has_file()) overwrite_disk(device_of(*stored_), request_.overwrite);
+        std::error_code not_empty;
+        std::filesystem::remove(stored_->mount, not_empty);
+    }
+
+    void remove() {
         if (!is_stored()) return;
         if (state().there) run_with_retries({"drbdsetup", "down", name_});
-        if (auto const disk = disk_to_free()) overwrite_disk(*disk, request_.overwrite);
+        if (stored_->file_bytes)
+            free_file();
+        else if (auto const disk = disk_to_free())
+            overwrite_disk(*disk, request_.overwrite);
         std::filesystem::remove(link_);
         std::filesystem::remove(drbd_path_);
         std::filesystem::remove(record_path_);
@@ -281,6 +401,7 @@ private:
     std::string const drbd_path_;
     std::filesystem::path const link_;
     std::optional<MirrorRecord> stored_;
+    std::optional<AttachedFile> attached_;
 };
 
 }  // namespace

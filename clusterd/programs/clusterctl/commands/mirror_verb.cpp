@@ -100,6 +100,7 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
     caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
     caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
+    add_grow(app, options, chosen);
 }
 
 }  // namespace clusterd::tool

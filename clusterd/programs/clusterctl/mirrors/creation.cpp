@@ -1,12 +1,12 @@
 // `clusterctl add mirror`: checks both disks, builds the mirror, and adds it to the configuration.
+#include "clusterd/programs/clusterctl/mirrors/creation.hpp"
+
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
-#include "clusterd/programs/clusterctl/mirrors/mirror_survey.hpp"
 #include "clusterd/wire/api.hpp"
-#include "config/edit/edits.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,40 +17,30 @@
 #include <memory>
 #include <random>
 #include <set>
+#include <utility>
 
 namespace clusterd::tool {
 namespace {
 
-struct MirrorWishes : MirrorConsent {
-    std::string disk;
-    std::string peer_disk;
-    std::string mount;
-    std::string type;
-    std::string group;
-    std::string name;
-    std::string link;
-    int port = 0;
-    bool keep_data = false;
-};
+std::string plain_mount_point(std::string const& path) {
+    return std::string(trim_end(std::filesystem::path(path).lexically_normal().string(), "/"));
+}
 
 class MirrorCreation {
 public:
-    MirrorCreation(Options const& options, MirrorWishes const& wishes)
+    MirrorCreation(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes)
         : wishes_(wishes),
-          pair_(options, wishes.yes),
-          survey_(survey_mirrors(pair_, wishes)),
+          pair_(pair),
+          survey_(survey),
           self_(survey_.status.self),
           source_(self_),
           type_(wishes.type.empty() ? "ext4" : wishes.type) {
         record_.disk = wishes.disk;
         record_.peer_disk = wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk;
-        record_.mount = trim_end(std::filesystem::path(wishes.mount).lexically_normal().string(), "/");
+        record_.mount = plain_mount_point(wishes.mount);
     }
 
-    int run() {
-        if (survey_.completed && survey_.completed->kind == "add mirror")
-            await_mirror_mount(pair_, procedures::unpack<procedures::MirrorAddition>(survey_.completed->plan));
-        if (exists_already()) return pair_.finish(record_.mount + " is already on this mirror. Nothing to do.");
+    MirrorPlan plan() {
         if (survey_.status.confirm_until != 0)
             throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
         choose_identity();
@@ -59,27 +49,16 @@ public:
         check_contents();
         choose_size();
         write_configuration();
-        procedures::MirrorAddition plan{record_.name,
-                                        record_.id,
-                                        record_.mount,
-                                        survey_.name(source_),
-                                        survey_.name(other(source_)),
-                                        {added_.begin(), added_.end()},
-                                        survey_.status.origin.revision,
-                                        procedures::configuration_digest(edit_.xml),
-                                        pair_.options.timeout};
-        procedures::Procedure const procedure = mirror_procedure(
-            plan, {half_of(source_), half_of(other(source_)), fate_of(source_), fate_of(other(source_)),
-                   must_shrink() ? disks_[at(self_)].filesystem_bytes - bytes_ : 0, survey_.active.xml, edit_.xml});
-        show_plan(procedure);
-        if (wishes_.dry_run) return pair_.finish_dry_run(procedure, fmt::format("{{\"xml\":{}}}", json_text(edit_.xml)));
-        pair_.confirm();
-        run_procedure(pair_, procedure);
-        plan.timeout = {};  // The procedure has waited, but it also keeps a mirror that is not mounted in time.
-        return pair_.finish(
-            fmt::format("{} is mounted on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
-                        "status' shows the progress.",
-                        record_.mount, await_mirror_mount(pair_, plan), group_));
+        procedures::MirrorAddition const addition{record_.name,
+                                                  record_.id,
+                                                  record_.mount,
+                                                  survey_.name(source_),
+                                                  survey_.name(other(source_)),
+                                                  {added_.begin(), added_.end()},
+                                                  survey_.status.origin.revision,
+                                                  procedures::configuration_digest(edit_.xml),
+                                                  pair_.options.timeout};
+        return {record_, bytes_, group_, filesystem_, edit_, addition, mirror_procedure(addition, means())};
     }
 
 private:
@@ -90,26 +69,11 @@ private:
         return disk_contents_text(record_of(node).disk, survey_.name(node), disks_[at(node)]);
     }
 
-    bool exists_already() const {
-        for (GroupSpec const& group : survey_.active.spec.groups)
-            for (ResourceSpec const& resource : group.resources) {
-                if (!resource.traits.mirrored) continue;
-                auto const known =
-                    pair_.node(survey_.name(self_)).perform(procedures::ReadMirror{resource.attributes.at("drbd")}).record;
-                if (!known || known->mount != record_.mount) continue;
-                if (known->disk == record_.disk && known->peer_disk == record_.peer_disk) return true;
-                throw mirror_refusal(
-                    fmt::format("{} is already on the mirror {}. To replace a disk, use 'clusterctl mirror restore'", record_.mount,
-                                known->name));
-            }
-        return false;
-    }
-
     void choose_identity() {
         std::string const stem = wishes_.name.empty() ? editing::name_for_directory(record_.mount) : wishes_.name;
         std::array const seen{pair_.node(survey_.name(self_)).perform(procedures::ReadMirror{stem}),
                               pair_.node(survey_.name(other(self_))).perform(procedures::ReadMirror{stem})};
-        if ((seen[0].record || seen[1].record) && group_of_mirror(survey_.active.spec, stem) == nullptr)
+        if ((seen[0].record || seen[1].record) && wishes_.file_bytes == 0 && group_of_mirror(survey_.active.spec, stem) == nullptr)
             throw mirror_refusal(fmt::format(
                 "an earlier mirror named {0} still has its disks. Run 'clusterctl mirror release {0}', or choose another --name",
                 stem));
@@ -123,6 +87,7 @@ private:
         };
         record_.name = stem;
         for (int suffix = 2; is_taken(record_.name); ++suffix) record_.name = fmt::format("{}-{}", stem, suffix);
+        if (wishes_.file_bytes != 0) record_.keep_in_files(wishes_.file_bytes);
         while (is_used(&MirrorReply::used_numbers, record_.number)) ++record_.number;
         if (is_used(&MirrorReply::used_ports, wishes_.port))
             throw mirror_refusal("another mirror uses that port. Choose another --port");
@@ -195,17 +160,23 @@ private:
         addition.subject = record_.mount;
         addition.group = wishes_.group;
         addition.attributes = {{"device", fmt::format("/dev/drbd{}", record_.number)}, {"type", type_}};
+        // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
+        if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
         addition.drbd = record_.name;
         addition.preferred = survey_.name(self_);
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
         if (!edit) throw mirror_refusal(edit.error());
         edit_ = std::move(*edit);
+        if (record_.file_bytes) edit_.notes.clear();
         CheckedFile const file = checked_text(edit_.xml, "the new configuration", MachineChecks::skipped);
         edit_.xml = file.xml;
         GroupSpec const* const group = group_of_mirror(file.spec, record_.name);
         if (group == nullptr) throw mirror_refusal("the cluster already has a filesystem on " + record_.mount);
         group_ = group->name;
-        for (ResourceSpec const& resource : group->resources) added_.insert(resource.name);
+        for (ResourceSpec const& resource : group->resources) {
+            added_.insert(resource.name);
+            if (resource.type == "filesystem" && resource.attributes.at("mount") == record_.mount) filesystem_ = resource.name;
+        }
         for (GroupStatus const& running : survey_.status.groups) {
             if (running.name != group_) continue;
             if (!running.wanted_online || running.maintenance_until != 0)
@@ -230,20 +201,28 @@ private:
         return fmt::format("{}. It {}.", describe(node), keeps(node) ? "keeps its data" : fate);
     }
 
-    void show_plan(procedures::Procedure const& procedure) {
-        pair_.say(fmt::format("The mirror {} will have {}, and use TCP port {} between {} and {}.", record_.name,
-                              disk_size_text(bytes_), record_.port, record_.link.own, record_.link.peer));
-        pair_.list(changes_of(procedure));
-        pair_.say("New lines in the configuration:");
-        for (std::string const& line : edit_.added)
-            pair_.dialog.print((line.starts_with('\t') ? "    " + line.substr(1) : "  " + line) + "\n");
-        pair_.dialog.print("\n");
-        for (std::string const& note : edit_.notes) pair_.say(note);
+    procedures::MirrorMeans means() const {
+        procedures::MirrorMeans means{.source = half_of(source_),
+                                      .target = half_of(other(source_)),
+                                      .shrinks_by = must_shrink() ? disks_[at(self_)].filesystem_bytes - bytes_ : 0,
+                                      .active = survey_.active.xml,
+                                      .proposed = edit_.xml};
+        if (!record_.file_bytes) {
+            means.source_change = fate_of(source_);
+            means.target_change = fate_of(other(source_));
+            return means;
+        }
+        means.filesystem = std::exchange(means.source.filesystem, "");
+        means.source_change = fmt::format("Reserve {} on each node in the file {}. 'clusterctl grow' can enlarge it later.",
+                                          disk_size_text(*record_.file_bytes), record_.disk);
+        means.link_change = fmt::format("Mirror the files with DRBD, over TCP port {} between {} and {}. The data is not encrypted.",
+                                        record_.port, record_.link.own, record_.link.peer);
+        return means;
     }
 
     MirrorWishes const& wishes_;
-    DaemonPair pair_;
-    MirrorSurvey const survey_;
+    DaemonPair& pair_;
+    MirrorSurvey const& survey_;
     NodeIndex const self_;
     NodeIndex source_;  // The first synchronisation copies from this node.
     std::string type_;
@@ -252,8 +231,34 @@ private:
     std::int64_t bytes_ = 0;
     editing::Edit edit_;
     std::string group_;
+    std::string filesystem_;
     std::set<std::string> added_;
 };
+
+bool mirror_exists_already(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
+    for (GroupSpec const& group : survey.active.spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.mirrored) continue;
+            auto const known = pair.nodes[0]->perform(procedures::ReadMirror{resource.attributes.at("drbd")}).record;
+            if (!known || known->mount != plain_mount_point(wishes.mount)) continue;
+            if (known->disk == wishes.disk && known->peer_disk == (wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk))
+                return true;
+            throw mirror_refusal(fmt::format("{} is already on the mirror {}. To replace a disk, use 'clusterctl mirror restore'",
+                                             known->mount, known->name));
+        }
+    return false;
+}
+
+void show_mirror_plan(DaemonPair& pair, MirrorPlan const& plan) {
+    pair.say(fmt::format("The mirror {} will have {}, and use TCP port {} between {} and {}.", plan.record.name,
+                         disk_size_text(plan.bytes), plan.record.port, plan.record.link.own, plan.record.link.peer));
+    pair.list(changes_of(plan.procedure));
+    pair.say("New lines in the configuration:");
+    for (std::string const& line : plan.edit.added)
+        pair.dialog.print((line.starts_with('\t') ? "    " + line.substr(1) : "  " + line) + "\n");
+    pair.dialog.print("\n");
+    for (std::string const& note : plan.edit.notes) pair.say(note);
+}
 
 int create_mirror(Options const& options, MirrorWishes const& wishes) {
     for (std::string const& path : {wishes.disk, wishes.mount, wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk})
@@ -263,10 +268,29 @@ int create_mirror(Options const& options, MirrorWishes const& wishes) {
     if (!wishes.type.empty() && wishes.type != "ext4" && wishes.type != "xfs") throw Stop{exit_usage, "--type must be ext4 or xfs"};
     if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty())
         throw Stop{exit_usage, "--name: " + wrong->message};
-    return MirrorCreation(options, wishes).run();
+    DaemonPair pair(options, wishes.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, wishes);
+    if (survey.completed && survey.completed->kind == "add mirror")
+        await_mirror_mount(pair, procedures::unpack<procedures::MirrorAddition>(survey.completed->plan));
+    if (mirror_exists_already(pair, survey, wishes))
+        return pair.finish(plain_mount_point(wishes.mount) + " is already on this mirror. Nothing to do.");
+    MirrorPlan plan = plan_mirror(pair, survey, wishes);
+    show_mirror_plan(pair, plan);
+    if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, fmt::format("{{\"xml\":{}}}", json_text(plan.edit.xml)));
+    pair.confirm();
+    run_procedure(pair, plan.procedure);
+    plan.addition.timeout = {};  // The procedure has waited, but it also keeps a mirror that is not mounted in time.
+    return pair.finish(
+        fmt::format("{} is mounted on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
+                    "status' shows the progress.",
+                    plan.record.mount, await_mirror_mount(pair, plan.addition), plan.group));
 }
 
 }  // namespace
+
+MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
+    return MirrorCreation(pair, survey, wishes).plan();
+}
 
 void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chosen) {
     auto const wishes = std::make_shared<MirrorWishes>();

@@ -8,5 +8,6 @@ namespace clusterd::tool {
 void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chosen);    // add mirror
 void add_mirror_restore(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror restore
 void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror release
+void add_grow(Syntax const& app, Options const& options, Chosen& chosen);
 
 }  // namespace clusterd::tool

@@ -44,13 +44,13 @@ std::string MirrorSurvey::drbd_name(std::string const& name) const {
     return name;
 }
 
-Stop mirror_refusal(std::string const& why) {
-    return {exit_refused, "refused: " + why};
+void require_mirror_files(procedures::Machine& node) {
+    if (!node.perform(procedures::ReadMirror{"any"}).has_file.has_value())
+        throw mirror_refusal(fmt::format("clusterd on {} is too old for this command. Upgrade both nodes first", node.name));
 }
 
-std::string disk_size_text(std::int64_t bytes) {
-    double const mib = static_cast<double>(bytes) / (1 << 20);
-    return mib < 1024 ? fmt::format("{:.1f} MiB", mib) : fmt::format("{:.1f} GiB", mib / 1024);
+Stop mirror_refusal(std::string const& why) {
+    return {exit_refused, "refused: " + why};
 }
 
 std::string disk_contents_text(std::string const& path, std::string const& node, MirrorDisk const& disk) {

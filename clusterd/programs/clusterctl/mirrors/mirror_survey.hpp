@@ -3,6 +3,7 @@
 
 #include "clusterd/operations/procedures/additions/mirror_steps.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+#include "config/text/sizes.hpp"
 
 namespace clusterd::tool {
 
@@ -30,8 +31,10 @@ struct MirrorSurvey {
 // It first ends an unfinished procedure.
 MirrorSurvey survey_mirrors(DaemonPair& pair, MirrorConsent const& consent);
 
+// Refuses a node without DRBD, and one whose version can neither keep a mirror in a file nor enlarge one.
+void require_mirror_files(procedures::Machine& node);
+
 Stop mirror_refusal(std::string const& why);
-std::string disk_size_text(std::int64_t bytes);
 // For example "/dev/vdb on alpha (64.0 MiB) holds ext4".
 std::string disk_contents_text(std::string const& path, std::string const& node, MirrorDisk const& disk);
 

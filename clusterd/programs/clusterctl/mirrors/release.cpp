@@ -1,4 +1,4 @@
-// `clusterctl mirror release`: frees the disks of a mirror that is not in the configuration. It deletes no data.
+// `clusterctl mirror release`: frees the disks of a mirror that is not in the configuration. It keeps one copy of all data.
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_survey.hpp"
@@ -14,6 +14,24 @@ struct ReleaseWishes : MirrorConsent {
     std::string name;
 };
 
+MirrorOverwrite release_disk(DaemonPair& pair, std::string const& node, MirrorRecord const& record, bool current) {
+    pair.say(fmt::format("The disk on {}, added as {}, {}.", node, record.disk,
+                         current ? "becomes an ordinary filesystem with all the data" : "may lack data, and keeps DRBD's metadata"));
+    return current ? MirrorOverwrite::metadata : MirrorOverwrite::nothing;
+}
+
+MirrorOverwrite release_file(DaemonPair& pair, std::string const& node, MirrorRecord const& record, bool current, bool is_duplicate,
+                             bool erases) {
+    std::string const file = fmt::format("{} on {} ({})", record.disk, node, disk_size_text(*record.file_bytes));
+    if (erases || is_duplicate) {
+        pair.say(file + (erases ? " is DELETED." : " is deleted, because the other node keeps the same data."));
+        return MirrorOverwrite::everything;
+    }
+    pair.say(fmt::format("{} {}. Delete it when you do not need it.", file,
+                         current ? "stays, and 'mount -o loop' opens it" : "stays, but may lack data"));
+    return current ? MirrorOverwrite::metadata : MirrorOverwrite::nothing;
+}
+
 int release_mirror(Options const& options, ReleaseWishes const& wishes) {
     DaemonPair pair(options, wishes.yes);
     MirrorSurvey const survey = survey_mirrors(pair, wishes);
@@ -25,6 +43,7 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
     if (survey.status.confirm_until != 0)
         throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
     procedures::MirrorRelease plan{name};
+    bool keeps_current_file = false;
     for (NodeIndex const node : {survey.status.self, other(survey.status.self)}) {
         // After a reboot, only this tells the state of the copy.
         auto const start = [&] { pair.node(survey.name(node)).perform(procedures::StartMirror{name}); };
@@ -34,11 +53,20 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
         if (!seen.record) continue;
         // An incomplete copy looks like a good filesystem. Its metadata stays, so that `add mirror --keep-data` refuses it.
         bool const current = (seen.disk_state == "UpToDate" || seen.disk_state == "Consistent") && !survey.is_outdated(node, name);
-        pair.say(
-            fmt::format("The disk on {}, added as {}, {}.", survey.name(node), seen.record->disk,
-                        current ? "becomes an ordinary filesystem with all the data" : "may lack data, and keeps DRBD's metadata"));
-        plan.halves.push_back(
-            {survey.name(node), {name, seen.record->id, current ? MirrorOverwrite::metadata : MirrorOverwrite::nothing}});
+        bool const erases = wishes.may_erase(survey.name(node));
+        if (erases && !seen.record->file_bytes) throw Stop{exit_usage, "--erase only deletes the files of a mirror, and not disks"};
+        if (seen.record->file_bytes && !seen.has_file.value_or(false)) {
+            pair.say(fmt::format("{} on {} is missing.", seen.record->disk, survey.name(node)));
+            plan.halves.push_back({survey.name(node), {name, seen.record->id, MirrorOverwrite::nothing}});
+            continue;
+        }
+        // Without a connection, two copies can both be current and yet differ.
+        bool const is_duplicate = keeps_current_file && current && seen.connected;
+        MirrorOverwrite const fate = seen.record->file_bytes
+                                         ? release_file(pair, survey.name(node), *seen.record, current, is_duplicate, erases)
+                                         : release_disk(pair, survey.name(node), *seen.record, current);
+        keeps_current_file = fate == MirrorOverwrite::metadata;
+        plan.halves.push_back({survey.name(node), {name, seen.record->id, fate}});
     }
     if (plan.halves.empty() && survey.completed && survey.completed->command == release_procedure(plan).command)
         return pair.finish("The disks are released.");
@@ -55,8 +83,9 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
 void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen) {
     auto const wishes = std::make_shared<ReleaseWishes>();
     Syntax const verb =
-        mirror.add_subcommand("release", "Free the disks of a mirror that was removed from the configuration. No data is deleted");
+        mirror.add_subcommand("release", "Free the disks of a mirror that was removed from the configuration. The data is kept");
     verb.add_option("NAME", wishes->name, "The name of the DRBD resource").required();
+    verb.add_option("--erase", wishes->erase, "Delete the named node's file of a mirror in files; can be repeated").type_name("NODE");
     wishes->add_flags(verb);
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return release_mirror(options, *wishes); }; });
 }

@@ -38,9 +38,16 @@ public:
         if (record.id != survivor().record->id)
             throw mirror_refusal(fmt::format("the nodes have two different mirrors named {}. See /etc/drbd.d", name_));
         record.node_id = survivor().record->for_peer().node_id;
+        record.file_bytes = survivor().record->file_bytes;
+        if (record.file_bytes) require_mirror_files(pair_.node(survey_.name(target_)));
+        if (record.file_bytes && !path.empty())
+            throw mirror_refusal(fmt::format("the mirror {} is in the file {} on each node. Leave out --disk", name_, record.disk));
         if (!path.empty()) record.disk = path;
         MirrorDisk const disk = inspect(record);
-        std::string const described = disk_contents_text(record.disk, survey_.name(target_), disk);
+        std::string const described =
+            record.file_bytes && disk.contents.empty()
+                ? fmt::format("{} ({}) is created on {}", record.disk, disk_size_text(disk.bytes), survey_.name(target_))
+                : disk_contents_text(record.disk, survey_.name(target_), disk);
         bool const returns = disk.mirror_id == record.id && !wishes_.may_erase(survey_.name(target_));
         if (returns) {
             pair_.say(fmt::format("{}. It belongs to the mirror {}, and keeps its data.", described, name_));
@@ -65,6 +72,7 @@ private:
     bool has_disk(NodeIndex node) const { return seen_[at(node)].has_disk(); }
     MirrorReply const& survivor() const { return seen_[at(other(target_))]; }
     std::string other_disk_advice() const {
+        if (survivor().record->file_bytes) return {};
         return fmt::format("\n  To use another disk: clusterctl mirror restore {} --disk PATH", name_);
     }
 

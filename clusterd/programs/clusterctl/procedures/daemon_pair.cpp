@@ -11,6 +11,7 @@
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
+#include "clusterd/wire/actions/growth.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/parse.hpp"
 
@@ -42,9 +43,15 @@ public:
         journal = cluster_journal;
         offer_cluster_actions(performer_, options);
         offer_duty_actions(performer_, socket_, node);
+        pass_to_daemon<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem>();
     }
 
 private:
+    template <class... Actions>
+    void pass_to_daemon() {
+        (performer_.offer<Actions>([this](Actions const& action) { return ask(action); }), ...);
+    }
+
     template <class Action>
     typename Action::Reply ask(Action const& action) const {
         return ask_procedure_duty(socket_, name, action);

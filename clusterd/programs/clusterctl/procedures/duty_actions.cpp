@@ -49,7 +49,7 @@ struct NodeDuties {
         return ask("hand-back/unit", adoption_json(UnitRequest{step, {.unit = name}}), parse_unit_reply, false);
     }
     MirrorReply mirror(MirrorRequest const& request) const {
-        bool const only_reads = request.step == MirrorStep::look || request.step == MirrorStep::inspect;
+        bool const only_reads = request.step == MirrorStep::look || request.step == MirrorStep::inspect || request.step == MirrorStep::inspect_room;
         return ask("mirror/step", mirror_json(request), parse_mirror_reply, request.step == MirrorStep::remove,
                    only_reads ? exit_refused : exit_failed);
     }
@@ -107,7 +107,17 @@ void offer_mirror_duty(procedures::Performer& performer, NodeDuties const& dutie
         auto const record = look(given.mirror).record;
         if (record && record->id == given.id) duties.mirror({MirrorStep::remove, *record, given.overwrite});
     });
-    performer.offer<MakeMirrorSource>([=](auto const& given) { duties.mirror({MirrorStep::make_source, given.record}); });
+    performer.offer<MakeMirrorSource>([=](auto const& given) {
+        duties.mirror({.step = MirrorStep::make_source, .record = given.record, .filesystem = given.filesystem});
+    });
+    performer.offer<InspectMirrorRoom>([=](auto const& given) { duties.mirror({MirrorStep::inspect_room, given.record}); });
+    performer.offer<ReserveMirrorRoom>([=](auto const& given) {
+        duties.mirror({.step = MirrorStep::reserve, .record = {.name = given.mirror}, .file_bytes = given.bytes});
+    });
+    performer.offer<EnlargeMirrorFile>([=](auto const& given) {
+        duties.mirror({.step = MirrorStep::enlarge, .record = {.name = given.mirror}, .file_bytes = given.bytes});
+    });
+    performer.offer<ResizeMirror>([=](auto const& given) { duties.mirror({MirrorStep::resize, {.name = given.mirror}}); });
     performer.offer<StartMirror>([=](auto const& given) {
         duties.mirror({.step = MirrorStep::start, .record = {.name = given.mirror}, .reconnect = given.reconnect});
     });

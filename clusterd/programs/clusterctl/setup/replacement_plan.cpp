@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/setup/replacement.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement_rules.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "clusterd/wire/mirror_step.hpp"
 #include "config/credential_files.hpp"
 
 #include <fmt/format.h>
@@ -69,7 +70,7 @@ void plan_mirror_disk(Session& session, NodeReplacement& plan, std::string const
     plan.stored.replacement.has_mirror = true;
     std::string const disk = session.nodes[0]->perform(FindMirrorDisk{mirror});
     plan.mirror_disks.push_back(fmt::format("{} for the mirror {}", disk.empty() ? "an unknown disk" : disk, mirror));
-    if (!disk.empty() && located_on(*session.nodes[1], {disk}).at(0).empty())
+    if (!disk.empty() && !disk.starts_with(mirror_files_directory) && located_on(*session.nodes[1], {disk}).at(0).empty())
         session.plan.warnings.push_back(fmt::format(
             "{} has no disk {}. Afterwards, run 'clusterctl mirror restore {} --disk PATH'.", session.facts[1].name, disk, mirror));
 }

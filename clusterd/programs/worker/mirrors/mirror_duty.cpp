@@ -48,6 +48,11 @@ private:
         DutyReply reply;
     };
 
+    struct KeptFile {
+        std::string failure;
+        Loop::HandlePtr next_filling;
+    };
+
     bool is_configured(std::string const& name) const { return group_of_mirror(context_.node.spec(), name) != nullptr; }
 
     MirrorSurroundings surroundings() const {
@@ -89,8 +94,20 @@ private:
                 [this, name](Result<std::string> const& line) {
                     auto const reply = line ? parse_mirror_reply(*line) : line.failure();
                     failures_[name] = reply ? reply->error : reply.error();
+                    if (reply && reply->record && reply->record->file_bytes && files_.try_emplace(name).second) fill_holes(name);
                     report();
                 });
+    }
+
+    // A request to write zeros makes a hole in a mirror's file, and a full disk could later refuse a write there.
+    void fill_holes(std::string const& name) {
+        enqueue({.step = MirrorStep::reserve, .record = {.name = name}}, [this, name](Result<std::string> const& line) {
+            auto const reply = line ? parse_mirror_reply(*line) : line.failure();
+            files_[name] = {reply ? reply->error : reply.error(),
+                            context_.loop.at(boot_now() + std::chrono::minutes(1), [this, name] { fill_holes(name); })};
+            if (!is_configured(name)) files_.erase(name);
+            report();
+        });
     }
 
     void report() {
@@ -102,6 +119,14 @@ private:
                 {.cause = Cause::mirror_not_started,
                  .message = fmt::format("{} cannot start the mirror {}: {}.", spec.nodes[at(context_.self)].name, name, error),
                  .group = group_of_mirror(spec, name)->name});
+        for (auto const& [name, file] : files_)
+            if (!file.failure.empty() && is_configured(name))
+                findings.push_back(
+                    {.cause = Cause::storage_filling,
+                     .message = fmt::format("On {}, the mirror {} may lose its disk: {}.", spec.nodes[at(context_.self)].name, name,
+                                            file.failure),
+                     .next = "Check that file, and the free space of its filesystem.",
+                     .group = group_of_mirror(spec, name)->name});
         post_.report(std::move(findings));
         if (failures_.empty()) return;
         retry_ = context_.loop.at(boot_now() + std::chrono::seconds(10), [this] {
@@ -115,6 +140,7 @@ private:
     std::list<Queued> queue_;  // While there is a job, it performs the first.
     std::unique_ptr<Job> job_;
     std::map<std::string, std::string> failures_;
+    std::map<std::string, KeptFile> files_;  // The mirrors that are in files.
     Loop::HandlePtr retry_;
 };
 

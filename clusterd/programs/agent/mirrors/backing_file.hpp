@@ -1,0 +1,44 @@
+// A preallocated file as the disk below a mirror. Every function throws std::runtime_error with a message for the user.
+#pragma once
+
+#include "clusterd/platform/os/unique_fd.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace clusterd::mirrors {
+
+// Every loop device has the largest usual sector size, so direct I/O works on any disk that either node may get.
+inline constexpr std::int64_t file_sector_bytes = 4096;
+
+// A loop device with direct I/O and without discards. It ends when neither this object nor DRBD has it open.
+class AttachedFile {
+public:
+    // It refuses a file that is attached already.
+    explicit AttachedFile(std::string const& path);
+    AttachedFile(UniqueFd const& file, std::string const& path);
+
+    std::string const& device() const { return device_; }
+
+private:
+    UniqueFd loop_;
+    std::string device_;
+};
+
+// The filesystem honours preallocation and direct I/O, and has room for the file to reach `bytes`. Nothing is changed.
+void check_place_of_file(std::string const& path, std::int64_t bytes);
+
+// Replaces any file at `path` with one that reads as zeros.
+void create_backing_file(std::string const& path, std::int64_t bytes);
+void delete_backing_file(std::string const& path);
+
+// The following functions work while the file is in use.
+
+// A loop device turns a request to write zeros into a hole. This allocates such holes again, and changes no data.
+void fill_holes(std::string const& path);
+// Allocates the room for the file to reach `bytes`, without changing its size. If it has reached that, the extra room is freed.
+void reserve_room(std::string const& path, std::int64_t bytes);
+// Sets the size of the file and of its loop device.
+void resize_backing_file(std::string const& path, std::string const& device, std::int64_t bytes);
+
+}  // namespace clusterd::mirrors
