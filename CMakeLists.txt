@@ -26,6 +26,7 @@ include(packaging/cmake/console.cmake)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(TINYXML2 REQUIRED IMPORTED_TARGET tinyxml2)
+pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 find_package(fmt 9 REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
@@ -82,11 +83,12 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
   room(machine clusterd/platform/machine databases)
 
-  # Adapters, resources and agents. Only the actions of procedures use another adapter.
+  # Adapters, resources and agents. Only the copies and the actions of procedures use another adapter.
   room(link clusterd/adapters/link wire net)
   room(quorum clusterd/adapters/quorum wire net)
   room(store clusterd/adapters/store wire os)
   room(files clusterd/adapters/files machine Boost::headers)
+  room(copies clusterd/adapters/copies files PkgConfig::XXHASH)
   room(gate clusterd/adapters/gate net PkgConfig::MNL)
   room(connections clusterd/adapters/connections net PkgConfig::MNL)
   room(hosts clusterd/adapters/hosts wire guardclient)
@@ -97,6 +99,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(agents agents wire guardclient net databases)
 
   target_link_libraries(resources PUBLIC agents)   # a virtual server checks its real servers
+  target_link_libraries(resources PUBLIC daemonclient)   # a copied directory gets its lease from the daemon
   # libmariadb is loaded when it is first needed.
   target_include_directories(resources SYSTEM PRIVATE ${MARIADB_INCLUDE_DIRS})
 
@@ -105,7 +108,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   target_link_libraries(agenthost PUBLIC hosts store)
   room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
   target_link_libraries(worker PUBLIC operations connections)
-  target_link_libraries(agenthost PUBLIC files)
+  target_link_libraries(agenthost PUBLIC files copies)
   target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
 
   # program(NAME FOLDER DESTINATION [LINKS...])

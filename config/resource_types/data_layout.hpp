@@ -4,6 +4,7 @@
 // is on the filesystem that `storage` names, or on each node for a copy. Its folder `files` is mounted on the directory's path.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,10 @@ namespace clusterd {
 inline constexpr std::string_view data_directory = "/var/lib/clusterd-data";
 inline constexpr std::string_view data_copies_directory = "/var/lib/clusterd-data/copies";
 inline constexpr std::string_view data_files_folder = "files";
+
+// The most that a group may have as copies. docs/data.md has the measurements behind these limits.
+inline constexpr std::uint64_t most_copied_entries = 100'000;
+inline constexpr std::uint64_t most_copied_bytes = std::uint64_t{8} << 30U;
 
 // The name of the home of an absolute, plain path: /var/lib/my-app becomes var-lib-my%2Dapp.
 inline std::string data_home_name(std::string_view path) {

@@ -23,7 +23,10 @@ public:
     Result<Done> finish(Instant deadline);
 
 private:
+    Result<Done> extend(char const* verb, Instant deadline);
+
     std::string resource_;
+    Instant next_renewal_ = long_ago;
     std::optional<Instant> valid_until_;
 };
 

@@ -73,7 +73,12 @@ std::vector<std::string> copied_attributes(std::string const& path, std::string 
 Entry Metadata::read(int fd, std::string const& shown) {
     struct stat status{};
     if (::fstat(fd, &status) != 0) fail_to("read", shown);
-    if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) return {};
+    return S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ? read_any(fd, shown) : Entry{};
+}
+
+Entry Metadata::read_any(int fd, std::string const& shown) {
+    struct stat status{};
+    if (::fstat(fd, &status) != 0) fail_to("read", shown);
     Entry entry{.kind = EntryKind::link, .user = account_name(false, status.st_uid), .group = account_name(true, status.st_gid)};
     if (S_ISLNK(status.st_mode)) {
         std::array<char, PATH_MAX + 1> target{};
@@ -112,12 +117,12 @@ void Metadata::write(int fd, Entry const& entry, std::string const& shown) {
     if (entry.is_file()) ::utimensat(AT_FDCWD, path.c_str(), times.data(), 0);
 }
 
-void Metadata::check_accounts(Entry const& entry, std::string const& shown) {
+void Metadata::check_accounts(Entry const& entry, std::string const& shown, UnnamedIds unnamed) {
     std::vector<AclRule> accounts{{ACL_USER, entry.user}, {ACL_GROUP, entry.group}};
     for (auto const& [name, value] : entry.attributes)
         if (is_acl(name)) std::ranges::copy(unpacked<std::vector<AclRule>>(value), std::back_inserter(accounts));
     for (AclRule const& rule : accounts) {
-        if (rule.account.starts_with('#'))
+        if (rule.account.starts_with('#') && unnamed == UnnamedIds::refused)
             throw Failure(fmt::format("{} belongs to the id {}, which has no name on the other node; change the owner there", shown,
                                       rule.account.substr(1)));
         if (rule.is_named()) account_id(rule.tag == ACL_GROUP, rule.account, shown);

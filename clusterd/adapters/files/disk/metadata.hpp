@@ -9,14 +9,18 @@
 
 namespace clusterd::files {
 
+enum class UnnamedIds : std::uint8_t { refused, allowed };
+
 // It caches the accounts, so use one object for one scan or one change. Descriptors may be opened with O_PATH.
 class Metadata {
 public:
     // Everything but a file's content. The entry of a device, socket or FIFO is absent. An id without a name becomes "#ID".
     Entry read(int fd, std::string const& shown);
+    // The same, but a device, socket or FIFO is described like a file.
+    Entry read_any(int fd, std::string const& shown);
     void write(int fd, Entry const& entry, std::string const& shown);
     // Throws unless every account of an entry from the other node exists here.
-    void check_accounts(Entry const& entry, std::string const& shown);
+    void check_accounts(Entry const& entry, std::string const& shown, UnnamedIds unnamed = UnnamedIds::refused);
 
 private:
     std::string const& account_name(bool is_group, std::uint32_t id);

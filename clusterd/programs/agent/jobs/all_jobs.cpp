@@ -4,6 +4,7 @@
 #include "clusterd/programs/agent/files/files_job.hpp"
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
+#include "clusterd/programs/agent/jobs/copies_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/jobs/procedure_job.hpp"
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
@@ -17,6 +18,7 @@ namespace clusterd {
 std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
     all.push_back({"files", run_files_job});
+    all.push_back({"copies", copying::run_copies_job});
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});

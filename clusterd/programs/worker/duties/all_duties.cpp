@@ -5,6 +5,7 @@
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
 #include "clusterd/programs/worker/compare/compare_duty.hpp"
 #include "clusterd/programs/worker/console/console_duty.hpp"
+#include "clusterd/programs/worker/copies/copies_duty.hpp"
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
@@ -22,6 +23,7 @@ std::vector<DutyEntry> all_duties() {
     std::vector<DutyEntry> all;
     all.push_back({"alerts", make_alerts_duty});
     all.push_back({"files", make_files_duty});
+    all.push_back({"copies", copying::make_copies_duty});
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"console", make_console_duty});

@@ -1,0 +1,58 @@
+// What a node stores about each copied directory, beside its folder `files` (config/resource_types/data_layout.hpp).
+#pragma once
+
+#include "clusterd/adapters/copies/model/moment.hpp"
+
+#include <optional>
+
+namespace clusterd::copying {
+
+enum class CopyOrigin : std::uint8_t {
+    written,      // Services have used the files here, so they may have changes that the other node lacks.
+    received,     // They are a moment of the other node's files, which have changed since.
+    handed_over,  // Both nodes got the same files after the services had stopped.
+};
+
+struct HomeState {
+    CopyOrigin origin = CopyOrigin::written;
+    std::int64_t moment_wall_ms = 0;  // Of received files, on this node's clock.
+};
+BOOST_DESCRIBE_STRUCT(HomeState, (), (origin, moment_wall_ms))
+
+// All functions throw Failure.
+class Homes {
+public:
+    explicit Homes(std::string directory) : directory_(std::move(directory)) {}
+
+    std::string const& directory() const { return directory_; }
+    std::string path_of(std::string const& home) const { return directory_ + "/" + home; }
+    // The inode of the folder `files`, or 0 if there is none.
+    std::uint64_t root_inode(std::string const& home) const;
+    bool is_mounted_on(std::string const& home, std::string const& path) const;
+
+    // Files without a readable state count as written here.
+    HomeState state_of(std::string const& home) const;
+    void set_state(std::string const& home, HomeState const& state) const;
+
+    // Copies the files to a new folder `kept-TIME`, which only an operator deletes. It returns that folder.
+    std::string keep(std::string const& home) const;
+    std::vector<std::string> kept_folders(std::string const& home) const;
+    // Copies the files to the folder `previous`, unless that has more data from the last hour.
+    std::optional<std::string> keep_as_previous(std::string const& home) const;
+
+    // The state directory is usually on the same filesystem, so a copy never takes its last space.
+    void require_space(std::uint64_t bytes, std::string const& purpose) const;
+
+private:
+    void copy_files(std::string const& home, std::string const& target) const;
+
+    std::string directory_;
+};
+
+void make_private_directories(std::string const& path);
+// It follows no link. A missing name is no error.
+void remove_tree(int directory, std::string const& name, std::string const& shown);
+void flush_filesystem(std::string const& directory);
+std::int64_t wall_clock_ms();
+
+}  // namespace clusterd::copying

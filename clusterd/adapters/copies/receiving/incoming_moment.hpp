@@ -1,0 +1,49 @@
+// Takes a standby from one moment to the next, whole or not at all, also across a power cut.
+//
+// Until the commit, only a folder of its own is written to. It has a hard link to each file that the moment touches, and a
+// journal. The commit renames the journal, and whoever finds a renamed journal applies it again from its start.
+#pragma once
+
+#include "clusterd/adapters/copies/model/homes.hpp"
+#include "clusterd/adapters/files/disk/metadata.hpp"
+#include "clusterd/adapters/files/disk/tree.hpp"
+
+namespace clusterd::copying {
+
+// It is called before each step that changes the tree. Tests throw from it.
+using BeforeStep = std::function<void()>;
+
+class IncomingMoment {
+public:
+    // No other moment of the group may exist.
+    IncomingMoment(Homes homes, std::string const& group, std::set<std::string> allowed_homes);
+
+    void add(Record const& record);
+    std::set<std::string> const& changed_homes() const { return changed_homes_; }
+    // Makes the moment durable. settle_moment() then applies it.
+    void commit();
+
+private:
+    void add_file(Record const& record);
+    void add_content(Record const& record);
+    void add_name(Record const& record);
+    void write_journal();
+    void note_written(std::uint64_t bytes);
+
+    Homes homes_;
+    files::Tree tree_;
+    std::set<std::string> allowed_homes_, changed_homes_;
+    std::string folder_;
+    UniqueFd directory_, journal_;
+    files::Metadata metadata_;
+    std::vector<bool> is_new_;  // By the file's number less one.
+    std::string unwritten_;
+    std::uint64_t needed_bytes_ = 0, unflushed_bytes_ = 0;
+};
+
+// Applies the group's committed moment, or drops one that is incomplete. Afterwards the tree is a whole moment.
+void settle_moment(Homes const& homes, std::string const& group, BeforeStep const& before_step = {});
+// The groups that have a moment to settle. They may have been renamed since.
+std::vector<std::string> groups_with_moments(Homes const& homes);
+
+}  // namespace clusterd::copying

@@ -1,0 +1,29 @@
+// Collects the paths that inotify reports as changed. It misses writes through mmap, which open_writers.hpp finds.
+#pragma once
+
+#include "clusterd/adapters/copies/model/tree_index.hpp"
+
+namespace clusterd::copying {
+
+class ChangeWatch {
+public:
+    ChangeWatch();
+
+    void watch(int directory, std::string const& path);
+
+    struct Changes {
+        std::map<std::string, Depth> paths = {};  // A directory comes before its contents.
+        bool is_complete = true;                  // Otherwise, events were lost, and everything must be examined.
+    };
+    // The changes since the last call.
+    Changes take();
+
+private:
+    void note(int watch, std::uint32_t mask, char const* name, Changes& changes);
+
+    UniqueFd inotify_;
+    std::unordered_map<int, std::string> directories_;
+    bool lacks_watches_ = false;
+};
+
+}  // namespace clusterd::copying

@@ -1,0 +1,63 @@
+// The owner's side of a series of moments: it finds the changes, pauses the writers for the last of them, and sends them.
+// After an exception, a new sender must begin another series.
+#pragma once
+
+#include "clusterd/adapters/copies/model/homes.hpp"
+#include "clusterd/adapters/copies/sending/change_watch.hpp"
+#include "clusterd/adapters/copies/sending/freezer.hpp"
+#include "clusterd/adapters/copies/sending/open_writers.hpp"
+#include "clusterd/adapters/copies/sending/outbox.hpp"
+#include "clusterd/adapters/files/exchange/calls.hpp"
+
+namespace clusterd::copying {
+
+class MomentSender {
+public:
+    struct Means {
+        Homes const& homes;
+        Cgroups const& cgroups;
+        Freezer& freezer;
+        files::CallLine peer;
+        Proceed proceed;
+    };
+    // Asks the standby what it has.
+    MomentSender(Means means, std::set<std::string> const& homes);
+
+    struct Round {
+        std::optional<Instant> moment = {};  // The standby has stored the files as they were then.
+        std::string obstacle = {};           // Why there was no consistent moment. The next round may find one.
+        Duration pause = {};
+    };
+    // `closed` names the homes that nothing writes to any longer.
+    Round send_moment(std::set<std::string> const& closed);
+
+private:
+    template <class Call>
+    typename Call::Answer ask(Call const& call) {
+        return files::unpacked<typename Call::Answer>(means_.peer(files::request_of(call)));
+    }
+    void check_roots() const;
+    OpenWriters writers_among(std::set<pid_t> const& processes);
+    CgroupSet cgroups_to_pause() const;
+    void learn_other_writers();
+    // Returns whether it found no change.
+    bool pass(OpenWriters const& writers, bool examines_all = false);
+    Round pass_in_pause(OpenWriters const& known);
+    void commit(Instant moment, std::set<std::string> const& closed);
+
+    Means means_;
+    std::uint64_t seed_;
+    RecordOutbox outbox_;
+    ChangeWatch watch_;
+    TreeIndex index_;
+    std::map<std::string, std::uint64_t> roots_;      // The inode of each home's folder.
+    std::map<std::string, std::size_t> file_counts_;  // In the last moment.
+    std::set<std::string> closed_;                    // In the last moment.
+    std::uint64_t committed_records_ = 0;
+    Instant examined_all_ = long_ago, searched_writers_ = long_ago;
+    OpenWriters last_writers_;                     // A file may have been written just before it was unmapped or closed.
+    std::set<pid_t> other_writers_;                // Of the whole machine, when they were last searched for.
+    std::map<std::string, Instant> other_cgroups_;  // With the time at which each last had a writer.
+};
+
+}  // namespace clusterd::copying

@@ -1,0 +1,47 @@
+// What operators learn about one copied directory from this node: its findings, its events, and the age of a received copy.
+#pragma once
+
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/finding.hpp"
+#include "clusterd/wire/copy_messages.hpp"
+
+#include <optional>
+
+namespace clusterd::copying {
+
+class CopyReports {
+public:
+    struct Names {
+        std::string group, resource, path, node, peer;
+        NodeIndex peer_index = NodeIndex::a;
+    };
+    explicit CopyReports(Names names) : names_(std::move(names)) {}
+
+    Names& names() { return names_; }
+    // These two return an event to record.
+    std::optional<effect::RecordEvent> take(Now now, CopyNote const& note);
+    std::optional<effect::RecordEvent> started(Now now, CopyNote const& prepared);
+    void follow_peer(Now now, bool has_peer);
+    void stop_sending() { trouble_ = {}; }
+
+    void add_findings(Now now, std::vector<Finding>& findings) const;
+    std::optional<Duration> received_age(Instant now) const;
+
+private:
+    struct Trouble {
+        std::string text = {};
+        Instant shown_from = forever;
+    };
+
+    effect::RecordEvent event(Severity severity, std::string message) const;
+
+    Names names_;
+    Trouble trouble_;
+    CopyNote kept_;
+    std::optional<CopyNote> received_;
+    std::optional<Instant> peer_lost_;
+    std::string missing_;
+    Instant missing_until_ = long_ago;
+};
+
+}  // namespace clusterd::copying
