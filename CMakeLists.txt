@@ -95,7 +95,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(metrics clusterd/adapters/metrics diagnosis os Boost::headers PkgConfig::PROMETHEUS)
   room(api clusterd/adapters/api diagnosis os Boost::headers)
   room(actions clusterd/adapters/actions operations machine quorum)
-  room(resources resources guardclient net databases ${SGUTILS})
+  room(resources resources guardclient daemonclient net databases ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
   target_link_libraries(resources PUBLIC agents)   # a virtual server checks its real servers

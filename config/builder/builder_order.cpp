@@ -5,9 +5,7 @@
 #include <algorithm>
 
 namespace clusterd {
-namespace {
 
-// A dependency that is written out already is not added again, so that adding order="listed" does not restart such a resource.
 void also_depend_on(Dependency& depends, std::string const& name) {
     Dependency const wanted{Dependency::Kind::name, name, {}};
     if (depends == Dependency{} || depends == wanted) {
@@ -18,8 +16,6 @@ void also_depend_on(Dependency& depends, std::string const& name) {
     if (std::find(depends.children.begin(), depends.children.end(), wanted) == depends.children.end())
         depends.children.push_back(wanted);
 }
-
-}  // namespace
 
 void SpecBuilder::order_as_listed(GroupSpec& group) {
     std::set<std::string> later;

@@ -59,6 +59,9 @@ std::string unit_name(std::string const& subject);
 // `spec` is the parsed `xml`.
 Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition);
 
+// Adds a <data> to an existing group, before its programs if the order of the group matters.
+Result<Edit> with_data(std::string const& xml, std::string const& group, Attributes const& attributes);
+
 // A valid name, made from the last part of the path.
 std::string name_for_directory(std::string const& path);
 

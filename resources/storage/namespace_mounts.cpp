@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <csignal>
 #include <set>
 #include <thread>
 
@@ -15,12 +16,13 @@ namespace clusterd {
 namespace {
 
 // The newest mount comes first, because it may lie on an older one. A process that has exited has no mounts.
-std::vector<std::string> mount_points_seen_by(int pid, guard::DeviceNumber device) {
+std::vector<std::string> mount_points_seen_by(int pid, guard::DeviceNumber device, std::string const& root) {
     std::vector<std::string> points;
     auto const mounts = os::read_mount_table_of(pid);
     if (!mounts) return points;
     for (os::MountEntry const& mount : *mounts)
-        if (mount.device == makedev(device.major, device.minor)) points.insert(points.begin(), mount.mount_point);
+        if (mount.device == makedev(device.major, device.minor) && (root.empty() || (mount.root + "/").starts_with(root + "/")))
+            points.insert(points.begin(), mount.mount_point);
     return points;
 }
 
@@ -46,7 +48,7 @@ bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::D
 
 }  // namespace
 
-std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted) {
+std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted, std::string const& root) {
     auto const namespace_of = [](std::string const& process) {
         struct stat found{};
         return stat(fmt::format("/proc/{}/ns/mnt", process).c_str(), &found) == 0 ? found.st_ino : 0;
@@ -55,13 +57,24 @@ std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::fun
     std::vector<int> affected;
     guard::for_each_process([&](int pid) {
         if (!visited.insert(namespace_of(std::to_string(pid))).second) return;
-        auto const points = mount_points_seen_by(pid, device);
+        auto const points = mount_points_seen_by(pid, device, root);
         if (points.empty()) return;
         std::thread([&] {
             if (detach_as_seen_by(pid, points, device, wanted)) affected.push_back(pid);
         }).join();
     });
     return affected;
+}
+
+bool signal_users_in_other_namespaces(guard::DeviceNumber device, std::string const& root, int signal) {
+    bool found = false;
+    guard::for_each_process([&](int pid) {
+        if (guard::detail::has_our_mounts(pid)) return;
+        for (std::string const& point : mount_points_seen_by(pid, device, root))
+            if (guard::detail::any_link(pid, [&point](char const* link) { return guard::detail::leads_below(link, point.c_str()); }))
+                found = kill(pid, signal) == 0 || found;
+    });
+    return found;
 }
 
 }  // namespace clusterd

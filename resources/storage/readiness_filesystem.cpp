@@ -47,6 +47,7 @@ FileOwners sample_file_owners(std::string const& point, struct stat const& root)
              it.increment(error), ++n, ++sampled) {
             struct stat file{};
             if (lstat(it->path().c_str(), &file) != 0 || file.st_dev != root.st_dev) continue;
+            if (it->path().filename() == "clusterd-data") continue;  // A <data> maps the IDs of its files.
             owners.add(file);
             if (S_ISDIR(file.st_mode)) pending.push_back(it->path());
         }

@@ -52,7 +52,7 @@ class PlainMount final : public ToolDriver {
 public:
     PlainMount(ResourceSpec const& spec, DriverContext context)
         : ToolDriver(spec, std::move(context),
-                     fmt::format("filesystem {} ({} at {})", spec.name, Attributes(spec.attributes).text("device"),
+                     fmt::format("{} {} ({} at {})", spec.type, spec.name, Attributes(spec.attributes).text("device"),
                                  Attributes(spec.attributes).text("mount"))),
           source_(attributes().text("device")),
           point_(plain_path(attributes().text("mount"))),

@@ -2,6 +2,7 @@
 #include "clusterd/wire/actions/codec.hpp"
 
 #include "clusterd/wire/actions/cluster.hpp"
+#include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/actions/journal.hpp"
 #include "clusterd/wire/actions/units.hpp"
 
@@ -49,5 +50,29 @@ CLUSTERD_MESSAGE(RestoreUnitLinks, (units, links));
 
 CLUSTERD_MESSAGE(QueryDaemon, (path));
 CLUSTERD_MESSAGE(PushFiles, (set, from));
+
+CLUSTERD_PACKABLE(std::int64_t);
+BOOST_DESCRIBE_ENUM(DataContents, missing, empty, filled)
+BOOST_DESCRIBE_STRUCT(DataAccount, (), (is_group, name, id))
+CLUSTERD_PACKABLE(DataAccounts);
+CLUSTERD_MESSAGE(DataPlace, (path, home));
+CLUSTERD_MESSAGE(DataFacts, (contents, has_files, prepared, covered_by));
+CLUSTERD_MESSAGE(DataSize, (entries, bytes, accounts));
+CLUSTERD_MESSAGE(LookAtData, (place));
+CLUSTERD_MESSAGE(ResolveDataPath, (path));
+CLUSTERD_MESSAGE(MeasureData, (path));
+CLUSTERD_MESSAGE(InspectDataTarget, (path, directory, accounts));
+CLUSTERD_MESSAGE(InspectDataTarget::Reply, (obstacle, free_bytes, free_entries, accounts, mapping_obstacle));
+CLUSTERD_MESSAGE(PrepareData, (place));
+CLUSTERD_MESSAGE(RetireData, (place));
+CLUSTERD_MESSAGE(CopyDataBack, (place, is_last));
+CLUSTERD_MESSAGE(DiscardCopyBack, (place));
+CLUSTERD_MESSAGE(UncoverData, (place));
+CLUSTERD_MESSAGE(StartReleasedUnit, (unit));
+CLUSTERD_MESSAGE(DataRequest, (id, action));
+CLUSTERD_MESSAGE(DataPeer, (node, owns_group, facts));
+BOOST_DESCRIBE_STRUCT(HandedData, (), (resource, place))
+CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout));
+CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout));
 
 }  // namespace clusterd::procedures

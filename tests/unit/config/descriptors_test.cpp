@@ -65,6 +65,7 @@ TEST(Descriptors, TheBuilderCopiesTheTraits) {
         for (ResourceSpec const& resource : spec->groups.at(0).resources) {
             ResourceTraits expected = descriptor_of(resource).traits;
             if (resource.type == "ocf") expected.shares_data = true;  // The example's agent runs a database.
+            if (resource.type == "data") expected.copied = true;
             EXPECT_EQ(resource.traits, expected) << resource.type;
             EXPECT_EQ(resource.repairable, descriptor_of(resource).repairable) << resource.type;
         }

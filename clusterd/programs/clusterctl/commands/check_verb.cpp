@@ -9,6 +9,7 @@
 #include "config/advice/advice.hpp"
 #include "config/resource_types/ocf_metadata.hpp"
 #include "config/parse.hpp"
+#include "config/types.hpp"
 #include "config/text/standard_text.hpp"
 
 #include <fmt/format.h>
@@ -67,7 +68,7 @@ std::string not_valid_here(std::string const& agent, ResourceSpec const& r, Grou
         if (!name.starts_with("param:")) continue;
         for (auto const& other : group.resources) {
             auto const mount = other.attributes.find("mount");
-            if (other.type == "filesystem" && mount != other.attributes.end() && value.starts_with(mount->second)) return {};
+            if (descriptor_of(other).mounts && mount != other.attributes.end() && value.starts_with(mount->second)) return {};
         }
         variables.push_back("OCF_RESKEY_" + name.substr(6) + "=" + value);
     }

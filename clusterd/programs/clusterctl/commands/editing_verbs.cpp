@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
@@ -195,7 +196,10 @@ int add_resource(Options const& options, EditRequest const& request) {
 int remove_name(Options const& options, EditRequest const& request) {
     auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
     if (request.with_dependents) dependents = editing::Dependents::remove;
-    if (request.hand_back) return hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
+    if (request.hand_back) {
+        auto const code = hand_back_data(options, request.removed, dependents, request.choices, request.dry_run);
+        return code ? *code : hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
+    }
     // An unfinished hand-back would later take this removal for its own.
     if (!request.dry_run && ::access(procedures::journal_directory("/var/lib/clusterd").c_str(), R_OK) == 0) {
         DaemonPair pair(options, true);
@@ -204,6 +208,7 @@ int remove_name(Options const& options, EditRequest const& request) {
     return edit_configuration(options, request, [&](std::string const& xml, Spec const& spec) {
         Result<editing::Edit> edit = editing::with_removal(xml, request.removed, dependents);
         if (edit) warn_of_released_databases(spec, *edit);
+        if (edit) note_abandoned_data(spec, *edit);
         return edit;
     });
 }
@@ -250,7 +255,7 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--with-dependents", request->with_dependents, "Also remove the resources that cannot run without it")
         .excludes(keep);
     verb.add_flag("--hand-back", request->hand_back,
-                  "Leave the database running under its own systemd unit, on the primary's node");
+                  "Keep the newest data: leave a database under its own systemd unit, and a data directory as an ordinary one");
     add_apply_options(verb, *request);
     verb.callback([&options, &chosen, request] { chosen = [&options, request] { return remove_name(options, *request); }; });
 }
@@ -260,7 +265,7 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
 void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<EditRequest>();
     Syntax const add =
-        app.add_subcommand("add", "Add a service, an address, a file share, a database or a mirror to the running cluster");
+        app.add_subcommand("add", "Add a service, an address, a file share, a database, a data directory or a mirror");
     add.require_subcommand();
     auto const command = [&](char const* name, Addition::Kind kind, char const* help) {
         Syntax const verb = add.add_subcommand(name, help);
@@ -314,6 +319,7 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("NAME");
     database.add_option("--port", request->options["port"], "The server's port").type_name("PORT");
 
+    add_data_addition(add, options, chosen);
     add_mirror_creation(add, options, chosen);
     add_removal(app, options, chosen);
 }

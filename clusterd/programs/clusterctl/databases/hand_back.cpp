@@ -24,7 +24,7 @@ ResourceSpec removed_database(Spec const& before, Spec const& after, std::string
     for (GroupSpec const& group : before.groups)
         for (ResourceSpec const& resource : group.resources)
             if (is_removed_database(resource, after)) return resource;
-    throw Stop{exit_refused, fmt::format("refused: {} has no replicated database. Omit --hand-back", name)};
+    throw Stop{exit_refused, fmt::format("refused: {} has no replicated database and no <data>. Omit --hand-back", name)};
 }
 
 PackagedDatabase packaged_server_of(DaemonPair const& pair, std::string const& node, ResourceSpec const& resource) {

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/procedures/data_actions.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "clusterd/wire/actions/databases.hpp"
 #include "clusterd/wire/actions/mirrors.hpp"
@@ -127,6 +128,7 @@ void offer_mirror_duty(procedures::Performer& performer, NodeDuties const& dutie
 
 void offer_duty_actions(procedures::Performer& performer, std::string const& socket, std::string const& node) {
     NodeDuties const duties{socket, node};
+    offer_data_duty(performer, socket, node);
     offer_database_duty(performer, duties);
     offer_mirror_duty(performer, duties);
     performer.offer<procedures::InspectService>([=](auto const& given) { return duties.unit(UnitStep::inspect, given.unit); });

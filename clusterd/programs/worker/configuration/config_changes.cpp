@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/configuration/config_changes.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/programs/worker/configuration/data_changes.hpp"
 #include "clusterd/programs/worker/duties/duties.hpp"
 
 #include <utility>
@@ -21,6 +22,13 @@ void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {
     if (usable) usable = uses_.versions.check_live_change(uses_.node.spec(), (*config)->spec, command.confirm_ms > 0);
     if (!usable) return refused_({command.id, Outcome::refused, "nothing was changed: " + usable.error()});
     command.config = *config;
+    check_data_change({uses_.duties, uses_.self, uses_.node.spec()}, command, [this, command](Result<Done> const& safe) {
+        if (!safe) return refused_({command.id, Outcome::refused, "nothing was changed: " + safe.error()});
+        give(command);
+    });
+}
+
+void ConfigChanges::give(Command command) {
     DecisionPtr const decision = uses_.node.decision();
     if (!decision || decision->unconfirmed.previous_xml != command.config->xml)
         return uses_.queue.dispatch(event::CommandGiven{std::move(command)});

@@ -35,6 +35,7 @@ public:
 
 private:
     void parsed(Command command, Result<ConfigPtr> const& config);
+    void give(Command command);
     // Gives the command once the servers that the active configuration has adopted can be handed back.
     void give_rollback(Command const& command, std::function<void(Result<std::string> const&)> const& prepared);
 

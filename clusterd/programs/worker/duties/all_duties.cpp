@@ -1,5 +1,6 @@
 // The list of duties. Each is made by a function in its own folder.
 #include "clusterd/programs/worker/adoption/adoption_duty.hpp"
+#include "clusterd/programs/worker/adoption/data_duty.hpp"
 #include "clusterd/programs/worker/adoption/hand_back_duty.hpp"
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
@@ -35,6 +36,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"warm-starts", ops::make_warm_starts_duty});
     all.push_back({"adoption", make_adoption_duty});
     all.push_back({"hand-back", make_hand_back_duty});
+    all.push_back({"data", make_data_duty});
     all.push_back({"servers", make_servers_duty});
     all.push_back({"role-ports", make_role_ports_duty});
     all.push_back({"starts", make_failed_starts_duty});

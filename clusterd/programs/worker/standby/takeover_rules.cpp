@@ -9,6 +9,7 @@
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "config/types.hpp"
+#include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
 
@@ -48,14 +49,18 @@ Finding describe_difference(Setting const& here, std::string const& there, std::
         .next = "use the same value on both nodes"};
 }
 
-bool has_shared_data(GroupSpec const& group) {
-    return std::any_of(group.resources.begin(), group.resources.end(),
-                       [](ResourceSpec const& r) { return r.traits.holds_shared_data(); });
+// A <data> maps the IDs, so it needs only the account. Its filesystem reports the owners of any other files itself.
+bool needs_same_account(GroupSpec const& group, std::string const& reporter, Setting const& here) {
+    std::set<std::string> mapped;
+    for (ResourceSpec const& r : group.resources)
+        if (is_data(r) && !here.value.empty()) mapped.merge(with_dependencies(group, r.name));
+    if (std::ranges::any_of(group.resources, [&](ResourceSpec const& r) { return r.name == reporter && r.traits.uses_block_device(); })) mapped.clear();
+    return std::ranges::any_of(group.resources, [&](ResourceSpec const& r) { return r.traits.holds_shared_data() && !mapped.contains(r.name); });
 }
 
 void find_differences_of(std::vector<SettingDifference>& found, Readiness const& standby, Readiness const& owner, Spec const& spec,
                          Decision const& decision) {
-    std::set<std::tuple<std::string, std::string, std::string>> reported;
+    std::set<std::tuple<std::string, std::string, std::string, bool>> reported;
     for (auto const& entry : standby.settings) {
         Setting const& here = entry.setting;
         auto const there = std::find_if(owner.settings.begin(), owner.settings.end(), [&](auto const& other) {
@@ -66,9 +71,9 @@ void find_differences_of(std::vector<SettingDifference>& found, Readiness const&
         GroupSpec const* const group = find_by_name(spec, entry.resource).group;
         auto const state = group != nullptr ? decision.groups.find(group->name) : decision.groups.end();
         if (state == decision.groups.end() || name_of(spec, state->second.owner) != owner.node) continue;
-        if (!reported.emplace(group->name, here.kind, here.name).second) continue;
         // Without a disk in the group, the numbers matter only if the files are shared in a way that clusterd does not know.
-        bool const breaks = !is_account_setting(here) || has_shared_data(*group);
+        bool const breaks = !is_account_setting(here) || needs_same_account(*group, entry.resource, here);
+        if (!reported.emplace(group->name, here.kind, here.name, breaks).second) continue;
         found.push_back({standby.node, owner.node, group->name, entry.resource, here, there->setting.value, breaks});
     }
 }

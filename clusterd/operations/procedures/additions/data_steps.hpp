@@ -1,0 +1,18 @@
+// The procedures of `add data` and `remove --hand-back`. The way back of an addition is a hand-back, which keeps every write.
+#pragma once
+
+#include "clusterd/operations/procedures/runner.hpp"
+#include "clusterd/wire/actions/data.hpp"
+
+namespace clusterd::procedures {
+
+// What only the first run of a procedure needs.
+struct DataMeans {
+    std::string active = {}, proposed = {};  // The configurations.
+    Texts removed = {};                      // The resources that a hand-back removes.
+};
+
+Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& means = {});
+Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& means = {});
+
+}  // namespace clusterd::procedures

@@ -1,0 +1,124 @@
+#include "clusterd/programs/worker/adoption/data_duty.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/operations/adoption_ledger.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <list>
+
+namespace clusterd {
+namespace {
+
+class DataDuty final : public Duty {
+public:
+    DataDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) {}
+
+    std::optional<api::Access> needs(std::string_view /*verb*/) const override { return api::Access::all; }
+
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        auto const failure = procedures::failure_from([&] {
+            if (request.verb == "look") return look(procedures::unpack<procedures::DataPlace>(request.body), reply);
+            if (request.verb == "peer") return ask_peer(procedures::unpack<procedures::DataPlace>(request.body), reply);
+            if (request.verb == "perform") return perform(procedures::unpack<procedures::DataRequest>(request.body), reply);
+            Duty::answer(request, reply);
+        });
+        if (failure) reply(Error{failure->message});
+    }
+
+private:
+    // A look does not wait for the action in progress.
+    void look(procedures::DataPlace const& place, DutyReply const& reply) {
+        auto const job = looks_.emplace(looks_.end());
+        *job = context_.jobs.run("data", pack(packed(procedures::LookAtData{place})), data_look_patience,
+                                 [this, job, reply](Result<std::string> const& line) {
+                                     reply(line);
+                                     looks_.erase(job);
+                                 });
+    }
+
+    bool peer_owns_group_of(std::string const& path) const {
+        ResourceSpec const* const data = data_at(context_.node.spec(), path);
+        DecisionPtr const decision = context_.node.decision();
+        if (data == nullptr || !decision) return true;
+        auto const decided = decision->groups.find(find_by_name(context_.node.spec(), data->name).group->name);
+        return decided == decision->groups.end() || decided->second.owner != context_.self;
+    }
+
+    void ask_peer(procedures::DataPlace const& place, DutyReply const& reply) {
+        NodeIndex const peer = other(context_.self);
+        post_.ask(peer, data_look_request(place), data_look_patience, [this, peer, place, reply](Result<std::string> const& line) {
+            auto const facts = data_facts_in(line);
+            if (!facts) return reply(facts.failure());
+            reply(pack(procedures::DataPeer{name_of(context_.node.spec(), peer), peer_owns_group_of(place.path), *facts}));
+        });
+    }
+
+    // Whether the action would take the data or the unit away from a configured resource.
+    bool concerns_configured(procedures::PackedAction const& action) const {
+        using namespace procedures;
+        Spec const& spec = context_.node.spec();
+        if (action.name == RetireData::name) return data_at(spec, unpack<RetireData>(action.body).place.path) != nullptr;
+        if (action.name == PrepareData::name) return data_at(spec, unpack<PrepareData>(action.body).place.path) != nullptr;
+        return action.name == StartReleasedUnit::name &&
+               ops::manages_server(spec, {.unit = unpack<StartReleasedUnit>(action.body).unit});
+    }
+
+    // A new request ends the action of an earlier one, whose runner has died or is undoing it.
+    void perform(procedures::DataRequest const& request, DutyReply const& reply) {
+        if (request.id != id_ || id_.empty()) {
+            if (concerns_configured(request.action)) return reply(Error{"the resource is still in the cluster's configuration"});
+            tell(Error{"another command has interrupted the action"});
+            id_ = request.id;
+            outcome_.reset();
+            job_ = context_.jobs.run("data", pack(request.action), std::chrono::hours(24 * 7), [this](Result<std::string> const& line) {
+                outcome_ = line;
+                tell(line);
+                job_.reset();
+            });
+        }
+        if (outcome_) return reply(*outcome_);
+        waiting_ = reply;
+        timer_ = context_.loop.at(context_.loop.now().mono + std::chrono::seconds(2),
+                                  [this] { tell(pack(procedures::ActionAnswer{})); });
+    }
+
+    void tell(Result<std::string> const& answer) {
+        if (waiting_) std::exchange(waiting_, nullptr)(answer);
+    }
+
+    DutyContext const context_;
+    DutyPost& post_;
+    std::list<std::unique_ptr<Job>> looks_;
+    std::string id_;  // Of the newest request. The members below belong to it.
+    std::unique_ptr<Job> job_;
+    std::optional<Result<std::string>> outcome_;
+    DutyReply waiting_;
+    Loop::HandlePtr timer_;
+};
+
+}  // namespace
+
+DutyRequest data_look_request(procedures::DataPlace const& place) {
+    return {"data", "look", pack(place)};
+}
+
+Result<procedures::DataFacts> data_facts_in(Result<std::string> const& answer) {
+    using namespace procedures;
+    if (!answer) return answer.failure();
+    DataFacts facts;
+    auto const failure = failure_from([&] {
+        auto const outcome = unpack<ActionAnswer>(*answer);
+        if (!outcome.error.empty()) throw Stop{exit_failed, outcome.error};
+        facts = unpack<DataFacts>(outcome.reply);
+    });
+    if (failure) return Error{failure->message};
+    return facts;
+}
+
+std::unique_ptr<Duty> make_data_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<DataDuty>(context, post);
+}
+
+}  // namespace clusterd

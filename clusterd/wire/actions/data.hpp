@@ -1,0 +1,154 @@
+// The actions on data directories, and what the journals store about their addition and hand-back. The duty "data" performs them.
+#pragma once
+
+#include "clusterd/wire/actions/call.hpp"
+
+namespace clusterd::procedures {
+
+struct DataPlace {
+    std::string path = {}, home = {};  // config/resource_types/data_layout.hpp
+};
+
+enum class DataContents : std::uint8_t { missing, empty, filled };
+
+struct DataFacts {
+    DataContents contents = {};  // What this node sees at the path.
+    bool has_files = false;      // The home is complete.
+    bool prepared = false;       // This node's own directory has the newest data, and is meant for this home.
+    std::string covered_by = {};  // The home that this node has mounted on the path at some time. Its own directory is old.
+};
+
+// Whether a program that starts without the <data> would miss writes, by the facts of the two nodes.
+inline bool own_directories_are_old(DataFacts const& first, DataFacts const& second) {
+    bool const was_served = !first.covered_by.empty() || !second.covered_by.empty();
+    return was_served || ((first.has_files || second.has_files) && !first.prepared && !second.prepared);
+}
+
+// An owner of files. The id is -1 if the node has no such account, and the name is empty if the id has none.
+struct DataAccount {
+    bool is_group = false;
+    std::string name = {};
+    std::int64_t id = -1;
+    bool operator==(DataAccount const&) const = default;
+};
+using DataAccounts = std::vector<DataAccount>;
+
+struct DataSize {
+    std::int64_t entries = 0, bytes = 0;
+    DataAccounts accounts = {};
+};
+
+struct LookAtData {
+    static constexpr char const* name = "look_at_data";
+    using Reply = DataFacts;
+    DataPlace place;
+};
+
+// The real path of a directory, whose own path may lead through links that only root can change.
+struct ResolveDataPath {
+    static constexpr char const* name = "resolve_data_path";
+    using Reply = std::string;
+    std::string path;
+};
+
+// Measures what is visible at the path.
+struct MeasureData {
+    static constexpr char const* name = "measure_data";
+    using Reply = DataSize;
+    std::string path;
+};
+
+// Whether the node could mount the path, and store the data in `directory`, which need not exist.
+struct InspectDataTarget {
+    static constexpr char const* name = "inspect_data_target";
+    struct Reply {
+        std::string obstacle = {};  // To a mount on the path.
+        std::int64_t free_bytes = 0;
+        std::int64_t free_entries = -1;  // -1 if there is no limit.
+        DataAccounts accounts = {};      // With this node's ids.
+        std::string mapping_obstacle = {};
+    };
+    std::string path, directory;
+    DataAccounts accounts = {};
+};
+
+// Marks the node as prepared, and brings the home's staging folder up to date. The reply is the number of bytes written.
+struct PrepareData {
+    static constexpr char const* name = "prepare_data";
+    using Reply = std::int64_t;
+    DataPlace place;
+};
+
+// Forgets the path: deletes its staging folders and marks, and renames its homes. The reply has their new names.
+struct RetireData {
+    static constexpr char const* name = "retire_data";
+    using Reply = Texts;
+    DataPlace place;
+};
+
+// Brings a staging folder beside the path up to date from the home. The last pass needs the path unmounted. It exchanges the two
+// directories, marks the node as prepared and not covered, and replies with the new name of the covered directory.
+struct CopyDataBack {
+    static constexpr char const* name = "copy_data_back";
+    using Reply = std::string;
+    DataPlace place;
+    bool is_last = false;
+};
+
+// Deletes the staging folder of CopyDataBack.
+struct DiscardCopyBack {
+    static constexpr char const* name = "discard_copy_back";
+    using Reply = NoReply;
+    DataPlace place;
+};
+
+// The standby forgets that it has mounted the path. Its next mount marks it again.
+struct UncoverData {
+    static constexpr char const* name = "uncover_data";
+    using Reply = NoReply;
+    DataPlace place;
+};
+
+// Enables and starts a unit that has left the configuration.
+struct StartReleasedUnit {
+    static constexpr char const* name = "start_released_unit";
+    using Reply = NoReply;
+    std::string unit;
+};
+
+// An action may take hours. The caller repeats its request, with the same unique id, until the answer is not empty.
+struct DataRequest {
+    std::string id = {};
+    PackedAction action = {};
+};
+
+// The reply to the verb "peer", by which the driver learns whether its node may adopt a directory.
+struct DataPeer {
+    std::string node = {};
+    bool owns_group = false;
+    DataFacts facts = {};
+};
+
+struct HandedData {
+    std::string resource = {};
+    DataPlace place = {};
+};
+
+struct DataAddition {
+    std::string command = {};
+    HandedData data = {};
+    std::string group = {}, source = {};
+    Texts serving = {};  // The resources that were online, and restart.
+    Duration timeout = {};
+};
+
+struct DataHandBack {
+    std::string name = {};  // As in the command.
+    std::string group = {}, owner = {};
+    std::vector<HandedData> directories = {};
+    Texts serving = {};
+    Texts units = {};  // They leave the cluster, and then run under systemd.
+    Duration timeout = {};
+};
+
+}  // namespace clusterd::procedures

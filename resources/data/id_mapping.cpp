@@ -1,0 +1,156 @@
+#include "resources/data/id_mapping.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <csignal>
+#include <map>
+
+namespace clusterd {
+namespace {
+
+using procedures::DataAccount;
+using procedures::DataAccounts;
+
+constexpr std::int64_t first_lent_id = 61184, last_lent_id = 65519;
+constexpr std::int64_t id_count = 4294967295;
+
+// From <linux/mount.h>, which conflicts with <sys/mount.h> in some versions of the C library.
+constexpr unsigned clone_tree = 1, move_from_descriptor = 0x04, move_to_descriptor = 0x40;
+constexpr std::uint64_t idmap_attribute = 0x00100000;
+struct MountAttributes {
+    std::uint64_t set = 0, clear = 0, propagation = 0, user_namespace = 0;
+};
+
+// Completes the name or the id, whichever is missing.
+DataAccount looked_up(DataAccount account) {
+    std::vector<char> buffer(1U << 20U);
+    bool const by_id = account.name.empty();
+    auto const id = static_cast<std::uint32_t>(account.id);
+    if (account.is_group) {
+        group entry{};
+        group* found = nullptr;
+        by_id ? ::getgrgid_r(id, &entry, buffer.data(), buffer.size(), &found)
+              : ::getgrnam_r(account.name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+        return found != nullptr ? DataAccount{true, entry.gr_name, entry.gr_gid} : account;
+    }
+    passwd entry{};
+    passwd* found = nullptr;
+    by_id ? ::getpwuid_r(id, &entry, buffer.data(), buffer.size(), &found)
+          : ::getpwnam_r(account.name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+    return found != nullptr ? DataAccount{false, entry.pw_name, entry.pw_uid} : account;
+}
+
+// A user namespace can only be created by a process. This one sends no signal when it ends, so no other thread collects it.
+UniqueFd user_namespace_with(std::string const& user_map, std::string const& group_map) {
+    auto const pid = static_cast<pid_t>(::syscall(SYS_clone, CLONE_NEWUSER, nullptr, nullptr, nullptr, nullptr));
+    if (pid == 0) {
+        ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+        ::sleep(10);
+        ::_exit(0);
+    }
+    if (pid < 0) return {};
+    auto const store = [pid](char const* name, std::string const& text) {
+        UniqueFd const file(::open(fmt::format("/proc/{}/{}", pid, name).c_str(), O_WRONLY | O_CLOEXEC));
+        return file && os::write_all(file.get(), text);
+    };
+    UniqueFd space;
+    if (store("uid_map", user_map) && store("gid_map", group_map))
+        space.reset(::open(fmt::format("/proc/{}/ns/user", pid).c_str(), O_RDONLY | O_CLOEXEC));
+    int const error = errno;
+    ::kill(pid, SIGKILL);
+    ::waitpid(pid, nullptr, static_cast<int>(__WCLONE));
+    errno = error;
+    return space;
+}
+
+// It is empty after a failure, and errno tells why.
+UniqueFd mount_with_maps(std::string const& directory, std::string const& user_map, std::string const& group_map) {
+    UniqueFd const space = user_namespace_with(user_map, group_map);
+    if (!space) return {};
+    UniqueFd mount(static_cast<int>(::syscall(SYS_open_tree, AT_FDCWD, directory.c_str(), clone_tree | O_CLOEXEC)));
+    MountAttributes attributes{.set = idmap_attribute, .user_namespace = static_cast<std::uint64_t>(space.get())};
+    if (mount && ::syscall(SYS_mount_setattr, mount.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) != 0) mount.reset();
+    return mount;
+}
+
+}  // namespace
+
+DataAccounts accounts_of(TreeSummary const& tree) {
+    DataAccounts accounts;
+    for (bool const is_group : {false, true})
+        for (std::int64_t const id : is_group ? tree.groups : tree.users)
+            if (id != 0 && (id < first_lent_id || id > last_lent_id)) accounts.push_back(looked_up({is_group, "", id}));
+    return accounts;
+}
+
+DataAccounts local_accounts(DataAccounts accounts) {
+    for (DataAccount& account : accounts)
+        if (!account.name.empty()) account.id = looked_up({account.is_group, account.name}).id;
+    return accounts;
+}
+
+std::string id_map_text(DataAccounts const& stored, DataAccounts const& local, bool of_groups) {
+    std::map<std::int64_t, std::int64_t> shown_as;
+    std::set<std::int64_t> taken;
+    for (std::size_t index = 0; index < stored.size(); ++index)
+        if (stored[index].is_group == of_groups && !stored[index].name.empty() && stored[index].id != local.at(index).id &&
+            taken.insert(local[index].id).second)
+            shown_as[stored[index].id] = local[index].id;
+    // The map must be one-to-one, so each id whose place was taken gets a place that was given up.
+    std::vector<std::int64_t> given_up;
+    for (auto const& [id, shown] : shown_as)
+        if (!taken.contains(id)) given_up.push_back(id);
+    for (std::int64_t const id : taken) {
+        if (shown_as.contains(id) || given_up.empty()) continue;
+        shown_as[id] = given_up.back();
+        given_up.pop_back();
+    }
+    std::string text;
+    std::int64_t next = 0;
+    for (auto const& [id, shown] : shown_as) {
+        if (id > next) text += fmt::format("{0} {0} {1}\n", next, id - next);
+        text += fmt::format("{} {} 1\n", id, shown);
+        next = id + 1;
+    }
+    return text + fmt::format("{0} {0} {1}\n", next, id_count - next);
+}
+
+UniqueFd mapped_mount(std::string const& directory, DataAccounts const& stored) {
+    DataAccounts const local = local_accounts(stored);
+    auto const noun = [](DataAccount const& account) { return account.is_group ? "group" : "user"; };
+    for (DataAccount const& account : local)
+        if (account.id < 0)
+            throw std::runtime_error(
+                fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it", noun(account), account.name));
+    auto const [there, here] = std::ranges::mismatch(stored, local);
+    if (there == stored.end()) return {};
+    UniqueFd mount = mount_with_maps(directory, id_map_text(stored, local, false), id_map_text(stored, local, true));
+    if (mount) return mount;
+    throw std::runtime_error(
+        fmt::format("the {0} {1} has the ID {2} in the data and {3} on this node, and an ID-mapped mount failed: {4}. Run '{0}mod -{5} "
+                    "{2} {1}' on this node",
+                    noun(*here), here->name, there->id, here->id, errno_text(), here->is_group ? 'g' : 'u'));
+}
+
+std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {
+    std::string const map = id_map_text({{false, "user", 1}}, {{false, "user", 2}}, false);
+    if (mount_with_maps(directory, map, map)) return {};
+    if (errno != EINVAL) return errno_text();
+    return is_storage ? "the filesystem does not support them" : "";
+}
+
+void attach_mount(UniqueFd const& mount, int point, std::string const& shown) {
+    require_call(::syscall(SYS_move_mount, mount.get(), "", point, "", move_from_descriptor | move_to_descriptor) == 0, "mount", shown);
+}
+
+}  // namespace clusterd

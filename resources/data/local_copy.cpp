@@ -1,0 +1,457 @@
+#include "resources/data/local_copy.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/mounts.hpp"
+
+#include <fmt/format.h>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <sstream>
+#include <unordered_set>
+#include <vector>
+
+namespace clusterd {
+namespace {
+
+constexpr int deepest_local_tree = 200;
+constexpr std::int64_t local_block = 4096;
+constexpr std::size_t local_chunk = 256U << 10U;
+constexpr std::size_t largest_known_list = 1U << 30U;
+constexpr std::size_t largest_attribute = 64U << 10U;
+// Some filesystems count whole seconds, so a second write within this time may leave the time stamps as they are.
+constexpr std::time_t unsettled_seconds = 2;
+
+using ExtendedAttributes = std::map<std::string, std::string>;
+
+// An entry of an open directory.
+struct LocalEntry {
+    int directory;
+    std::string name;
+
+    // For the calls that take no descriptor of a directory.
+    std::string path() const { return fmt::format("/proc/self/fd/{}/{}", directory, name); }
+    UniqueFd open(int flags) const {
+        return UniqueFd(::openat(directory, name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600));
+    }
+    bool examine(struct stat& status) const { return ::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0; }
+    void remove() const { std::filesystem::remove_all(path()); }
+};
+
+// The application has removed or replaced an entry since the directory was read.
+bool entry_has_gone() {
+    return errno == ENOENT || errno == ELOOP || errno == ENOTDIR;
+}
+
+std::vector<std::string> sorted_names(int directory, std::string const& shown) {
+    std::unique_ptr<DIR, int (*)(DIR*)> const stream(::opendir(LocalEntry{directory, "."}.path().c_str()), ::closedir);
+    std::vector<std::string> names;
+    if (!stream && entry_has_gone()) return names;
+    require_call(stream != nullptr, "read", shown);
+    for (errno = 0; dirent const* const entry = ::readdir(stream.get()); errno = 0)
+        if (std::string_view const name = entry->d_name; name != "." && name != "..") names.emplace_back(name);
+    require_call(errno == 0 || entry_has_gone(), "read", shown);
+    std::ranges::sort(names);
+    return names;
+}
+
+ExtendedAttributes extended_attributes(LocalEntry const& entry, std::string const& shown) {
+    std::string const path = entry.path();
+    ssize_t size = ::llistxattr(path.c_str(), nullptr, 0);
+    std::string names(size > 0 ? largest_attribute : 0, '\0');
+    if (size > 0) size = ::llistxattr(path.c_str(), names.data(), names.size());
+    require_call(size >= 0 || errno == ENOTSUP || entry_has_gone(), "read the extended attributes of", shown);
+    ExtendedAttributes attributes;
+    std::istringstream list(names.substr(0, static_cast<std::size_t>(std::max<ssize_t>(size, 0))));
+    for (std::string name; std::getline(list, name, '\0');) {
+        if (name == "system.nfs4_acl") continue;  // The server derives it from the mode.
+        std::string value(largest_attribute, '\0');
+        size = ::lgetxattr(path.c_str(), name.c_str(), value.data(), value.size());
+        require_call(size >= 0 || errno == ENODATA || entry_has_gone(), "read the extended attributes of", shown);
+        if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
+    }
+    return attributes;
+}
+
+// An ACL has a header of four bytes, and then entries with a tag, the rights and an id, in little-endian order.
+void add_accounts_in_acls(ExtendedAttributes const& attributes, TreeSummary& summary) {
+    struct AclEntry {
+        std::uint16_t tag, rights;
+        std::uint32_t id;
+    };
+    constexpr std::uint16_t named_user = 0x02, named_group = 0x08;
+    for (auto const& [name, value] : attributes) {
+        if (!name.starts_with("system.posix_acl_")) continue;
+        for (std::size_t offset = 4; offset + sizeof(AclEntry) <= value.size(); offset += sizeof(AclEntry)) {
+            AclEntry entry{};
+            std::memcpy(&entry, &value[offset], sizeof entry);
+            if (le16toh(entry.tag) == named_user) summary.users.insert(le32toh(entry.id));
+            if (le16toh(entry.tag) == named_group) summary.groups.insert(le32toh(entry.id));
+        }
+    }
+}
+
+void count_entry(struct stat const& status, ExtendedAttributes const& attributes, TreeSummary& summary) {
+    ++summary.entries;
+    summary.bytes += std::max<std::int64_t>(status.st_blocks * 512, local_block) /
+                     (S_ISDIR(status.st_mode) ? 1 : std::max<std::int64_t>(static_cast<std::int64_t>(status.st_nlink), 1));
+    summary.users.insert(status.st_uid);
+    summary.groups.insert(status.st_gid);
+    add_accounts_in_acls(attributes, summary);
+}
+
+// Returns false for an entry that is left out.
+bool examine_source(LocalEntry const& entry, std::string const& shown, int depth, struct stat& status) {
+    if (!entry.examine(status)) {
+        require_call(entry_has_gone(), "examine", shown);
+        return false;
+    }
+    if (depth > deepest_local_tree)
+        throw std::runtime_error(fmt::format("{} lies more than {} directories deep", shown.substr(0, 200), deepest_local_tree));
+    if (depth > 0 && is_mount_root(entry.directory, entry.name))
+        throw std::runtime_error(fmt::format("another filesystem is mounted at {}. Unmount it, or choose another directory", shown));
+    return !S_ISSOCK(status.st_mode);
+}
+
+void measure_entry(LocalEntry const& entry, std::string const& shown, int depth, TreeSummary& summary) {
+    struct stat status {};
+    if (!examine_source(entry, shown, depth, status)) return;
+    count_entry(status, extended_attributes(entry, shown), summary);
+    if (!S_ISDIR(status.st_mode)) return;
+    UniqueFd const directory = entry.open(O_RDONLY | O_DIRECTORY);
+    require_call(directory || entry_has_gone(), "open", shown);
+    if (!directory) return;
+    for (std::string const& name : sorted_names(directory.get(), shown))
+        measure_entry({directory.get(), name}, fmt::format("{}/{}", shown, name), depth + 1, summary);
+}
+
+// Calls `visit` with the link in /proc and its text, for each file that the process has open for writing.
+template <class Visit>
+void for_each_written_file(int pid, Visit visit) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator link(fmt::format("/proc/{}/fd", pid), error), end; !error && link != end;
+         link.increment(error)) {
+        struct stat status {};
+        std::error_code ignored;
+        if (::lstat(link->path().c_str(), &status) == 0 && (status.st_mode & S_IWUSR) != 0)
+            visit(link->path(), std::filesystem::read_symlink(link->path(), ignored));
+    }
+}
+
+// The files that may change without a new time stamp: only the first write to a mapped page sets one, and a write() sets it before
+// it begins. A process may see a file by another path or device, so only the last part of the name and the inode are compared.
+class BusyFiles {
+public:
+    BusyFiles() {
+        guard::for_each_process([this](int pid) {
+            for_each_written_file(pid, [this](auto const& /*link*/, auto const& file) { names_.insert(file.filename()); });
+            std::ifstream maps(fmt::format("/proc/{}/maps", pid));
+            for (std::string line; std::getline(maps, line);) add_mapping(line);
+        });
+    }
+
+    bool contain(std::string const& name, ino_t inode) const { return names_.contains(name) || inodes_.contains(inode); }
+
+private:
+    void add_mapping(std::string const& line) {
+        std::string range, rights, offset, device;
+        ino_t inode = 0;
+        if (!(std::istringstream(line) >> range >> rights >> offset >> device >> inode) || !rights.ends_with('s')) return;
+        inodes_.insert(inode);
+        names_.insert(line.substr(line.rfind('/') + 1));
+    }
+
+    std::unordered_set<std::string> names_;
+    std::unordered_set<ino_t> inodes_;
+};
+
+bool same_time(timespec const& first, timespec const& second) {
+    return first.tv_sec == second.tv_sec && first.tv_nsec == second.tv_nsec;
+}
+
+// A new owner clears the capabilities and the set-ID bits, so the owner comes first.
+void copy_metadata(struct stat const& source, ExtendedAttributes const& wanted, LocalEntry const& target, std::string const& shown) {
+    std::string const path = target.path();
+    struct stat present {};
+    require_call(target.examine(present), "examine the copy of", shown);
+    bool const other_owner = present.st_uid != source.st_uid || present.st_gid != source.st_gid;
+    if (other_owner) require_call(::lchown(path.c_str(), source.st_uid, source.st_gid) == 0, "copy the owner of", shown);
+    ExtendedAttributes const found = extended_attributes(target, shown);
+    // A filesystem may give all its files one security label.
+    auto const is_optional = [](std::string const& name) { return name == "security.selinux"; };
+    for (auto const& [name, value] : found)
+        if (!wanted.contains(name))
+            require_call(::lremovexattr(path.c_str(), name.c_str()) == 0 || is_optional(name), "copy the attributes of", shown);
+    for (auto const& [name, value] : wanted)
+        if (!found.contains(name) || found.at(name) != value)
+            require_call(::lsetxattr(path.c_str(), name.c_str(), value.data(), value.size(), 0) == 0 || is_optional(name),
+                         "copy the extended attribute " + name + " of", shown);
+    if (!S_ISLNK(source.st_mode) && (other_owner || found != wanted || present.st_mode != source.st_mode))
+        require_call(::chmod(path.c_str(), source.st_mode & 07777) == 0, "copy the mode of", shown);
+    std::array const times{source.st_atim, source.st_mtim};
+    if (!same_time(present.st_mtim, source.st_mtim))
+        require_call(::utimensat(target.directory, target.name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW) == 0, "copy the times of",
+                     shown);
+}
+
+class LocalCopier {
+public:
+    explicit LocalCopier(LocalCopy const& order) : order_(order), known_name_(order.name + ".known") {
+        if (auto const text = os::read_file(LocalEntry{order.parent, known_name_}.path(), largest_known_list)) {
+            known_.resize(text->size() / sizeof(std::uint64_t));
+            if (!known_.empty()) std::memcpy(known_.data(), text->data(), known_.size() * sizeof(std::uint64_t));
+            std::ranges::sort(known_);
+        }
+        // A power cut may tear a file of the copy, so nothing is known after a boot.
+        std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), boot_);
+        // tmpfs may set no time stamp at all for a write to a mapped page.
+        struct statfs filesystem {};
+        has_time_stamps_ = ::fstatfs(order.source, &filesystem) == 0 && filesystem.f_type != TMPFS_MAGIC;
+    }
+
+    TreeSummary run() {
+        try {
+            copy({order_.source, "."}, {order_.parent, order_.name}, "", 0);
+        } catch (OutOfTime const&) {
+            settled_.insert(settled_.end(), known_.begin(), known_.end());
+            flush();
+            throw std::runtime_error(order_.shown + " was not copied in time. The next attempt continues the copy");
+        }
+        flush();
+        return summary_;
+    }
+
+private:
+    struct OutOfTime {};
+
+    void check_time() const {
+        if (boot_now() > order_.deadline) throw OutOfTime{};
+    }
+
+    void flush() {
+        require_call(::syncfs(order_.parent) == 0, "flush the copy of", order_.shown);
+        std::ranges::sort(settled_);
+        settled_.erase(std::unique(settled_.begin(), settled_.end()), settled_.end());
+        std::string text(settled_.size() * sizeof(std::uint64_t), '\0');
+        if (!text.empty()) std::memcpy(text.data(), settled_.data(), text.size());
+        if (auto const stored = os::replace_file_in(order_.parent, "the copy of " + order_.shown, known_name_, text); !stored)
+            throw std::runtime_error(stored.error());
+    }
+
+    // It changes with any change of the source that sets a time stamp, and with any write to the copy.
+    std::uint64_t fingerprint(std::string const& relative, struct stat const& source, struct stat const& target) const {
+        return std::hash<std::string>()(fmt::format("{} {} {} {} {}.{} {} {}.{} {}", boot_, source.st_dev, source.st_ino,
+                                                    source.st_size, source.st_ctim.tv_sec, source.st_ctim.tv_nsec, target.st_ino,
+                                                    target.st_mtim.tv_sec, target.st_mtim.tv_nsec, relative));
+    }
+
+    // `relative` is empty, or starts with a slash.
+    void copy(LocalEntry const& from, LocalEntry const& to, std::string const& relative, int depth) {
+        check_time();
+        std::string const shown = order_.shown + relative;
+        struct stat source {};
+        if (!examine_source(from, shown, depth, source)) return to.remove();
+        ExtendedAttributes const attributes = extended_attributes(from, shown);
+        count_entry(source, attributes, summary_);
+        if (!S_ISDIR(source.st_mode) && source.st_nlink > 1 && link_to_earlier_name(source, to, relative)) return;
+        struct stat target {};
+        bool exists = to.examine(target);
+        bool const is_known = exists && S_ISREG(source.st_mode) &&
+                              std::ranges::binary_search(known_, fingerprint(relative, source, target)) &&
+                              (target.st_nlink == 1 || linked_targets_.insert(target.st_ino).second);
+        if (is_known) return settled_.push_back(fingerprint(relative, source, target));
+        // The other names of a linked copy may no longer belong to the same file.
+        bool const is_reusable = (source.st_mode & S_IFMT) == (target.st_mode & S_IFMT) &&
+                                 (S_ISDIR(source.st_mode) || (S_ISREG(source.st_mode) && target.st_nlink == 1));
+        if (exists && !is_reusable) to.remove();
+        exists = S_ISDIR(source.st_mode)   ? copy_directory(from, to, relative, depth)
+                 : S_ISREG(source.st_mode) ? copy_file(from, source, to, shown)
+                                           : copy_special(from, source, to, shown);
+        if (!exists) {
+            first_names_.erase(source.st_ino);
+            return to.remove();
+        }
+        copy_metadata(source, attributes, to, shown);
+        bool const is_settled = S_ISREG(source.st_mode) && has_time_stamps_ && source.st_ctim.tv_sec + unsettled_seconds < began_ &&
+                                !busy_.contain(from.name, source.st_ino);
+        if (is_settled && to.examine(target)) settled_.push_back(fingerprint(relative, source, target));
+    }
+
+    // Returns false if this is the first name of the file.
+    bool link_to_earlier_name(struct stat const& source, LocalEntry const& to, std::string const& relative) {
+        auto const [first, is_first] = first_names_.try_emplace(source.st_ino, FirstName{source.st_dev, order_.name + relative});
+        if (is_first || first->second.device != source.st_dev) return false;
+        LocalEntry const earlier{order_.parent, first->second.path};
+        struct stat wanted {};
+        struct stat present {};
+        require_call(earlier.examine(wanted), "link the copy of", order_.shown + relative);
+        if (to.examine(present) && present.st_ino == wanted.st_ino) return true;
+        to.remove();
+        require_call(::linkat(earlier.directory, earlier.name.c_str(), to.directory, to.name.c_str(), 0) == 0, "link the copy of",
+                     order_.shown + relative);
+        return true;
+    }
+
+    // This function and the next two return false if the source has gone.
+    bool copy_directory(LocalEntry const& from, LocalEntry const& to, std::string const& relative, int depth) {
+        std::string const shown = order_.shown + relative;
+        UniqueFd const source = from.open(O_RDONLY | O_DIRECTORY);
+        require_call(source || entry_has_gone(), "open", shown);
+        if (!source) return false;
+        require_call(::mkdirat(to.directory, to.name.c_str(), 0700) == 0 || errno == EEXIST, "copy", shown);
+        UniqueFd const target = to.open(O_RDONLY | O_DIRECTORY);
+        require_call(static_cast<bool>(target), "copy", shown);
+        std::vector<std::string> const names = sorted_names(source.get(), shown);
+        for (std::string const& name : sorted_names(target.get(), shown))
+            if (!std::ranges::binary_search(names, name)) LocalEntry{target.get(), name}.remove();
+        for (std::string const& name : names)
+            copy({source.get(), name}, {target.get(), name}, fmt::format("{}/{}", relative, name), depth + 1);
+        return true;
+    }
+
+    static bool copy_special(LocalEntry const& from, struct stat const& source, LocalEntry const& to, std::string const& shown) {
+        if (!S_ISLNK(source.st_mode)) {
+            require_call(::mknodat(to.directory, to.name.c_str(), source.st_mode & S_IFMT, source.st_rdev) == 0, "copy", shown);
+            return true;
+        }
+        std::array<char, PATH_MAX + 1> text{};
+        bool const was_read = ::readlinkat(from.directory, from.name.c_str(), text.data(), PATH_MAX) > 0;
+        require_call(was_read || errno == EINVAL || entry_has_gone(), "read", shown);
+        if (was_read) require_call(::symlinkat(text.data(), to.directory, to.name.c_str()) == 0, "copy", shown);
+        return was_read;
+    }
+
+    bool copy_file(LocalEntry const& from, struct stat const& status, LocalEntry const& to, std::string const& shown) {
+        UniqueFd const source = from.open(O_RDONLY | O_NOATIME);
+        require_call(source || entry_has_gone(), "open", shown);
+        struct stat opened {};
+        if (!source || ::fstat(source.get(), &opened) != 0 || !S_ISREG(opened.st_mode) || opened.st_ino != status.st_ino) return false;
+        UniqueFd const target = to.open(O_RDWR | O_CREAT);
+        require_call(target && ::fstat(target.get(), &opened) == 0, "copy", shown);
+        if (opened.st_size != status.st_size) require_call(::ftruncate(target.get(), status.st_size) == 0, "copy", shown);
+        auto const next_data = [&status](UniqueFd const& file, off_t offset) {
+            off_t const found = ::lseek(file.get(), offset, SEEK_DATA);
+            return found >= 0 ? found : errno == ENXIO ? status.st_size : offset;
+        };
+        for (off_t offset = 0;; offset += static_cast<off_t>(local_chunk)) {
+            offset = std::min(next_data(source, offset), next_data(target, offset));
+            if (offset >= status.st_size) return true;
+            check_time();
+            auto const length = static_cast<std::size_t>(std::min(static_cast<off_t>(local_chunk), status.st_size - offset));
+            read_chunk(source.get(), offset, length, wanted_, shown);
+            read_chunk(target.get(), offset, length, present_, shown);
+            write_differences(target.get(), offset, shown);
+        }
+    }
+
+    // What lies behind the end of a file that has shrunk counts as zeros.
+    static void read_chunk(int file, off_t offset, std::size_t length, std::string& chunk, std::string const& shown) {
+        chunk.assign(length, '\0');
+        for (std::size_t done = 0; done < length;) {
+            ssize_t const count = ::pread(file, &chunk[done], length - done, offset + static_cast<off_t>(done));
+            require_call(count >= 0 || errno == EINTR, "read", shown);
+            if (count == 0) return;
+            done += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
+        }
+    }
+
+    // Equal blocks are not written, so holes stay holes, and the flush has little to do.
+    void write_differences(int target, off_t offset, std::string const& shown) {
+        constexpr auto block = static_cast<std::size_t>(local_block);
+        for (std::size_t begin = 0; begin < wanted_.size(); begin += block) {
+            std::size_t end = begin;
+            while (end < wanted_.size() && wanted_.compare(end, block, present_, end, block) != 0) end += block;
+            if (end == begin) continue;
+            std::string_view const run = std::string_view(wanted_).substr(begin, end - begin);
+            require_call(::lseek(target, offset + static_cast<off_t>(begin), SEEK_SET) >= 0 && os::write_all(target, run), "copy", shown);
+            summary_.written += static_cast<std::int64_t>(run.size());
+            begin = end;
+        }
+    }
+
+    struct FirstName {
+        dev_t device;
+        std::string path;  // From the target's parent.
+    };
+
+    LocalCopy const& order_;
+    std::string const known_name_;
+    std::time_t const began_ = std::time(nullptr);  // It is taken before the search for busy files.
+    BusyFiles const busy_;
+    std::string boot_;
+    bool has_time_stamps_ = false;
+    std::vector<std::uint64_t> known_, settled_;  // The fingerprints from the previous pass, and those for the next.
+    std::map<ino_t, FirstName> first_names_;      // Of the sources that have several names.
+    std::unordered_set<ino_t> linked_targets_;    // The copies with several names that this pass has kept.
+    std::string wanted_, present_;
+    TreeSummary summary_;
+};
+
+}  // namespace
+
+void require_call(bool succeeded, std::string_view verb, std::string const& path) {
+    if (!succeeded) throw std::runtime_error(fmt::format("cannot {} {}: {}", verb, path, errno_text()));
+}
+
+UniqueFd open_real_directory(std::string const& path, bool create) {
+    UniqueFd directory(::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    std::filesystem::path reached = "/";
+    for (auto const& part : std::filesystem::path(path).relative_path()) {
+        reached /= part;
+        // systemd refuses to start a unit with DynamicUser= if others can enter /var/lib/private.
+        if (create) ::mkdirat(directory.get(), part.c_str(), part == "private" ? 0700 : 0755);
+        LocalEntry const next{directory.get(), part};
+        if (struct stat status {}; next.examine(status) && S_ISLNK(status.st_mode))
+            throw std::runtime_error(reached.string() + " is a symbolic link. The path must be a real directory on both nodes");
+        directory = next.open(O_RDONLY | O_DIRECTORY);
+        require_call(static_cast<bool>(directory), "open", reached);
+    }
+    return directory;
+}
+
+bool is_mount_root(int directory, std::string const& name) {
+    struct statx entry {};
+    struct stat parent {};
+    if (::statx(directory, name.c_str(), AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_TYPE, &entry) != 0) return false;
+    if ((entry.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0) return (entry.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    return S_ISDIR(entry.stx_mode) && ::fstat(directory, &parent) == 0 &&
+           parent.st_dev != makedev(entry.stx_dev_major, entry.stx_dev_minor);
+}
+
+TreeSummary measure_local_tree(int directory, std::string const& shown) {
+    TreeSummary summary;
+    measure_entry({directory, "."}, shown, 0, summary);
+    return summary;
+}
+
+TreeSummary update_local_copy(LocalCopy const& order) {
+    return LocalCopier(order).run();
+}
+
+// In another mount namespace, the same path may be another file.
+std::string writer_below(std::string const& path) {
+    std::string writer;
+    guard::for_each_process([&](int pid) {
+        for_each_written_file(pid, [&](auto const& link, auto const& file) {
+            std::error_code error;
+            if (!writer.empty() || !file.string().starts_with(path + "/") || !std::filesystem::equivalent(link, file, error)) return;
+            std::getline(std::ifstream(fmt::format("/proc/{}/comm", pid)), writer);
+            writer += fmt::format(" ({})", pid);
+        });
+    });
+    return writer;
+}
+
+}  // namespace clusterd
