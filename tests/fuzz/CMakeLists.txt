@@ -16,6 +16,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/procedures/join_cipher clusterd/programs/clusterctl/procedures/messages
       clusterd/programs/clusterctl/databases/database_type
+      clusterd/platform/os/child_process clusterd/platform/os/run_child
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
@@ -29,10 +30,12 @@ if(CLUSTERD_CORE_ONLY)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   file(GLOB file_copying CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/adapters/files/*/*.cpp)
   list(FILTER file_copying EXCLUDE REGEX "/files/running/")
-  list(APPEND sources ${file_copying})
+  file(GLOB moments CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/adapters/copies/model/*.cpp
+       ${PROJECT_SOURCE_DIR}/clusterd/adapters/copies/receiving/*.cpp)
+  list(APPEND sources ${file_copying} ${moments})
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
-  target_link_libraries(parsers PUBLIC operations PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
+  target_link_libraries(parsers PUBLIC operations PkgConfig::MOUNT PkgConfig::NLROUTE PkgConfig::XXHASH resolv)
 else()
   add_library(parsers INTERFACE)
   target_link_libraries(parsers INTERFACE connections agenthost files machine)

@@ -49,6 +49,16 @@ void TreeIndex::refresh(std::string const& path, Depth depth) {
     if (is_root && !paths_.contains(path)) throw Failure(shown(path) + " is missing");
 }
 
+void TreeIndex::refresh_directory_times() {
+    while (!touched_directories_.empty()) {
+        std::string const path = touched_directories_.extract(touched_directories_.begin()).value();
+        auto const directory = paths_.find(path);
+        if (directory == paths_.end()) continue;
+        directory->second->item_digest = 0;
+        refresh(path, Depth::path);
+    }
+}
+
 void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
     outputs_.proceed();
     std::string const name = files::name_of(path);
@@ -76,6 +86,7 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
     if (std::exchange(object->item_digest, digest) != digest || has_changed) {
         if (item.has_content()) set.file = number_of(object);
         outputs_.record(set);
+        if (is_new_here || (!item.has_content() && !item.entry.is_directory())) touched_directories_.insert(files::parent_of(path));
     }
     if (is_new_here) {
         forget(path);
@@ -177,6 +188,7 @@ std::string const* TreeIndex::path_of(ino_t inode) {
 void TreeIndex::remove(std::string const& path) {
     if (!paths_.contains(path)) return;
     outputs_.record({.kind = RecordKind::remove, .path = path});
+    touched_directories_.insert(files::parent_of(path));
     forget(path);
 }
 

@@ -28,6 +28,8 @@ public:
     TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs);
 
     void refresh(std::string const& path, Depth depth);
+    // Call it after a series of refreshes. Their records change the times of the standby's directories, which this corrects.
+    void refresh_directory_times();
     // The files that had a lease of another process, and could not be read.
     std::set<std::string> take_unread() { return std::exchange(unread_, {}); }
     bool has_unread() const { return !unread_.empty(); }
@@ -80,7 +82,7 @@ private:
     std::vector<ObjectPtr> numbered_;
     std::map<ObjectPtr, std::string> former_paths_;  // Of the files that have lost a name in this moment, and may get another.
     std::unordered_map<std::uint64_t, ObjectPtr> received_;
-    std::set<std::string> unread_;
+    std::set<std::string> unread_, touched_directories_;
     std::uint64_t blocks_ = 0;  // Of all files, including those that were removed in this moment.
 };
 

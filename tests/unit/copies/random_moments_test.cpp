@@ -1,0 +1,106 @@
+// Random changes, also in the middle of a round, with lost connections and a receiver that is killed at a random step.
+// CLUSTERD_MOMENT_SEEDS sets the number of histories.
+#include "tests/unit/copies/moment_pair.hpp"
+
+#include <gtest/gtest.h>
+
+#include <fcntl.h>
+#include <random>
+
+namespace clusterd::copying::test {
+namespace {
+
+struct Killed {};
+
+class RandomHistory : MomentPair {
+public:
+    explicit RandomHistory(unsigned seed) : random_(seed) {}
+
+    void play() {
+        ASSERT_TRUE(send());
+        for (int round = 0; round < 12 && !testing::Test::HasFailure(); ++round) {
+            Picture const before = picture_of(copy);
+            for (unsigned count = below(25); count > 0; --count) change();
+            if (!send_with_faults()) {
+                settle_moment(standby, "group");
+                ASSERT_EQ(picture_of(copy), has_committed_ ? picture_of(owned) : before);
+                connect();
+            } else {
+                ASSERT_EQ(picture_of(copy), picture_of(owned));
+            }
+        }
+    }
+
+private:
+    unsigned below(unsigned limit) { return static_cast<unsigned>(random_() % limit); }
+
+    fs::path any_path() {
+        fs::path path = owned;
+        for (unsigned depth = 1 + below(3); depth > 0 && fs::is_directory(fs::symlink_status(path)); --depth)
+            path /= std::array{"a", "a-", "b", "c\n"}[below(4)];
+        return path;
+    }
+
+    void write_to(fs::path const& path) {
+        UniqueFd const file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0644));
+        std::string const bytes(below(9000), static_cast<char>(below(3) * 50));
+        if (::pwrite(file.get(), bytes.data(), bytes.size(), below(4) == 0 ? below(300'000) : below(9000)) < 0) return;
+        if (below(3) == 0) std::ignore = ::ftruncate(file.get(), below(20'000));
+    }
+
+    void change() {
+        fs::path const path = any_path(), other = any_path();
+        std::error_code refused;
+        unsigned const kind = below(14);
+        if (kind < 4) write_to(path);
+        if (kind == 4 || kind == 5) fs::create_directory(path, refused);
+        if (kind == 6 || kind == 7) fs::rename(path, other, refused);
+        if (kind == 8) ::renameat2(AT_FDCWD, path.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE);
+        if (kind == 9 && fs::is_regular_file(fs::symlink_status(path))) fs::create_hard_link(path, other, refused);
+        if (kind == 10) fs::remove_all(path);
+        if (kind == 11) std::ignore = below(2) == 0 ? ::symlink(below(2) == 0 ? "nowhere" : "gone", path.c_str()) : ::mkfifo(path.c_str(), 0640);
+        if (kind == 12) ::chmod(path.c_str(), 0700 | below(64));
+        if (kind == 13) ::lsetxattr(path.c_str(), "user.note", "note", 1 + below(4), 0);
+    }
+
+    bool send_with_faults() {
+        unsigned changes = below(2) * below(8), steps = below(3) == 0 ? 1 + below(30) : 0;
+        bool const loses_connection = below(8) == 0;
+        has_committed_ = false;
+        while_reading = [&] {
+            if (changes == 0 || below(3) != 0) return;
+            --changes;
+            change();
+        };
+        before_call = [&](char letter) {
+            if (letter == CommitCall::letter && loses_connection) throw Killed();
+        };
+        before_step = [&] {
+            has_committed_ = true;
+            if (steps > 0 && --steps == 0) throw Killed();
+        };
+        bool survived = true;
+        try {
+            while (!send()) changes = 0;
+        } catch (Killed const&) {
+            survived = false;
+        }
+        while_reading = before_step = [] {};
+        before_call = [](char) {};
+        return survived;
+    }
+
+    std::mt19937 random_;
+    bool has_committed_ = false;
+};
+
+TEST(RandomMoments, TheStandbyAlwaysHasAWholeMoment) {
+    char const* const wanted = std::getenv("CLUSTERD_MOMENT_SEEDS");
+    for (unsigned seed = 0; seed < (wanted != nullptr ? std::stoul(wanted) : 5) && !HasFailure(); ++seed) {
+        SCOPED_TRACE(seed);
+        RandomHistory(seed).play();
+    }
+}
+
+}  // namespace
+}  // namespace clusterd::copying::test
