@@ -11,7 +11,7 @@ BOOST_DESCRIBE_ENUM(CopyPart, none, sender, receiver)
 BOOST_DESCRIBE_STRUCT(CopySituation, (), (group, serial, session, part, peer_is_outdated, in_use))
 BOOST_DESCRIBE_ENUM(CopyNews, prepared, unusable, sent, nothing_to_send, received, failed, delayed, preserved, emptied, kept_folders)
 BOOST_DESCRIBE_STRUCT(CopyNote, (), (news, group, resource, serial, is_closed, at_ns, wall_ms, count, text))
-BOOST_DESCRIBE_STRUCT(LeaseRequest, (), (resource, remaining_ms))
+BOOST_DESCRIBE_STRUCT(LeaseRequest, (), (resource, remaining_ms, patience_ms))
 BOOST_DESCRIBE_STRUCT(LeaseAnswer, (), (error, lease_ms))
 
 template <class Message>

@@ -47,7 +47,7 @@ struct CopySituation {
 };
 
 enum class CopyNews : std::uint8_t {
-    prepared,         // The resource may be mounted. `is_closed`: it was handed over. `wall_ms`: its moment, if it was received.
+    prepared,         // The resource may be mounted. `is_closed`: it was handed over. `wall_ms`: its moment, unless it was written here.
     unusable,         // It cannot be prepared, for the reason in `text`.
     sent,             // The peer has stored a moment that was taken at `at_ns`.
     nothing_to_send,  // This node has no changes that the peer could need.
@@ -72,6 +72,7 @@ struct CopyNote {
 struct LeaseRequest {
     std::string resource = {};
     std::int64_t remaining_ms = 0;  // Of the lease that the driver has.
+    std::int64_t patience_ms = 0;   // The driver waits so long for the answer.
 };
 
 struct LeaseAnswer {

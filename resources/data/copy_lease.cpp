@@ -19,7 +19,8 @@ using std::chrono::seconds;
 // A new agent host finds the directory mounted, and the daemon may be restarting too.
 constexpr Duration lease_after_probe = seconds(5);
 
-Result<copying::LeaseAnswer> ask_copies_once(char const* verb, copying::LeaseRequest const& request, Instant deadline) {
+Result<copying::LeaseAnswer> ask_copies_once(char const* verb, copying::LeaseRequest request, Instant deadline) {
+    request.patience_ms = to_ms(deadline - boot_now());
     char const* const run = std::getenv("CLUSTERD_RUN_DIR");
     SocketClient daemon(fmt::format("{}/clusterd.sock", run != nullptr ? run : "/run/clusterd"));
     auto const left = [deadline] { return std::max<Duration>(deadline - boot_now(), std::chrono::milliseconds(1)); };

@@ -131,7 +131,7 @@ void GroupKeeper::prepare(CopiedDirectory const& directory) {
               .resource = directory.resource,
               .serial = situation_.serial,
               .is_closed = state.origin == CopyOrigin::handed_over,
-              .wall_ms = state.origin == CopyOrigin::received ? state.moment_wall_ms : 0});
+              .wall_ms = state.moment_wall_ms});
     } catch (Failure const& failure) {
         tell({.news = CopyNews::unusable, .resource = directory.resource, .serial = situation_.serial, .text = failure.what()});
     }
@@ -234,7 +234,7 @@ void GroupKeeper::send_round(std::int64_t serial) {
               .serial = serial,
               .is_closed = is_closed,
               .at_ns = round.moment->ns});
-        if (is_closed && homes_.state_of(home).origin != CopyOrigin::handed_over) homes_.set_state(home, {CopyOrigin::handed_over});
+        if (is_closed && homes_.state_of(home).origin != CopyOrigin::handed_over) homes_.set_state(home, {CopyOrigin::handed_over, wall_clock_ms()});
     }
 }
 

@@ -43,6 +43,20 @@ TEST_F(Moments, TrafficFollowsTheChange) {
     EXPECT_EQ(picture_of(copy), picture_of(owned));
 }
 
+TEST_F(Moments, AWriteThroughALinkThatIsGoneIsFound) {
+    put("kept", "old");
+    fs::create_hard_link(owned / "kept", owned / "gone");
+    expect_equal_after_a_moment();
+    put("gone", "new");
+    fs::remove(owned / "gone");
+    expect_equal_after_a_moment();
+    fs::create_hard_link(owned / "kept", owned / "brief");
+    put("brief", "end");
+    fs::remove(owned / "brief");
+    ASSERT_TRUE(send({"app"}));
+    EXPECT_EQ(content_of(copy / "kept"), "end");
+}
+
 TEST_F(Moments, HolesStayHoles) {
     put("sparse", "head");
     std::fstream(owned / "sparse").seekp(32 * mebibyte).put('t');

@@ -33,7 +33,7 @@ struct CopiedDirectoryUse : testing::Test {
         note(CopyNews::prepared, was_handed_over);
     }
     void stop() {
-        use.finish(facts, ++serial, true, reply());
+        use.finish(facts, ++serial, {.remaining_ms = 1, .patience_ms = 10'000}, reply());
         use.advance(facts);
     }
 
@@ -79,6 +79,15 @@ TEST_F(CopiedDirectoryUse, AFailedLastCopyEndsOnlyWithAMark) {
     EXPECT_FALSE(answer);
     commit_mark();
     EXPECT_TRUE(answer);
+}
+
+TEST_F(CopiedDirectoryUse, ASlowLastCopyLeavesTimeForTheMark) {
+    start(true);
+    stop();
+    pass(seconds(4));
+    EXPECT_EQ(marks, 0);
+    pass(seconds(1));
+    EXPECT_EQ(marks, 1);
 }
 
 TEST_F(CopiedDirectoryUse, AMarkThatIsBeingWithdrawnDoesNotEndAStop) {

@@ -45,8 +45,8 @@ void BlockReader::compare(int fd, std::uint64_t size, BlockDigests& digests, std
         if (count < 0) files::fail_to("read", shown);
         // A file that has shrunk meanwhile is read again later.
         std::fill(buffer_.data() + count, buffer_.data() + (length + block_size - 1) / block_size * block_size, '\0');
-        if (offset > most_copied_bytes && buffer_.find_first_not_of('\0') < length)
-            throw Failure(fmt::format("{} is larger than {} GiB; put it on a mirror", shown, most_copied_bytes >> 30U));
+        if (offset > 3 * most_copied_bytes && buffer_.find_first_not_of('\0') < length)
+            throw Failure(fmt::format("{} is far larger than {} GiB; put it on a mirror", shown, most_copied_bytes >> 30U));
         compare_piece(offset, length, digests, changed);
     }
     while (!digests.empty() && digests.back() == 0) digests.pop_back();

@@ -15,7 +15,7 @@ enum class CopyOrigin : std::uint8_t {
 
 struct HomeState {
     CopyOrigin origin = CopyOrigin::written;
-    std::int64_t moment_wall_ms = 0;  // Of received files, on this node's clock.
+    std::int64_t moment_wall_ms = 0;  // On this node's clock. It is 0 for written files.
 };
 BOOST_DESCRIBE_STRUCT(HomeState, (), (origin, moment_wall_ms))
 

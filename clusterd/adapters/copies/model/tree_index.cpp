@@ -49,7 +49,11 @@ void TreeIndex::refresh(std::string const& path, Depth depth) {
     if (is_root && !paths_.contains(path)) throw Failure(shown(path) + " is missing");
 }
 
-void TreeIndex::refresh_directory_times() {
+void TreeIndex::refresh_side_effects() {
+    std::set<std::string> other_names;
+    for (auto const& [object, former_path] : former_paths_)
+        if (object->names > 0) other_names.insert(*find_path(*object));
+    for (std::string const& path : other_names) refresh(path, Depth::stamps);
     while (!touched_directories_.empty()) {
         std::string const path = touched_directories_.extract(touched_directories_.begin()).value();
         auto const directory = paths_.find(path);
@@ -91,6 +95,7 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
     if (is_new_here) {
         forget(path);
         object->path = &paths_.emplace(path, object).first->first;
+        ++object->names;
         check_limits();
     }
     if (item.entry.is_directory() && (is_new_here || depth == Depth::tree)) visit_directory(fd.get(), path);
@@ -182,7 +187,7 @@ std::string const* TreeIndex::find_path(Object& object) const {
 std::string const* TreeIndex::path_of(ino_t inode) {
     auto const found = inodes_.find(inode);
     ObjectPtr const object = found == inodes_.end() ? nullptr : found->second.lock();
-    return object ? find_path(*object) : nullptr;
+    return object && object->names > 0 ? find_path(*object) : nullptr;
 }
 
 void TreeIndex::remove(std::string const& path) {
@@ -202,24 +207,25 @@ TreeIndex::Paths::iterator TreeIndex::forget(Paths::iterator entry) {
     ObjectPtr const& object = entry->second;
     if (object->has_content) former_paths_.emplace(object, entry->first);
     if (object->path == &entry->first) object->path = nullptr;
+    --object->names;
     return paths_.erase(entry);
 }
 
 void TreeIndex::end_moment() {
     for (ObjectPtr const& object : std::exchange(numbered_, {})) object->number = 0;
     for (auto const& [object, path] : std::exchange(former_paths_, {})) {
-        if (object.use_count() > 1) continue;
+        if (object->names > 0) continue;
         blocks_ -= object->blocks.size();
         inodes_.erase(object->inode);
     }
     metadata_ = {};
 }
 
-// Files that are replaced within one moment count twice, so the limits have a margin.
+// Data that grows beyond the limits is still copied, until its index would take too much memory.
 void TreeIndex::check_limits() const {
-    if (paths_.size() > 2 * most_copied_entries)
+    if (paths_.size() > 4 * most_copied_entries)
         throw Failure(fmt::format("there are far more than {} files; put the data on a mirror", most_copied_entries));
-    if (blocks_ * block_size > 2 * most_copied_bytes)
+    if (blocks_ * block_size > 4 * most_copied_bytes)
         throw Failure(fmt::format("the files have far more than {} GiB; put the data on a mirror", most_copied_bytes >> 30U));
 }
 
@@ -258,6 +264,7 @@ void TreeIndex::receive(std::vector<Listed> const& entries) {
         auto const [entry, is_new] = paths_.emplace(listed.path, object);
         if (!is_new) throw Failure("the other node has listed a file twice");
         object->path = &entry->first;
+        ++object->names;
         check_limits();
     }
 }

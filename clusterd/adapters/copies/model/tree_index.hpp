@@ -28,8 +28,9 @@ public:
     TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs);
 
     void refresh(std::string const& path, Depth depth);
-    // Call it after a series of refreshes. Their records change the times of the standby's directories, which this corrects.
-    void refresh_directory_times();
+    // Call it after a series of refreshes. It examines the files that may have been written through a name that is gone, and
+    // the directories whose times the records change on the standby.
+    void refresh_side_effects();
     // The files that had a lease of another process, and could not be read.
     std::set<std::string> take_unread() { return std::exchange(unread_, {}); }
     bool has_unread() const { return !unread_.empty(); }
@@ -49,6 +50,7 @@ private:
     struct Object {
         files::EntryKind kind = {};
         bool has_content = false;
+        std::uint32_t names = 0;
         std::uint32_t number = 0;  // In the current moment, or 0.
         ino_t inode = 0;           // It is 0 until the standby's file has been matched with one of this node.
         std::int64_t changed_ns = 0;  // The ctime, or 0 if a later change could have the same one.

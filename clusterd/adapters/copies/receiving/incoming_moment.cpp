@@ -62,7 +62,7 @@ void IncomingMoment::add_file(Record const& record) {
 
 void IncomingMoment::add_content(Record const& record) {
     constexpr std::uint64_t largest_size = std::uint64_t{1} << 44U;
-    if (record.file == 0 || record.file > is_new_.size() || record.size >= largest_size || record.offset > 2 * most_copied_bytes ||
+    if (record.file == 0 || record.file > is_new_.size() || record.size >= largest_size || record.offset > 4 * most_copied_bytes ||
         (record.kind == RecordKind::zero && record.size > longest_record))
         throw Failure("a record of a copy names no file, or is out of range");
     if (is_new_[record.file - 1]) {

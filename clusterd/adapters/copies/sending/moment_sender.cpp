@@ -115,7 +115,7 @@ bool MomentSender::pass(OpenWriters const& writers, bool examines_all) {
         for (ino_t const inode : *inodes)
             if (std::string const* const path = index_.path_of(inode); path != nullptr && !changes.paths.contains(*path))
                 index_.refresh(std::string(*path), depth);
-    index_.refresh_directory_times();
+    index_.refresh_side_effects();
     return outbox_.records_so_far() == before && !index_.has_unread();
 }
 

@@ -81,7 +81,7 @@ public:
         if (request.verb == "begin")
             directory.use.begin(renew_situation(directory), respond);
         else if (request.verb == "finish")
-            directory.use.finish(facts_of(directory), renew_situation(directory), asked->remaining_ms > 0, respond);
+            directory.use.finish(facts_of(directory), renew_situation(directory), *asked, respond);
         else if (request.verb == "renew")
             respond(directory.use.renew(facts_of(directory), std::chrono::milliseconds(asked->remaining_ms)));
         else

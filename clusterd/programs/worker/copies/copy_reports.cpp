@@ -49,13 +49,13 @@ std::optional<effect::RecordEvent> CopyReports::take(Now now, CopyNote const& no
 // After a reboot, only the stored time of the last change is known.
 std::optional<effect::RecordEvent> CopyReports::started(Now now, CopyNote const& prepared) {
     std::optional<CopyNote> const last = std::exchange(received_, {});
-    if (prepared.wall_ms == 0) return std::nullopt;
-    if (last) {
+    if (prepared.wall_ms == 0 || (prepared.is_closed && !peer_lost_)) return std::nullopt;
+    if (last && !prepared.is_closed) {
         Duration const missing = std::max(peer_lost_.value_or(now.mono) - Instant{last->at_ns}, Duration{});
         missing_ = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing", names_.node,
                                names_.path, std::chrono::ceil<std::chrono::seconds>(missing).count(), names_.peer);
     } else {
-        missing_ = fmt::format("{} has taken over {} from its copy of {}, and later writes on {} are missing", names_.node, names_.path,
+        missing_ = fmt::format("{} has taken over {} from its copy of {}, and lacks anything that {} has written since", names_.node, names_.path,
                                rfc3339(prepared.wall_ms), names_.peer);
     }
     missing_until_ = now.mono + loss_shown_for;

@@ -35,16 +35,18 @@ LeaseAnswer DirectoryUse::renew(CopyFacts const& facts, Duration remaining) {
     return {.lease_ms = std::max<std::int64_t>(0, to_ms(bound_.lease_end(facts.now, mark_in(facts)) - facts.now))};
 }
 
-void DirectoryUse::finish(CopyFacts const& facts, std::int64_t serial, bool had_lease, Reply reply) {
+void DirectoryUse::finish(CopyFacts const& facts, std::int64_t serial, LeaseRequest const& request, Reply reply) {
     // The probe after a boot must not wait until both nodes have read all files.
-    if (phase_ == Phase::idle && !had_lease && !facts.is_leaving) return reply({});
+    if (phase_ == Phase::idle && request.remaining_ms <= 0 && !facts.is_leaving) return reply({});
     answer({.error = "the request was overtaken by a stop"});
     reply_ = std::move(reply);
+    // A stop that fails would end in a failover, so the mark must still fit into the driver's time.
+    Instant const until = facts.now + std::min<Duration>(last_copy_patience, std::chrono::milliseconds(request.patience_ms / 2));
+    last_copy_until_ = phase_ == Phase::finishing ? std::min(last_copy_until_, until) : until;
     if (phase_ == Phase::finishing) return;
     phase_ = Phase::finishing;
     serial_ = serial;
     mark_requested_ = long_ago;
-    last_copy_until_ = facts.now + last_copy_patience;
 }
 
 void DirectoryUse::take(CopyFacts const& facts, CopyNote const& note) {

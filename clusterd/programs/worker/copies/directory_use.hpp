@@ -34,7 +34,7 @@ public:
     // The driver's requests. `serial` is that of the next situation.
     void begin(std::int64_t serial, Reply reply);
     LeaseAnswer renew(CopyFacts const& facts, Duration remaining);
-    void finish(CopyFacts const& facts, std::int64_t serial, bool had_lease, Reply reply);
+    void finish(CopyFacts const& facts, std::int64_t serial, LeaseRequest const& request, Reply reply);
 
     void take(CopyFacts const& facts, CopyNote const& note);
     // Call it after each of the above, and whenever the facts have changed. It returns the time of the next call.
