@@ -91,6 +91,8 @@ struct HealthSeen {
 struct Pong {
     std::uint64_t id = 0;
 };
+// A host that knows <data> sends a Pong with this id just before its Welcome, where an older worker ignores it.
+inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

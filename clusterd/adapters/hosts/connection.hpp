@@ -92,6 +92,7 @@ private:
 
     int fd_ = -1;
     bool opening_ = false, pausing_ = false, welcomed_ = false, overflow_ = false, retiring_ = false;
+    bool knows_fourth_format_ = false;
     Loop::HandlePtr readable_, writable_, timer_, retry_;
     Instant armed_ = forever;
     std::thread call_;

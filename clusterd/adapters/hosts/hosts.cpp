@@ -288,7 +288,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void received(Connection& c, host::Message& message) {
-        if (std::holds_alternative<host::Welcome>(message) && old_host) return old_host();
+        if (auto const* welcome = std::get_if<host::Welcome>(&message); welcome && old_host) return old_host(!welcome->current);
         if (auto* done = std::get_if<host::ActionDone>(&message))
             action_done(c, *done);
         else if (auto* busy = std::get_if<host::Busy>(&message))
@@ -369,7 +369,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::map<std::string, Hanging> hanging;
     std::function<void(std::string const&, Inspection)> looked;
     std::function<void(std::string const&, std::string const&)> stray;
-    std::function<void()> old_host;
+    std::function<void(bool)> old_host;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
     std::function<void(host::Alerted const&)> alerted;
 
@@ -596,7 +596,7 @@ void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->find_and_catch_up(resource);
     if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
 }
-void Hosts::on_old_host(std::function<void()> found) {
+void Hosts::on_old_host(std::function<void(bool)> found) {
     impl_->old_host = std::move(found);
 }
 void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {

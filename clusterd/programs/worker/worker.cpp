@@ -174,6 +174,8 @@ void Worker::on_peer_connected() {
 void Worker::route_peer_messages() {
     using Line = PeerLine const&;
     peer_.on(PeerMessage::has_old_agent_hosts, [this](Line) { versions_.found_old_agent_hosts(other(self_)); });
+    peer_.on(PeerMessage::has_third_format_hosts, [this](Line) { versions_.found_third_format_hosts(other(self_)); });
+    peer_.on(PeerMessage::reads_fourth_format, [this](Line) { versions_.peer_reads_fourth_format(); });
     peer_.on(PeerMessage::reads_second_format, [this](Line) { versions_.peer_reads_second_format(); });
     peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });
@@ -281,7 +283,9 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
-    hosts_->on_old_host([this] { versions_.found_old_agent_hosts(self_); });
+    hosts_->on_old_host([this](bool of_first_release) {
+        of_first_release ? versions_.found_old_agent_hosts(self_) : versions_.found_third_format_hosts(self_);
+    });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
     hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
 }

@@ -326,6 +326,9 @@ TEST_F(Host, ANewWorkerIsToldWhereAllStandsAndNothingOfBefore) {
     act(3, ActionKind::stop, "two");  // waits: nobody will want it
     say(host::Hello{77});
     auto m = hear();
+    ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
+    EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_fourth_format);
+    m = hear();
     ASSERT_TRUE(m && std::holds_alternative<host::Welcome>(*m));
     EXPECT_EQ(std::get<host::Welcome>(*m).session, 77u);
     auto const state = next<host::Changed>();

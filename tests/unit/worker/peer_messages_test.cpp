@@ -24,6 +24,8 @@ TEST(PeerMessages, EveryTypeKeepsItsBytes) {
     };
     std::vector<Case> const cases{
         {PeerMessage::has_old_agent_hosts, "", "has old agent hosts"},
+        {PeerMessage::has_third_format_hosts, "", "has agent hosts of format 3"},
+        {PeerMessage::reads_fourth_format, "", "reads configuration format 4"},
         {PeerMessage::reads_second_format, "", "reads configuration format 2"},
         {PeerMessage::lets_go, "", "lets go"},
         {PeerMessage::do_you_store, "", "do you store"},
@@ -84,7 +86,32 @@ TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     EXPECT_THAT(sent, testing::IsEmpty());
     up = true;
     versions.peer_connected();
-    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "lets go"));
+    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2",
+                                           "reads configuration format 4", "lets go"));
+}
+
+TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {
+    Spec plain;
+    plain.groups.emplace_back().resources.resize(2);
+    plain.groups[0].resources[0].traits.replicated = true;
+    Spec with_data = plain;
+    with_data.groups[0].resources[1].type = "data";
+    Spec with_mirror = plain;
+    with_mirror.groups[0].resources[1].traits.mirrored = true;
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        MixedVersions versions(NodeIndex::a, peer);
+        versions.peer_has_duties();
+        EXPECT_TRUE(versions.check_runnable(plain));
+        EXPECT_FALSE(versions.check_runnable(with_data));
+        EXPECT_FALSE(versions.check_runnable(with_mirror));
+        versions.peer_reads_fourth_format();
+        versions.peer_has_duties();
+        EXPECT_TRUE(versions.check_runnable(with_data));
+        versions.found_third_format_hosts(node);
+        EXPECT_FALSE(versions.check_runnable(with_data));
+        EXPECT_TRUE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
+    }
+    EXPECT_THAT(sent, testing::ElementsAre("has agent hosts of format 3"));
 }
 
 TEST_F(PeerChannel, ThePeersOldAgentHostsAreForgottenWhenItReconnects) {

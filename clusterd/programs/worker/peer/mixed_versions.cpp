@@ -6,6 +6,7 @@
 #include "clusterd/core/model/transition.hpp"
 #include "config/first_format.hpp"
 #include "config/second_format.hpp"
+#include "config/third_format.hpp"
 
 #include <fmt/format.h>
 
@@ -13,32 +14,58 @@
 #include <utility>
 
 namespace clusterd {
+namespace {
+
+Error peer_cannot_read(NodeSpec const& peer, std::string const& addition) {
+    return Error{fmt::format("{0} runs an older clusterd, which cannot read {1}. Upgrade {0} first", peer.name, addition)};
+}
+
+Error drivers_cannot_read(NodeSpec const& node, std::string const& addition) {
+    return Error{
+        fmt::format("{0} still uses the resource drivers of the previous version, which may not understand {1}. "
+                    "First run 'systemctl restart clusterd' on {0}",
+                    node.name, addition)};
+}
+
+}  // namespace
 
 void MixedVersions::peer_connected() {
     peer_format_ = Format::first;
     hosts_[at(other(self_))] = AgentHosts::current;
     if (hosts_[at(self_)] == AgentHosts::old) peer_.send(PeerMessage::has_old_agent_hosts);
+    if (hosts_[at(self_)] == AgentHosts::third_format) peer_.send(PeerMessage::has_third_format_hosts);
     peer_.send(PeerMessage::reads_second_format);
+    peer_.send(PeerMessage::reads_fourth_format);
     peer_.send(PeerMessage::lets_go);
 }
 
 void MixedVersions::found_old_agent_hosts(NodeIndex node) {
-    bool const is_news = std::exchange(hosts_[at(node)], AgentHosts::old) == AgentHosts::current;
+    bool const is_news = std::exchange(hosts_[at(node)], AgentHosts::old) != AgentHosts::old;
     if (is_news && node == self_) peer_.send(PeerMessage::has_old_agent_hosts);
 }
 
+void MixedVersions::found_third_format_hosts(NodeIndex node) {
+    if (hosts_[at(node)] != AgentHosts::current) return;
+    hosts_[at(node)] = AgentHosts::third_format;
+    if (node == self_) peer_.send(PeerMessage::has_third_format_hosts);
+}
+
+Result<Done> MixedVersions::check_runnable(Spec const& next) const {
+    auto const addition = addition_to_third_format(next);
+    if (!addition) return Done{};
+    if (peer_.connected() && peer_format_ != Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);
+    for (std::size_t node = 0; node < hosts_.size(); ++node)
+        if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(next.nodes[node], *addition);
+    return Done{};
+}
+
 Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& xml) const {
-    if (peer_.connected() && peer_format_ != Format::third)
+    if (peer_.connected() && peer_format_ < Format::third)
         if (auto const addition = peer_format_ == Format::first ? addition_to_first_format(xml) : addition_to_second_format(xml))
-            return Error{fmt::format("{0} runs an older clusterd, which cannot read {1}. Upgrade {0} first",
-                                     spec.nodes[at(other(self_))].name, *addition)};
+            return peer_cannot_read(spec.nodes[at(other(self_))], *addition);
     for (std::size_t node = 0; node < hosts_.size(); ++node) {
-        if (hosts_[node] == AgentHosts::current) continue;
-        if (auto const addition = addition_to_first_format(xml))
-            return Error{
-                fmt::format("{0} still uses the resource drivers of the previous version, which may not understand {1}. "
-                            "First run 'systemctl restart clusterd' on {0}",
-                            spec.nodes[node].name, *addition)};
+        if (hosts_[node] != AgentHosts::old) continue;
+        if (auto const addition = addition_to_first_format(xml)) return drivers_cannot_read(spec.nodes[node], *addition);
     }
     return Done{};
 }
@@ -68,7 +95,7 @@ void MixedVersions::add_warnings(Status& status) const {
         return !entry.second.by_agent && state.role != CopyRole::unknown && !state.takes_orders;
     });
     for (std::size_t node = 0; node < hosts_.size(); ++node) {
-        if (hosts_[node] == AgentHosts::current && !(node == at(self_) && has_old_drivers)) continue;
+        if (hosts_[node] != AgentHosts::old && !(node == at(self_) && has_old_drivers)) continue;
         std::string const& name = status.nodes[node].name;
         status.warn(Cause::restart_needed,
                     name + " was upgraded in place, and still uses the resource drivers of the previous version.",

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 
@@ -17,19 +18,22 @@ public:
     // Forgets what the peer reported in its last session, and sends this node's capabilities.
     void peer_connected();
     void peer_reads_second_format() { peer_format_ = Format::second; }
-    void peer_has_duties() { peer_format_ = Format::third; }  // They came with the third format.
+    void peer_has_duties() { peer_format_ = std::max(peer_format_, Format::third); }  // They came with the third format.
+    void peer_reads_fourth_format() { peer_format_ = Format::fourth; }
     // Agent hosts survive an upgrade in place, so they can be older than the worker.
     void found_old_agent_hosts(NodeIndex node);
+    void found_third_format_hosts(NodeIndex node);
 
     // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
     Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
+    Result<Done> check_runnable(Spec const& next) const;
     // An older leader would refuse such a change without saying that an upgrade helps.
     Result<Done> check_live_change(Spec const& active, Spec const& next, bool on_trial) const;
     void add_warnings(Status& status) const;
 
 private:
-    enum class Format { first, second, third };  // See config/first_format.hpp and second_format.hpp.
-    enum class AgentHosts { current, old };
+    enum class Format { first, second, third, fourth };  // See config/first_format.hpp and its successors.
+    enum class AgentHosts { current, third_format, old };
 
     NodeIndex self_;
     PeerMessages const& peer_;
