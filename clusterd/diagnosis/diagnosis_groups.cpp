@@ -197,8 +197,61 @@ private:
     GroupStatus const& group_;
 };
 
+GroupStatus const* group_of_copied(Status const& status, std::string const& resource) {
+    for (GroupStatus const& group : status.groups)
+        for (DataStatus const& data : group.data)
+            if (data.resource == resource && data.storage == "copy") return &group;
+    return nullptr;
+}
+
+void report_outdated_copy(Findings& found, GroupStatus const& group, std::string const& resource, OldCopy const& old) {
+    std::string const& node = found.status.nodes[at(old.node)].name;
+    NodeStatus const& newer = found.status.nodes[at(other(old.node))];
+    auto const is_gone = [](NodeStatus const& each) { return each.state == NodeState::down || each.state == NodeState::unknown; };
+    std::string next = "This warning ends when the copy has caught up.";
+    if (is_gone(found.status.nodes[at(old.node)])) next = fmt::format("Bring {} back, so that its copy can catch up.", node);
+    if (is_gone(newer))
+        next = fmt::format("Start {} again. If that node's data is permanently lost: clusterctl copy accept-loss {}", newer.name,
+                           resource);
+    Finding& finding = found.add(Cause::outdated_replica,
+                                 fmt::format("The copy of {} on {} has been outdated since {}. The later writes of {} are missing, "
+                                             "so group {} cannot run on {}.",
+                                             resource, node, found.time(old.since_wall_ms), newer.name, group.name, node),
+                                 std::move(next));
+    finding.summary = fmt::format("the copy of {} on {} is outdated", resource, node);
+    finding.node = node;
+    finding.group = group.name;
+    finding.resource = resource;
+    if (is_gone(newer)) finding.severity = Severity::error;
+}
+
+// A mark outlives its resource, because the resource may return.
+void report_unused_mark(Findings& found, std::string const& name, OldCopy const& old) {
+    std::string const& node = found.status.nodes[at(old.node)].name;
+    Finding& finding = found.add(
+        Cause::outdated_replica,
+        fmt::format("{} is no longer in the configuration, but its copy on {} is still marked as outdated.", name, node),
+        "If it will not return, remove the mark: clusterctl copy accept-loss " + name);
+    finding.summary = "a removed resource has an outdated copy";
+    finding.severity = Severity::info;
+}
+
+bool may_have_mirrors(Status const& status) {
+    return status.groups.empty() || std::ranges::any_of(status.groups, [](GroupStatus const& group) {
+               return std::ranges::count(group.resources, "mirror", &ResourceStatus::type) > 0;
+           });
+}
+
 void examine_replicas(Findings& found) {
     for (auto const& [mirror, old] : found.status.old_copies) {
+        if (GroupStatus const* const group = group_of_copied(found.status, mirror)) {
+            report_outdated_copy(found, *group, mirror, old);
+            continue;
+        }
+        if (!may_have_mirrors(found.status)) {
+            report_unused_mark(found, mirror, old);
+            continue;
+        }
         std::string const& node = found.status.nodes[at(old.node)].name;
         NodeStatus const& newer = found.status.nodes[at(other(old.node))];
         bool const gone = newer.state == NodeState::down || newer.state == NodeState::unknown;

@@ -64,7 +64,8 @@ Verdict settle_group(Turn const& turn, GroupSpec const& group) {
     std::string obstacle = pair_obstacle(turn.view);
     if (obstacle.empty()) obstacle = copies_obstacle(turn.view, group.name);
     if (obstacle.empty()) obstacle = turn.unfinished_connections();
-    bool const lags = replicated_resource(group) != nullptr || group.finish_connections != Duration{0};
+    auto const has_own_copy = [](ResourceSpec const& each) { return each.traits.replicated || each.traits.copied; };
+    bool const lags = std::ranges::any_of(group.resources, has_own_copy) || group.finish_connections != Duration{0};
     if (!turn.is_calm(obstacle, std::chrono::seconds(lags ? 1 : 0))) return turn.wait(obstacle);
     // No command has checked the result of a hard drill's takeover.
     for (FailoverRecord const& record : turn.view.failovers())

@@ -301,6 +301,7 @@ bool translate_by_type(PrimitiveBuilder& b) {
         {"script", export_command},      {"service", export_service},
         {"vm", export_machine},          {"zfs", export_pool}};
     static CibValues const agents_to_set_up{{"api-address", "your provider's OCF agent"},
+                                            {"data", "the agent Filesystem, as a bind mount from a shared disk or DRBD"},
                                             {"file-share", "the agent exportfs or smb-share"},
                                             {"mariadb", "the agent mariadb"},
                                             {"virtual-server", "the agent ldirectord"}};

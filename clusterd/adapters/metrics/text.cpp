@@ -188,6 +188,21 @@ void write_resources(std::ostream& out, Snapshot const& s) {
     for (auto const* each : {&state, &health, &waiting, &restarts, &took, &results}) each->write(out);
 }
 
+void write_data(std::ostream& out, Snapshot const& s) {
+    Labels const pair = of_pair(s);
+    Samples outdated("clusterd_data_outdated", pair), age("clusterd_data_standby_age_seconds", pair), size("clusterd_data_size_bytes", pair),
+        available("clusterd_data_free_bytes", pair);
+    for (GroupStatus const& g : s.status.groups)
+        for (DataStatus const& data : g.data) {
+            Labels const labels{{"group", g.name}, {"resource", data.resource}};
+            if (data.storage == "copy") outdated.add(labels, s.status.old_copies.contains(data.resource));
+            if (data.standby_age_ms >= 0) age.add(labels, static_cast<double>(data.standby_age_ms) / 1000);
+            if (data.total_bytes >= 0) size.add(labels, static_cast<double>(data.total_bytes));
+            if (data.free_bytes >= 0) available.add(labels, static_cast<double>(data.free_bytes));
+        }
+    for (auto const* each : {&outdated, &age, &size, &available}) each->write(out);
+}
+
 void write_replication(std::ostream& out, Snapshot const& s) {
     Labels const pair = of_pair(s);
     Samples role("clusterd_copy_role", pair), current("clusterd_copy_current", pair), kept("clusterd_copy_kept", pair), lag("clusterd_copy_lag_bytes", pair),
@@ -280,6 +295,10 @@ std::vector<Family> const& families() {
         {"clusterd_copy_current", Kind::gauge, "group, resource, node", "1 if the node's copy of a replicated resource is current, so that the copy may be promoted."},
         {"clusterd_copy_kept", Kind::gauge, "group, resource, node", "1 while the node's copy is preserved and waits for 'clusterctl copy discard'."},
         {"clusterd_copy_lag_bytes", Kind::gauge, "group, resource, node", "How much of the primary's log the replica on this node has not confirmed; for MariaDB, the number of transactions. Present only while the replica is connected."},
+        {"clusterd_data_outdated", Kind::gauge, "group, resource", "For a copied data directory: 1 while one node's copy is outdated, so that the group cannot run there."},
+        {"clusterd_data_standby_age_seconds", Kind::gauge, "group, resource", "For a copied data directory: the age of the standby's copy. Present only while the age is known."},
+        {"clusterd_data_size_bytes", Kind::gauge, "group, resource", "The size of the filesystem that holds a data directory on the group's owner."},
+        {"clusterd_data_free_bytes", Kind::gauge, "group, resource", "The free space of that filesystem."},
         {"clusterd_check_seconds", Kind::histogram, "node, resource, agent, check", "The duration of health checks, on the node where the resource is online. The label 'check' is the position of the check in the resource's list of checks."},
         {"clusterd_check_results_total", Kind::counter, "node, resource, agent, check, result", "The number of health checks, by result."},
         {"clusterd_events_total", Kind::counter, "node, kind", "The number of events that this node recorded, by kind (docs/events.md)."},
@@ -301,6 +320,7 @@ std::string text_of(Snapshot const& snapshot) {
     write_groups(out, snapshot);
     write_resources(out, snapshot);
     write_replication(out, snapshot);
+    write_data(out, snapshot);
     write_diagnosis(out, snapshot);
     write_daemon(out, snapshot);
     return std::move(out).str();

@@ -1,7 +1,9 @@
 #include "clusterd/core/node/copy_status.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include <algorithm>
@@ -28,6 +30,32 @@ void fill_in_lag(CopyState const& primary, CopyStatus& replica) {
     replica.lag_bytes = static_cast<std::int64_t>(written - std::min(written, *primary.acknowledged));
 }
 
+// Each node has the only current copy of one part of the group's data.
+void warn_of_divided_data(Spec const& spec, Decision const& decision, GroupSpec const& group, Status& status) {
+    ResourceSpec const& database = *replicated_resource(group);
+    auto const record = decision.copies.find(database.name);
+    auto const placed = decision.groups.find(group.name);
+    if (record == decision.copies.end() || placed == decision.groups.end() || !placed->second.wanted_online) return;
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        std::string const* const storage = old_storage(group, decision, node);
+        if (storage == nullptr || !record->second.is_current(node) || record->second.is_current(other(node))) continue;
+        std::string const& has_database = name_of(spec, node);
+        std::string const& has_files = name_of(spec, other(node));
+        std::string next = marked_resource(group, *storage)->traits.copied
+                               ? "The group starts on " + has_database + " when " + *storage + " has caught up there. " +
+                                     "If it cannot, give up the newest files with 'clusterctl copy accept-loss " + *storage + "'"
+                               : "Once 'drbdadm status " + *storage + "' shows both replicas as UpToDate, 'clusterctl mirror " +
+                                     "accept-loss " + *storage + "' loses nothing, and starts the group on " + has_database +
+                                     ". Otherwise, give up the newest files with that command";
+        if (!database.traits.agent_replicates)
+            next += ", or the newest commits with 'clusterctl copy accept-loss " + database.name + " --node " + has_files + "'";
+        status.warn(Cause::no_current_copy,
+                    "Group " + group.name + " cannot run on either node: only " + has_files + " has a current copy of " + *storage +
+                        ", and only " + has_database + " has a current copy of " + database.name + ".",
+                    next + ".", group.name);
+    }
+}
+
 }  // namespace
 
 void add_copies_to_status(NodeView const& node, Status& status) {
@@ -47,6 +75,7 @@ void add_copies_to_status(NodeView const& node, Status& status) {
         fill_in_lag(shown.copies[0].state, shown.copies[1]);
         fill_in_lag(shown.copies[1].state, shown.copies[0]);
         status.old_copies.erase(resource->name);
+        if (acting && node.joined()) warn_of_divided_data(node.spec(), *acting, group, status);
     }
 }
 

@@ -5,7 +5,7 @@
 
 namespace clusterd {
 
-// Fills in Status::replicated, and leaves only the marks of mirrored disks in Status::old_copies.
+// Fills in Status::replicated, and leaves only the marks of mirrors and copied directories in Status::old_copies.
 void add_copies_to_status(NodeView const& node, Status& status);
 
 }  // namespace clusterd

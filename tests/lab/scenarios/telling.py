@@ -89,6 +89,7 @@ def metrics(run):
         # This pair has no replicated resource and no clone. The unit tests cover their metrics.
         of_other_resources = {f"clusterd_copy_{name}" for name in ("kept", "role", "lag_bytes", "current")} | {"clusterd_resource_standby_state"}
         of_other_resources |= {"clusterd_group_check_state", "clusterd_group_penalty"}  # Its group has no checks either.
+        of_other_resources |= {f"clusterd_data_{name}" for name in ("outdated", "standby_age_seconds", "size_bytes", "free_bytes")}
         # Nothing was ever close to a permit's end, or renewed by now, on who went on alone: that one may be missing.
         page = names_in(read(os.path.join(SOURCE, "docs/metrics.md"))) - of_other_resources
         run.expect(told == page, f"told and not in docs/metrics.md: {told - page}; the other way round: {page - told}")

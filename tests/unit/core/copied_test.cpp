@@ -1,8 +1,10 @@
 // Copied directories in the simulator, alone and beside a replicated resource.
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/simulation/copied_files.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -166,6 +168,11 @@ struct SplitPair : CopyingPair {
 
 TEST(CopiedBesideDatabase, WithOneCurrentPartOnEachNodeTheGroupStartsOnceTheFilesHaveCaughtUp) {
     SplitPair pair;
+    Status const status = pair.cluster.machine(beta).node->status(pair.cluster.now_at(beta));
+    auto const finding = std::ranges::find(status.typed_warnings, Cause::no_current_copy, &Finding::cause);
+    ASSERT_NE(finding, status.typed_warnings.end());
+    EXPECT_THAT(finding->next, testing::HasSubstr("'clusterctl copy accept-loss files'"));
+    EXPECT_THAT(finding->next, testing::HasSubstr("'clusterctl copy accept-loss store --node alpha'"));
     pair.files().cut_until = 0;
     EXPECT_TRUE(pair.comes_to_serve(beta));
 }

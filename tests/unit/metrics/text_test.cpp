@@ -62,6 +62,7 @@ Snapshot a_snapshot() {
     web.failover_limit = 2;
     web.resources = {{"web-server", "process", {ResourceState::failed, false, Health::degraded, 0, 3, 0, "slow"}, 0}};
     web.resources[0].on_standby.emplace().state = ResourceState::online;
+    web.data = {{"uploads", "/srv/uploads", "copy", 1500, 4096, 1024}};
     s.status.groups = {web};
     ReplicationStatus& database = s.status.replicated["web-db"];
     database.group = "web";

@@ -166,6 +166,21 @@ TEST(Diagnosis, LostPeerExplainsOnlyItsOwnGroups) {
     EXPECT_EQ(diagnosis_of(s).code, "fencing");
 }
 
+TEST(Diagnosis, AnOutdatedDataDirectorySurvivesTheDocumentAndIsNoMirror) {
+    Status written = healthy_pair();
+    written.groups[0].data = {{"uploads", "/srv/uploads", "copy", -1, std::int64_t{5} << 40, 7}};
+    written.old_copies["uploads"] = {NodeIndex::a, 1000, "mark"};
+    auto s = parse_status(status_json(written));
+    ASSERT_TRUE(s) << s.error();
+    DataStatus const& data = s->groups.at(0).data.at(0);
+    EXPECT_EQ(data.standby_age_ms, -1);
+    EXPECT_EQ(data.total_bytes, std::int64_t{5} << 40);
+    EXPECT_EQ(diagnosis_of(*s).code, "outdated-replica");
+    EXPECT_FALSE(advises(diagnosis_of(*s), "DRBD") || advises(diagnosis_of(*s), "accept-loss"));
+    lose_peer(*s);
+    EXPECT_TRUE(advises(diagnosis_of(*s), "clusterctl copy accept-loss uploads"));
+}
+
 TEST(Diagnosis, WordingDoesNotMatter) {
     Status s = healthy_pair();
     s.warn(Cause::start_warning, "all well");

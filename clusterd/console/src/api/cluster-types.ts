@@ -63,6 +63,15 @@ export interface Trial {
   at: string;
 }
 
+export interface DataDirectory {
+  resource: string;
+  path: string;
+  storage: string;
+  standby_age_ms: number | null;
+  total_bytes: number | null;
+  free_bytes: number | null;
+}
+
 export interface Group {
   name: string;
   state: string;
@@ -77,11 +86,13 @@ export interface Group {
   maintenance_until: string | null;
   finishing?: { node: string; connections: number } | null;
   trials?: Trial[];
+  data?: DataDirectory[];
   resources: Resource[];
 }
 
 export interface Status {
   cluster: string;
+  old_copies?: { mirror: string; node: string }[];
   node: string;
   role: "seeking" | "alone" | "joined";
   revision: number;

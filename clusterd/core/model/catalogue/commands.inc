@@ -134,7 +134,7 @@ REASON(no_such_mirror_or_node, "mirror node",
        "Check that the attribute `drbd` and the node names match DRBD's configuration.")
 
 REASON(outdate_needs_ownership, "group node",
-       "{node} does not own group {group}, or is handing over the group. {node} therefore may not write to its DRBD replica "
+       "{node} does not own group {group}, or is handing over the group. {node} therefore may not write to its replica "
        "while the other node is disconnected",
        "Only the node that owns the group may mark the other node's replica as outdated.",
        "Run `clusterctl status` to see which node owns the group. Then reconnect the mirror.")
@@ -143,7 +143,7 @@ REASON(outdate_by_outdated_replica, "mirror node",
        "the replica of {mirror} on {node} is itself outdated, so {node} may not write to the replica while the other node is "
        "disconnected",
        "A node whose own replica is outdated may not mark the other node's newer replica as outdated.",
-       "Reconnect the mirror, and wait until DRBD has resynchronised the replicas.")
+       "Restore the connection between the nodes, and wait until the replica has caught up.")
 
 // The command is accepted, but there is nothing to do.
 
@@ -231,7 +231,7 @@ REASON(command_replica_outdated, "group mirror owner peer",
        "'clusterctl status'",
        "Only the other node has the newest data, and that node is not available.",
        "Make the other node available. If the other node's data is lost permanently, run `clusterctl copy accept-loss RESOURCE` "
-       "for a database, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
+       "for a database or data directory, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
 
 REASON(online_done, "name node",
        "{name} is online on {node}",
@@ -383,9 +383,9 @@ REASON(reset_done, "name",
 
 REASON(outdate_done, "mirror node",
        "the replica of {mirror} on {node} is marked as outdated",
-       "The named node does not have the newest data. The group does not move to that node until DRBD has resynchronised the "
-       "replica.",
-       "Reconnect the mirror.")
+       "The named node does not have the newest data. The group does not move to that node until the replica has "
+       "caught up.",
+       "Restore the connection between the nodes.")
 
 REASON(outdate_clear_done, "mirror",
        "no replica of {mirror} is marked as outdated any more",

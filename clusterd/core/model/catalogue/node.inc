@@ -209,12 +209,12 @@ REASON(operator_confirmed_fencing, "user peer",
        "node.",
        "Before you power on the other node, check that the heartbeat links work.")
 REASON(replica_marked_outdated, "mirror node comment",
-       "the replica of {mirror} on {node} is now outdated: DRBD continues without this replica{comment}",
-       "The replica on the named node no longer receives writes, so the mirror's group cannot start on that node.",
-       "Restore DRBD's connection. The replica is no longer marked as outdated once DRBD has resynchronised the replica.")
+       "the replica of {mirror} on {node} is now outdated: the other node continues without this replica{comment}",
+       "The replica on the named node no longer receives writes, so its group cannot start on that node.",
+       "Restore the connection between the nodes. The mark is removed once the replica has caught up.")
 REASON(replica_mark_cleared, "mirror user comment",
        "no replica of {mirror} is marked as outdated any more: {user} cleared the mark{comment}",
-       "Neither replica of the mirrored disk is marked as outdated, so the mirror's group can run on either node again.",
+       "Neither replica of the mirror or data directory is marked as outdated, so its group can run on either node again.",
        "No action is needed.")
 
 // Commands that do not reach a leader.

@@ -18,7 +18,7 @@ REASON(cause_newest_replica_lost, "node mirror survivor",
        "The lost node wrote data while the replica was disconnected. The surviving node does not have that data, and therefore "
        "does not take over the group.",
        "Bring the lost node back. If the lost node's data cannot be recovered, run `clusterctl copy accept-loss RESOURCE` for a "
-       "database, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
+       "database or data directory, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
 
 REASON(cause_target_unavailable, "node",
        "{node} can no longer take the group",

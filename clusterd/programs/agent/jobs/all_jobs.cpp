@@ -9,6 +9,7 @@
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/jobs/procedure_job.hpp"
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
+#include "clusterd/programs/agent/jobs/space_job.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
 #include "clusterd/programs/agent/operations/operation_job.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
@@ -34,6 +35,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
+    all.push_back({"space", run_space_job});
     all.push_back({"trial", run_trial_job});
     return all;
 }

@@ -1,14 +1,19 @@
 // `clusterctl copy`: an operator's decisions about the copies of a replicated resource.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
+#include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
@@ -93,6 +98,13 @@ std::string loss_warning(Status const& status, std::string const& resource, Node
         resource, name(node), copy_text(status, resource).loss_on(node), name(other(node)), alternative);
 }
 
+// The other copy may be current, but the group cannot run beside it.
+std::string loss_warning_beside_storage(Status const& status, std::string const& resource, NodeIndex node) {
+    Status without_rival = status;
+    without_rival.replicated.at(resource).copies[at(other(node))].current = false;
+    return loss_warning(without_rival, resource, node);
+}
+
 std::string discard_warning(Status const& status, std::string const& resource, NodeIndex node) {
     ReplicationStatus const& replication = status.replicated.at(resource);
     std::string const& name = status.nodes[at(node)].name;
@@ -131,18 +143,43 @@ int use_copy(Options const& options, Status const& status, NodeIndex node, Comma
     return give_to_group(Verb::online);
 }
 
+bool is_data_directory(Status const& status, std::string const& resource) {
+    return std::ranges::any_of(status.groups, [&](GroupStatus const& group) {
+        return std::ranges::count(group.data, resource, &DataStatus::resource) > 0;
+    });
+}
+
+// The database's copy on `node` is of no use while the group's other data is outdated there.
+bool lacks_storage(Options const& options, std::string const& resource, NodeIndex node) {
+    Daemon daemon(options.socket);
+    PairSnapshot const pair(daemon);
+    GroupSpec const* const group = find_by_name(pair.spec, resource).group;
+    return group != nullptr && std::ranges::any_of(pair.status.old_copies, [&](auto const& mark) {
+               return mark.second.node == node && marked_resource(*group, mark.first) != nullptr;
+           });
+}
+
 using CopyWarning = std::string (*)(Status const&, std::string const&, NodeIndex);
 
 int give_copy_command(Options const& options, Command command, CopyWarning warning) {
     auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     std::string const& resource = command.target;
+    if (command.verb == Verb::accept_loss && (is_data_directory(*status, resource) || status->old_copies.contains(resource)))
+        return accept_storage_loss(options, resource, command.to);
+    if (is_data_directory(*status, resource))
+        throw Stop{exit_refused,
+                   fmt::format("refused: this command is for databases, but {0} is a data directory. Its copy on the standby is "
+                               "updated automatically; see 'clusterctl status {0}'",
+                               resource)};
     auto const found = status->replicated.find(resource);
     if (found == status->replicated.end() || found->second.by_agent)
         refuse_copy_command(reasons::no_such_replicated_resource(resource));
     if (warning == nullptr) return give_or_stop(options, command);
     NodeIndex const node = node_of_copy(*status, command.to);
     command.to = status->nodes[at(node)].name;
+    if (command.verb == Verb::accept_loss && !status->old_copies.empty() && lacks_storage(options, resource, other(node)))
+        warning = loss_warning_beside_storage;
     fmt::print(stderr, "{}\nTo continue, type {}: ", wrapped(warning(*status, resource, node), stdout_paint().width, 0), resource);
     std::string typed;
     std::getline(std::cin, typed);
@@ -162,7 +199,10 @@ void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
         auto const command = std::make_shared<Command>();
         command->verb = verb;
         auto const syntax = family.add_subcommand(word, help);
-        syntax.add_option("RESOURCE", command->target, "The name of a redis, postgres or mariadb resource").required();
+        syntax.add_option("RESOURCE", command->target,
+                          verb == Verb::accept_loss ? "The name of a redis, postgres, mariadb or data resource"
+                                                    : "The name of a redis, postgres or mariadb resource")
+            .required();
         if (warning != nullptr)
             syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");
         syntax.callback([&options, &chosen, command, warning] {

@@ -2,6 +2,7 @@
 // a copy lacks.
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -11,7 +12,6 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <iostream>
 #include <thread>
 
 namespace clusterd::tool {
@@ -61,24 +61,7 @@ int mark(Options const& options, std::string const& mirror) {
     return exit_done;
 }
 
-int accept_loss(Options const& options, std::string const& mirror) {
-    Status const s = status_of(options);
-    auto const old = s.old_copies.find(mirror);
-    if (old == s.old_copies.end()) throw Stop{exit_refused, fmt::format("no replica of {} is outdated, so there is no data loss to accept", mirror)};
-    std::string const &node = s.nodes[at(old->second.node)].name, &newer = s.nodes[at(other(old->second.node))].name;
-    if (NodeState const there = s.nodes[at(other(old->second.node))].state; there != NodeState::down && there != NodeState::unknown)
-        throw Stop{exit_refused, fmt::format("{} is running and has the data that is missing on {}, so no data needs to be lost. DRBD updates the outdated replica when the nodes reconnect", newer, node)};
-    std::fprintf(stderr,
-                 "The replica of %s on %s has been outdated since %s.\nEverything that %s has written since then is permanently lost if %s uses this replica. The two replicas cannot be merged later.\nIf you can start %s again, start that node instead. To accept the data loss, type %s: ",
-                 mirror.c_str(), node.c_str(), local_time(old->second.since_wall_ms, wall_now_ms()).c_str(), newer.c_str(), node.c_str(), newer.c_str(), mirror.c_str());
-    std::string typed;
-    std::getline(std::cin, typed);
-    if (typed != mirror) {
-        std::fputs("\n", stderr);
-        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", mirror)};
-    }
-    return outdate(options, mirror, old->second.mark, false);
-}
+int accept_loss(Options const& options, std::string const& mirror) { return accept_storage_loss(options, mirror, ""); }
 
 }  // namespace
 

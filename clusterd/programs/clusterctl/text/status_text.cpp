@@ -1,5 +1,6 @@
 // Lays the status out in 80 columns.
 #include "clusterd/programs/clusterctl/text/status_text.hpp"
+#include "clusterd/programs/clusterctl/text/data_text.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 
@@ -199,6 +200,7 @@ std::string painted_lines(Paint const& paint, Tone tone, std::string const& text
 
 std::string both_nodes_text(Status const& s, GroupStatus const& g, ResourceStatus const& r, std::int64_t now_ms) {
     if (s.replicated.contains(r.name)) return ReplicationText(s, r.name, [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); }).summary();
+    if (r.type == "data") return data_summary(s, g, r.name, now_ms);
     if (!r.on_standby || !g.owner) return {};
     Health const health = r.on_standby->health;
     std::string const unhealthy = health == Health::none || health == Health::ok ? "" : fmt::format(", health {}", spell(health));

@@ -3,6 +3,7 @@
 
 #include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/worker/votes/vote_trouble.hpp"
 
@@ -74,6 +75,18 @@ void add_floating_addresses(Spec const& spec, Status& status) {
             if (auto const found = addresses.find(resource.name); found != addresses.end()) resource.address = found->second;
 }
 
+// The duties fill in the numbers.
+void add_data_directories(Spec const& spec, Status& status) {
+    for (std::size_t index = 0; index < status.groups.size(); ++index) {
+        GroupSpec const& group = spec.groups[index];
+        for (ResourceSpec const& resource : group.resources) {
+            if (resource.type != "data") continue;
+            char const* const storage = resource.traits.copied ? "copy" : rests_on_mirror(group, resource) ? "mirror" : "shared";
+            status.groups[index].data.push_back({resource.name, resource.attributes.at("path"), storage});
+        }
+    }
+}
+
 void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
     int const headers = link.peer_address.find(':') == std::string::npos ? 28 : 48;  // The IP and ICMP headers.
     status.warn(
@@ -101,6 +114,7 @@ Status StatusReport::status() const {
     add_restart_expiry(now, status);
     mark_groups_unknown(status);
     add_floating_addresses(from_.node.spec(), status);
+    add_data_directories(from_.node.spec(), status);
     add_node_warnings(now, status);
     from_.duties.complete(status);
     return status;

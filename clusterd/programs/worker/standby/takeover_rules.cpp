@@ -102,6 +102,8 @@ Finding describe_old_copy(std::string const& copy, NodeIndex node, std::string c
     auto const because = [&](char const* state) {
         return fmt::format("the copy of {} on this node is {}, so group {} cannot run on this node", copy, state, group.name);
     };
+    if (ResourceSpec const* const storage = marked_resource(group, copy); storage != nullptr && storage->traits.copied)
+        return {.message = because("outdated"), .next = "wait until the copy has caught up; see clusterctl status " + copy};
     if (replicated == nullptr || replicated->name != copy || record == decision.copies.end())
         return {.message = because("outdated"), .next = "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
     if (replicated->traits.agent_replicates)

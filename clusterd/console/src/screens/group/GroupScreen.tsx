@@ -10,6 +10,7 @@ import { GroupButtons } from "../actions/buttons";
 import { FilesCard } from "../files/FilesScreen";
 import { useFileSets } from "../files/sets";
 import { Findings } from "../Findings";
+import { DataCard } from "./DataCard";
 import { DependencyGraph } from "./DependencyGraph";
 import { ReplicationCard } from "./ReplicationCard";
 import { Resources } from "./Resources";
@@ -91,6 +92,7 @@ function Details({ status, group }: { status: Status; group: Group }) {
         ({ name, type, replication }) =>
           replication && <ReplicationCard key={name} name={name} type={type} replication={replication} />,
       )}
+      <DataCard data={group.data ?? []} outdated={status.old_copies ?? []} />
       <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
       <WhyCard group={group} />
       <div class="columns">

@@ -1,0 +1,89 @@
+#include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/operations/following.hpp"
+#include "clusterd/programs/clusterctl/text/terminal.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iostream>
+
+namespace clusterd::tool {
+namespace {
+
+// The copied directories of a group hold one moment, so they are accepted together.
+std::vector<std::string> marks_meant_by(PairSnapshot const& pair, std::string const& name) {
+    Found const found = find_by_name(pair.spec, name);
+    bool const is_copied = found.resource != nullptr && found.resource->traits.copied;
+    if (!is_copied && pair.status.old_copies.contains(name)) return {name};
+    if (found.resource == nullptr) return {};
+    std::set<std::string> const below = with_dependencies(*found.group, name);
+    std::vector<std::string> marks;
+    for (ResourceSpec const& resource : found.group->resources) {
+        bool const is_meant = is_copied ? resource.traits.copied : resource.traits.mirrored && below.contains(resource.name);
+        if (is_meant && pair.status.old_copies.contains(*mark_name(resource))) marks.push_back(*mark_name(resource));
+    }
+    return marks;
+}
+
+bool lacks_other_data(PairSnapshot const& pair, GroupSpec const& group, NodeIndex node) {
+    for (auto const& [name, old] : pair.status.old_copies)
+        if (old.node == node && marked_resource(group, name) != nullptr) return true;
+    ResourceSpec const* const replicated = replicated_resource(group);
+    if (replicated == nullptr || !pair.status.replicated.contains(replicated->name)) return false;
+    auto const& copies = pair.status.replicated.at(replicated->name).copies;
+    return !copies[at(node)].current && copies[at(other(node))].current;
+}
+
+std::string loss_question(PairSnapshot const& pair, std::vector<std::string> const& marks) {
+    OldCopy const& old = pair.status.old_copies.at(marks.front());
+    std::string const& node = pair.status.nodes[at(old.node)].name;
+    NodeStatus const& newer = pair.status.nodes[at(other(old.node))];
+    GroupSpec const* const group = group_of_mark(pair.spec, marks.front());
+    bool const is_copied = group != nullptr && marked_resource(*group, marks.front())->traits.copied;
+    bool const newer_runs = newer.state != NodeState::down && newer.state != NodeState::unknown;
+    if (newer_runs && group != nullptr && !lacks_other_data(pair, *group, other(old.node)))
+        throw Stop{exit_refused,
+                   fmt::format("{0} is running and has the data that is missing on {1}, so no data needs to be lost. {2} when the "
+                               "nodes reconnect. If the data on {0} is destroyed, stop clusterd there first",
+                               newer.name, node, is_copied ? "The copy catches up" : "DRBD updates the outdated replica")};
+    char const* const noun = is_copied ? "copy" : "replica";
+    std::string const text =
+        fmt::format("The {0} of {1} on {2} has been outdated since {3}.\nEverything that {4} has written since then is "
+                    "permanently lost if {2} uses this {0}. The two {5} cannot be merged later.\n",
+                    noun, fmt::join(marks, ", "), node, local_time(old.since_wall_ms, wall_now_ms()), newer.name,
+                    is_copied ? "copies" : "replicas");
+    return newer_runs ? text : text + fmt::format("If you can start {} again, start that node instead. ", newer.name);
+}
+
+}  // namespace
+
+int accept_storage_loss(Options const& options, std::string const& name, std::string const& node) {
+    Daemon daemon(options.socket);
+    PairSnapshot const pair(daemon);
+    std::vector<std::string> marks = marks_meant_by(pair, name);
+    if (marks.empty()) throw Stop{exit_refused, fmt::format("no replica of {} is outdated, so there is no data loss to accept", name)};
+    auto const node_of = [&pair](std::string const& mark) { return pair.status.old_copies.at(mark).node; };
+    NodeIndex const outdated = node_of(pair.status.old_copies.contains(name) ? name : marks.front());
+    std::erase_if(marks, [&](std::string const& mark) { return node_of(mark) != outdated; });
+    if (std::string const& actual = pair.status.nodes[at(outdated)].name; !node.empty() && node != actual)
+        throw Stop{exit_refused, fmt::format("refused: the outdated copy of {} is on {}, not on {}", name, actual, node)};
+    fmt::print(stderr, "{}To accept the data loss, type {}: ", loss_question(pair, marks), name);
+    std::string typed;
+    std::getline(std::cin, typed);
+    if (typed != name) {
+        fmt::print(stderr, "\n");
+        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", name)};
+    }
+    for (std::string const& mark : marks) {
+        Command withdrawal{.verb = Verb::outdate, .target = mark, .to = pair.status.old_copies.at(mark).mark};
+        withdrawal.on = false;
+        if (int const code = give(options, withdrawal); code != exit_done) return code;
+    }
+    return exit_done;
+}
+
+}  // namespace clusterd::tool

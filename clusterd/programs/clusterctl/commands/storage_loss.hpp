@@ -1,0 +1,13 @@
+// `accept-loss` for a mirror or a <data> directory. Both `clusterctl mirror` and `clusterctl copy` lead here.
+#pragma once
+
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+
+#include <string>
+
+namespace clusterd::tool {
+
+// `name` is a DRBD name, or the name of a mirror or a <data>. If `node` is not empty, it must have the outdated copy.
+int accept_storage_loss(Options const& options, std::string const& name, std::string const& node);
+
+}  // namespace clusterd::tool
