@@ -2,7 +2,7 @@
 // CLUSTERD_MOMENT_SEEDS sets the number of histories.
 #include "tests/unit/copies/moment_pair.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <fcntl.h>
 #include <random>
@@ -22,13 +22,13 @@ public:
             Picture const before = picture_of(copy);
             newly_linked_.clear();
             for (unsigned count = below(25); count > 0; --count) change();
+            states_ = {picture_of(owned)};
             if (!send_with_faults()) {
                 settle_moment(standby, "group");
-                ASSERT_EQ(picture_of(copy), has_committed_ ? picture_of(owned) : before);
+                if (!has_committed_) states_ = {before};
                 connect();
-            } else {
-                ASSERT_EQ(picture_of(copy), picture_of(owned));
             }
+            ASSERT_THAT(states_, testing::Contains(picture_of(copy)));
         }
     }
 
@@ -77,6 +77,7 @@ private:
             if (changes == 0 || below(3) != 0) return;
             --changes;
             change();
+            states_.push_back(picture_of(owned));
         };
         before_call = [&](char letter) {
             if (letter == CommitCall::letter && loses_connection) throw Killed();
@@ -97,6 +98,7 @@ private:
     }
 
     std::mt19937 random_;
+    std::vector<Picture> states_;  // Those that the standby may have after this round.
     std::set<ino_t> newly_linked_;
     bool has_committed_ = false;
 };
