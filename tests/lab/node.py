@@ -31,15 +31,18 @@ class Node:
         self.log = os.path.join(self.directory, "clusterd.log")
         self.programs = None                           # where its own programs are, once install() was called; else the lab's
         self.data_disk = None                          # see replication/data_disk.py
+        self.boot_commands = []                        # see var_lib.py
 
     # ---- saved and loaded, so that `lab.py exec` and the like work on a world that another call made
 
     def state(self):
-        return {"holder": self.holder, "init": self.init, "entered": self.entered, "cgroup": self.cgroup, "mounts": self.mounts_at_boot}
+        return {"holder": self.holder, "init": self.init, "entered": self.entered, "cgroup": self.cgroup, "mounts": self.mounts_at_boot,
+                "boot": self.boot_commands}
 
     def load(self, state):
         self.holder, self.init, self.entered = state["holder"], state["init"], state["entered"]
         self.cgroup, self.mounts_at_boot = state["cgroup"], state["mounts"]
+        self.boot_commands = state.get("boot", [])
 
     def on(self):
         return alive(self.init)
@@ -96,7 +99,7 @@ class Node:
         lines += [f"ip address add {config.SERVICE_NET6}:{self.host}/64 dev eth0 nodad"]
         if self.data_disk:
             lines += self.data_disk.boot_commands
-        return "\n".join(lines)
+        return "\n".join(lines + self.boot_commands)
 
     def port(self, link):
         return f"{self.name}{link}"

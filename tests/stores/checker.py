@@ -26,6 +26,7 @@ class Checker:
         self._times = collections.defaultdict(list)  # For each run, the time of each acknowledgement.
         self._records = {}  # For each run, what it found.
         self._moments = {}  # For each judged run, the number of each earlier run's acknowledged writes that it found.
+        self._before_loss = {}  # The same numbers, as they should have been at the last start that lost writes.
 
     def _read(self):
         for path, offset in self._offsets.items():
@@ -63,6 +64,18 @@ class Checker:
         self._read()
         return [self._judge(self._records[run], max_age_s, unflushed) for run in sorted(self._records.keys() - self._moments)]
 
+    def check_preserved(self, log):
+        """`log` is that of one start on a preserved copy, which must have the writes that went missing last. Raises Broken."""
+        with open(log) as file:
+            record = json.loads(file.readline())
+        self._require_intact(record)
+        try:
+            moment = self._moment(record["found"])
+        except Damage as damage:
+            raise self._broken(record, damage) from None
+        if any(moment.get(run, 0) < writes for run, writes in self._before_loss.items()):
+            raise self._broken(record, f"the preserved copy has the writes {moment} instead of {self._before_loss}")
+
     @staticmethod
     def _broken(record, text):
         return Broken(f"at the start of run {record['run']} on {record['host']}: {text}")
@@ -89,6 +102,8 @@ class Checker:
         if lost and (max_age_s is None or age_s > max_age_s):
             raise self._broken(record, f"{len(lost)} acknowledged writes of {age_s:.1f} s are lost")
         self._moments[record["run"]] = moment
+        if lost:
+            self._before_loss = expected
         return Start(record["host"], sum(moment.values()), len(lost), age_s)
 
     def _moment(self, found):

@@ -74,6 +74,18 @@ class Stores(unittest.TestCase):
             with self.assertRaisesRegex(Broken, "60 acknowledged writes"):
                 Checker(self.log).check(limit)
 
+    def test_preserved_copy_must_have_the_lost_writes(self):
+        copy(self.early, self.root)
+        self.start(max_age_s=600)
+        checker = Checker(self.log)
+        checker.check(600)
+        for tree in (self.early, self.late):
+            copy(tree, self.root)
+            writer(self.root, tree.with_suffix(".log"), "--writes", "0").wait()
+        checker.check_preserved(self.late.with_suffix(".log"))
+        with self.assertRaisesRegex(Broken, "the preserved copy"):
+            checker.check_preserved(self.early.with_suffix(".log"))
+
     def test_empty_directory(self):
         shutil.rmtree(self.root)
         self.fails("210 acknowledged writes")

@@ -22,6 +22,25 @@ class Violation(Exception):
     """A promise is broken. Unlike a LabError, this ends a wait at once."""
 
 
+def status_of(node):
+    """Asks the daemon's socket, which costs much less than running clusterctl in the node."""
+    if not node.on():
+        raise LabError(f"{node.name} is off")
+    try:
+        with socket.socket(socket.AF_UNIX) as local:
+            local.settimeout(30)
+            local.connect(f"/proc/{node.init[0]}/root/run/clusterd/clusterd.sock")
+            connection = http.client.HTTPConnection("localhost")
+            connection.sock = local
+            connection.request("GET", "/v1/status")
+            response = connection.getresponse()
+            if response.status != 200:
+                raise LabError(f"{node.name} has no status: {response.read()!r}")
+            return json.load(response)
+    except (OSError, http.client.HTTPException) as error:
+        raise LabError(f"{node.name} has no status: {error}") from error
+
+
 class Pair:
     """Use it as `with Pair(run, adapter) as pair:` in a scenario with `daemons=False`. The end of the block runs check()."""
 
@@ -109,23 +128,7 @@ class Pair:
         except Exception as error:  # Each client library has its own exceptions.
             raise LabError(f"the {target} address: {type(error).__name__}: {error}") from error
 
-    def status(self, node):
-        """Asks the daemon's socket, which costs much less than running clusterctl in the node."""
-        if not node.on():
-            raise LabError(f"{node.name} is off")
-        try:
-            with socket.socket(socket.AF_UNIX) as local:
-                local.settimeout(30)
-                local.connect(f"/proc/{node.init[0]}/root/run/clusterd/clusterd.sock")
-                connection = http.client.HTTPConnection("localhost")
-                connection.sock = local
-                connection.request("GET", "/v1/status")
-                response = connection.getresponse()
-                if response.status != 200:
-                    raise LabError(f"{node.name} has no status: {response.read()!r}")
-                return json.load(response)
-        except (OSError, http.client.HTTPException) as error:
-            raise LabError(f"{node.name} has no status: {error}") from error
+    status = staticmethod(status_of)
 
     def group(self, node):
         return next(group for group in self.status(node)["groups"] if group["name"] == self.adapter.group)
