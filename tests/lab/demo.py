@@ -8,6 +8,7 @@ import time
 
 import config
 import demo_console
+import demo_uploads
 from runner import Run, Scenario, prerequisites
 from tools import LabError, Skip, wait_for
 from world import Lab, clean, come_first, end_on_signals
@@ -50,16 +51,20 @@ def play(lab):
     alpha, beta = run.alpha, run.beta
     say("Making the world: two nodes (alpha, beta), a switch, a client, a quorum disk, all in namespaces")
     lab.up()
+    demo_uploads.prepare(lab)
     say("A key and the quorum disk (clusterctl key new, clusterctl quorum init)")
     lab.prepare_cluster()
-    say(f"Starting clusterd on both nodes; group web: {config.ADDRESS} and nginx")
+    say(f"Starting clusterd on both nodes; group web: {config.ADDRESS}, nginx, and the directory {demo_uploads.DIRECTORY}")
     for node in (alpha, beta):
         node.start()
     run.settled("alpha")
+    uploads = demo_uploads.Uploads(lab)
+    with uploads.running():
+        uploads.wait_until_copied(alpha)
     show(alpha, "status")
 
-    say("A client asks the address every 5 ms. Now alpha loses power")
-    with run.watching() as probe:
+    say("A client asks the address every 5 ms, and uploads ten files a second. Now alpha loses power")
+    with run.watching() as probe, uploads.running():
         probe.hold(0.5)
         when = alpha.power_cut()
         served = probe.wait_served(by="beta", since=when)
@@ -71,20 +76,23 @@ def play(lab):
     show(beta, "failovers", failover)
     print("What the client saw:")
     tell_client(seen)
+    uploads.tell_after_failover(when)
 
     say("alpha gets its power back")
     alpha.power_on()
     run.settled("beta")
     print("  alpha has joined; the group stays where it runs (failback=\"never\")", flush=True)
+    uploads.tell_after_return(alpha, beta)
 
     say("Moving the group home")
-    with run.watching() as probe:
+    with run.watching() as probe, uploads.running():
         show(beta, "move", "web", "--to", "alpha")
         run.settled("alpha")
         probe.hold(0.3)
         seen = probe.stop()
     print("What the client saw:")
     tell_client(seen)
+    uploads.tell_after_move()
     show(alpha, "status")
 
 
@@ -97,6 +105,7 @@ Both nodes go on running. To play with them, from this directory:
   {command} exec beta clusterctl events --follow
   {command} exec alpha clusterctl move web
   {command} exec client curl -s http://{config.ADDRESS}/      the name of the node that answers
+  {command} exec client curl -sT README.md http://{config.ADDRESS}/uploads/      stores a file; without -T, lists the files
   {command} watch --seconds 20                        a request every 5 ms; do something meanwhile in another terminal:
   {command} power alpha off                           and: power alpha on
   {command} cut; {command} heal      the links between the nodes
