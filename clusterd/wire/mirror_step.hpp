@@ -92,9 +92,9 @@ struct MirrorDisk {
 
 struct MirrorReply {
     std::string error = {};
-    MirrorDisk disk = {};  // After `look`, it has the size and the sector size of the DRBD device.
+    MirrorDisk disk = {};                     // After `look`, it has the size and the sector size of the DRBD device.
     std::optional<MirrorRecord> record = {};  // `look` gives it the present size of its file.
-    std::string disk_state = {};  // DRBD's word. It is empty if DRBD does not run the mirror.
+    std::string disk_state = {};              // DRBD's word. It is empty if DRBD does not run the mirror.
     bool connected = false;
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};

@@ -34,7 +34,7 @@ struct MountedFilesystem {
 
 struct FilesystemSizes {
     std::int64_t device = 0;
-    std::int64_t occupied = 0;  // The part of the device that the filesystem covers.
+    std::int64_t occupied = 0;              // The part of the device that the filesystem covers.
     std::int64_t total = 0, available = 0;  // As df shows them.
 };
 

@@ -30,11 +30,14 @@ ResourceSpec const* mirror_below(GroupSpec const& group, ResourceSpec const& res
     return mirror;
 }
 
-// A filesystem that also depends on anything else may be on another device.
+// A filesystem that also depends on another mirror may be on that one.
 ResourceSpec const* filesystem_above(GroupSpec const& group, ResourceSpec const& mirror) {
     auto const found = std::ranges::find_if(group.resources, [&](ResourceSpec const& each) {
-        return each.type == "filesystem" && each.attributes.at("device").starts_with("/dev/drbd") &&
-               with_dependencies(group, each.name) == std::set{each.name, mirror.name};
+        if (each.type != "filesystem" || !each.attributes.at("device").starts_with("/dev/drbd")) return false;
+        std::set<std::string> const needed = with_dependencies(group, each.name);
+        return std::ranges::all_of(group.resources, [&](ResourceSpec const& below) {
+            return !below.traits.mirrored || needed.contains(below.name) == (&below == &mirror);
+        });
     });
     return found == group.resources.end() ? nullptr : &*found;
 }
@@ -52,10 +55,9 @@ void require_one_disk_size(MachinePair& pair, std::string const& device) {
     std::array const bytes{pair.nodes[0]->perform(RescanDisk{device}).bytes, pair.nodes[1]->perform(RescanDisk{device}).bytes};
     if (bytes[0] == bytes[1]) return;
     std::size_t const smaller = bytes[0] < bytes[1] ? 0 : 1;
-    throw growth_refusal(
-        fmt::format("{} has {} on {}, but only {} on {}. Make the new size visible there, and repeat the command", device,
-                    disk_size_text(bytes[1 - smaller]), pair.nodes[1 - smaller]->name, disk_size_text(bytes[smaller]),
-                    pair.nodes[smaller]->name));
+    throw growth_refusal(fmt::format("{} has {} on {}, but only {} on {}. Make the new size visible there, and repeat the command",
+                                     device, disk_size_text(bytes[1 - smaller]), pair.nodes[1 - smaller]->name,
+                                     disk_size_text(bytes[smaller]), pair.nodes[smaller]->name));
 }
 
 void survey_files(MachinePair& pair, GrowthSurvey& survey, MirrorRecord record, std::int64_t smallest, std::int64_t largest,

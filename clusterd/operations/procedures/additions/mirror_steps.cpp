@@ -81,8 +81,8 @@ std::string await_mirror_mount(MachinePair& pair, MirrorAddition const& plan) {
 }
 
 Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means) {
-    Procedure procedure{
-        .kind = "add mirror", .command = "add mirror", .plan = pack(plan), .undone = "The mirror was removed again."};
+    char const* const command = plan.mount.starts_with(mirror_mounts_directory) ? "add data" : "add mirror";
+    Procedure procedure{.kind = "add mirror", .command = command, .plan = pack(plan), .undone = "The mirror was removed again."};
     ProcedureSteps& steps = procedure.steps;
     MirrorRecord const& record = means.source.record;
     if (means.source.overwrite == MirrorOverwrite::metadata)

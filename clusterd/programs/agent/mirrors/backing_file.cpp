@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <fcntl.h>
+#include <linux/fiemap.h>
 #include <linux/loop.h>
 #include <linux/magic.h>
 #include <sys/file.h>
@@ -17,11 +18,13 @@
 #include <filesystem>
 #include <stdexcept>
 #include <thread>
+#include <vector>
 
 namespace clusterd::mirrors {
 namespace {
 
 constexpr std::int64_t mebibyte = 1 << 20;
+constexpr unsigned long list_extents = _IOWR('f', 11, fiemap);  // FS_IOC_FIEMAP. <linux/fs.h> clashes with <sys/mount.h>.
 
 [[noreturn]] void fail_on_file(char const* action, std::string const& path) {
     throw std::runtime_error(fmt::format("cannot {} {}: {}", action, path, errno_text()));
@@ -51,6 +54,18 @@ std::int64_t size_of_file(UniqueFd const& file) {
 void allocate(UniqueFd const& file, std::string const& path, int mode, std::int64_t offset, std::int64_t end) {
     if (::fallocate(file.get(), mode, offset, end - offset) != 0 || ::fsync(file.get()) != 0)
         fail_on_file("reserve the space of", path);
+}
+
+// The next allocated parts of the file. SEEK_HOLE would take those that were never written for holes.
+std::vector<fiemap_extent> extents_from(UniqueFd const& file, std::string const& path, std::int64_t offset) {
+    constexpr unsigned most = 512;
+    std::vector<std::uint64_t> buffer((sizeof(fiemap) + most * sizeof(fiemap_extent)) / sizeof(std::uint64_t));
+    auto* const map = reinterpret_cast<fiemap*>(buffer.data());
+    map->fm_start = static_cast<std::uint64_t>(offset);
+    map->fm_length = FIEMAP_MAX_OFFSET - map->fm_start;
+    map->fm_extent_count = most;
+    if (::ioctl(file.get(), list_extents, map) != 0) fail_on_file("examine", path);
+    return {map->fm_extents, map->fm_extents + map->fm_mapped_extents};
 }
 
 void disable_discards(std::string const& device) {
@@ -138,11 +153,15 @@ void delete_backing_file(std::string const& path) {
 void fill_holes(std::string const& path) {
     UniqueFd const file = open_backing_file(path);
     std::int64_t const size = size_of_file(file);
-    // The mirror's writes wait for each call, so the pieces are small.
-    constexpr std::int64_t piece = 256 * mebibyte;
-    for (std::int64_t offset = 0; offset < size; offset += piece)
-        if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, offset, std::min(piece, size - offset)) != 0)
-            fail_on_file("reserve the space of", path);
+    // The mirror's writes wait for each allocation, so only the holes get one.
+    std::int64_t end = 0;
+    for (auto extents = extents_from(file, path, 0); !extents.empty() && end < size; extents = extents_from(file, path, end))
+        for (fiemap_extent const& extent : extents) {
+            auto const start = static_cast<std::int64_t>(extent.fe_logical);
+            if (end < std::min(start, size)) allocate(file, path, FALLOC_FL_KEEP_SIZE, end, std::min(start, size));
+            end = start + static_cast<std::int64_t>(extent.fe_length);
+        }
+    if (end < size) allocate(file, path, FALLOC_FL_KEEP_SIZE, end, size);
 }
 
 void reserve_room(std::string const& path, std::int64_t bytes) {

@@ -38,16 +38,19 @@ std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const&
     };
     auto const node_id = [&machine](int id) { return machine.version_9 ? fmt::format(" node-id {};", id) : ""; };
     MirrorLink const link = link_in_use(record, surroundings);
-    // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds.
-    std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100, 10, 200);
+    // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds. It sends its ping
+    // after a second of silence.
+    std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100 - 10, 10, 200);
     char const* const fencing = with_fencing ? " fencing resource-and-stonith;" : " fencing dont-care;";
+    // By default, DRBD copies only 250 KiB a second while the disk is in use.
+    char const* const rates = record.file_bytes ? " c-min-rate 10M; c-fill-target 1M;" : "";
     return fmt::format(
         R"(# clusterd rewrites this file from {name}.json. Put your own settings in the section "common" of global_common.conf.
 resource "{name}" {{
   device /dev/drbd{number};
   disk "{disk}";
   meta-disk internal;
-  disk {{{disk_fencing} }}
+  disk {{{disk_fencing}{rates} }}
   net {{
     protocol C;{net_fencing}
     ping-int 1;
@@ -63,7 +66,7 @@ resource "{name}" {{
 )",
         fmt::arg("name", record.name), fmt::arg("number", record.number), fmt::arg("disk", disk_link(record.name)),
         fmt::arg("disk_fencing", machine.version_9 ? "" : fencing), fmt::arg("net_fencing", machine.version_9 ? fencing : ""),
-        fmt::arg("ping", ping_tenths), fmt::arg("secret", record.secret),
+        fmt::arg("rates", rates), fmt::arg("ping", ping_tenths), fmt::arg("secret", record.secret),
         fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
         fmt::arg("clusterctl", machine.clusterctl), fmt::arg("host", machine.host_name), fmt::arg("own", endpoint(link.own)),
         fmt::arg("peer", endpoint(link.peer)), fmt::arg("own_id", node_id(own_node_id(record))),

@@ -92,7 +92,8 @@ void grow_filesystem(procedures::MountedFilesystem const& filesystem) {
 }  // namespace
 
 void offer_growth_actions(procedures::Performer& performer) {
-    performer.offer<procedures::RescanDisk>([](auto const& action) { return procedures::DiskSize{rescanned_bytes(action.device)}; });
+    performer.offer<procedures::RescanDisk>(
+        [](auto const& action) { return procedures::DiskSize{rescanned_bytes(action.device)}; });
     performer.offer<procedures::MeasureMirror>([](auto const& action) { return measure_mirror(action.mirror); });
     performer.offer<procedures::MeasureFilesystem>([](auto const& action) { return measure_filesystem(action.filesystem); });
     performer.offer<procedures::GrowFilesystem>([](auto const& action) { grow_filesystem(action.filesystem); });

@@ -46,7 +46,8 @@ void stop_mirror_at_shutdown(MirrorRecord const& record) {
     if (!std::filesystem::exists("/run/systemd/system")) return;
     (void)try_tool({"systemd-run", "--no-block", "--collect", "--unit", shutdown_unit(record.name), "--description",
                     "The file of the mirror " + record.name, "--remain-after-exit", "--property=Before=clusterd.service",
-                    "--property=After=network.target", "--property=IgnoreOnIsolate=yes", "--property=RequiresMountsFor=" + record.disk,
+                    "--property=After=network.target", "--property=IgnoreOnIsolate=yes",
+                    "--property=RequiresMountsFor=" + record.disk,
                     fmt::format("--property=ExecStop=-{} disconnect --force {}", find_program("drbdadm"), record.name),
                     fmt::format("--property=ExecStop=-{} down {}", find_program("drbdsetup"), record.name), "true"});
 }
@@ -322,8 +323,9 @@ private:
         run_tool({"drbdadm", "new-current-uuid", "--clear-bitmap", name_ + "/0"});
         set_fencing(false);
         run_with_retries({"drbdadm", "primary", name_});
-        auto const made = try_tool({"mkfs.ext4", "-q", "-b", "4096", "-i", "8192", "-m", "0", "-E",
-                                    "nodiscard,lazy_itable_init=1,lazy_journal_init=1", fmt::format("/dev/drbd{}", stored_->number)});
+        auto const made =
+            try_tool({"mkfs.ext4", "-q", "-b", "4096", "-i", "8192", "-m", "0", "-E",
+                      "nodiscard,lazy_itable_init=1,lazy_journal_init=1", fmt::format("/dev/drbd{}", stored_->number)});
         run_with_retries({"drbdadm", "secondary", name_});
         set_fencing(true);
         value_or_throw(made);

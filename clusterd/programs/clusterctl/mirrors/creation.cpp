@@ -2,11 +2,14 @@
 #include "clusterd/programs/clusterctl/mirrors/creation.hpp"
 
 #include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/edit/storage_addition.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -154,6 +157,17 @@ private:
                             disk_size_text(own.filesystem_bytes - bytes_ + (1 << 20))));
     }
 
+    // The <data> that will use the volume comes later, so advice on this configuration would mislead.
+    CheckedFile place_volume() {
+        edit_.notes.clear();
+        if (find_group(survey_.active.spec, edit_.group) != nullptr)
+            edit_.xml =
+                procedures::value_or_stop(editing::with_storage_lines(survey_.active.xml, edit_.group, edit_.added), exit_refused);
+        for (Problem const& problem : parse_config(edit_.xml, "the new configuration").problems)
+            if (!problem.warning) throw mirror_refusal(problem.message);
+        return parsed_configuration(edit_.xml);
+    }
+
     void write_configuration() {
         editing::Addition addition;
         addition.kind = editing::Addition::Kind::mirror;
@@ -167,8 +181,8 @@ private:
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
         if (!edit) throw mirror_refusal(edit.error());
         edit_ = std::move(*edit);
-        if (record_.file_bytes) edit_.notes.clear();
-        CheckedFile const file = checked_text(edit_.xml, "the new configuration", MachineChecks::skipped);
+        CheckedFile const file =
+            record_.file_bytes ? place_volume() : checked_text(edit_.xml, "the new configuration", MachineChecks::skipped);
         edit_.xml = file.xml;
         GroupSpec const* const group = group_of_mirror(file.spec, record_.name);
         if (group == nullptr) throw mirror_refusal("the cluster already has a filesystem on " + record_.mount);
@@ -215,8 +229,8 @@ private:
         means.filesystem = std::exchange(means.source.filesystem, "");
         means.source_change = fmt::format("Reserve {} on each node in the file {}. 'clusterctl grow' can enlarge it later.",
                                           disk_size_text(*record_.file_bytes), record_.disk);
-        means.link_change = fmt::format("Mirror the files with DRBD, over TCP port {} between {} and {}. The data is not encrypted.",
-                                        record_.port, record_.link.own, record_.link.peer);
+        means.link_change = fmt::format("Mirror the files with DRBD, over TCP port {} between {} and {}.", record_.port,
+                                        record_.link.own, record_.link.peer);
         return means;
     }
 

@@ -32,7 +32,8 @@ int grow_storage(Options const& options, GrowthWishes const& wishes) {
     if (!pair.stores_journals())
         throw mirror_refusal("this command needs root on one of the nodes, and both nodes up with this version of clusterd");
     MirrorSurvey const cluster = survey_mirrors(pair, wishes);
-    auto const survey = survey_growth(pair, procedures::storage_named(cluster.active.spec, cluster.status, wishes.name), *file_bytes);
+    auto const survey =
+        survey_growth(pair, procedures::storage_named(cluster.active.spec, cluster.status, wishes.name), *file_bytes);
     if (!survey.without_growth.empty()) return pair.finish("Nothing to do. " + survey.without_growth);
     procedures::Procedure const procedure = growth_procedure(survey.plan);
     pair.list(changes_of(procedure));
@@ -48,7 +49,8 @@ void add_grow(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const wishes = std::make_shared<GrowthWishes>();
     Syntax const verb = app.add_subcommand("grow", "Enlarge a mirror or a shared filesystem while it is in use");
     verb.add_option("RESOURCE", wishes->name, "The name of a data directory, a filesystem or a mirror").required();
-    verb.add_option("--size", wishes->size, "The new size of a mirror in files, such as 20G. Other storage fills its enlarged disks")
+    verb.add_option("--size", wishes->size,
+                    "The new size of a mirror in files, such as 20G. Other storage fills its enlarged disks")
         .type_name("SIZE");
     wishes->add_flags(verb);
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return grow_storage(options, *wishes); }; });

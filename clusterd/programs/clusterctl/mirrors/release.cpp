@@ -15,8 +15,9 @@ struct ReleaseWishes : MirrorConsent {
 };
 
 MirrorOverwrite release_disk(DaemonPair& pair, std::string const& node, MirrorRecord const& record, bool current) {
-    pair.say(fmt::format("The disk on {}, added as {}, {}.", node, record.disk,
-                         current ? "becomes an ordinary filesystem with all the data" : "may lack data, and keeps DRBD's metadata"));
+    pair.say(
+        fmt::format("The disk on {}, added as {}, {}.", node, record.disk,
+                    current ? "becomes an ordinary filesystem with all the data" : "may lack data, and keeps DRBD's metadata"));
     return current ? MirrorOverwrite::metadata : MirrorOverwrite::nothing;
 }
 
@@ -85,7 +86,8 @@ void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& ch
     Syntax const verb =
         mirror.add_subcommand("release", "Free the disks of a mirror that was removed from the configuration. The data is kept");
     verb.add_option("NAME", wishes->name, "The name of the DRBD resource").required();
-    verb.add_option("--erase", wishes->erase, "Delete the named node's file of a mirror in files; can be repeated").type_name("NODE");
+    verb.add_option("--erase", wishes->erase, "Delete the named node's file of a mirror in files; can be repeated")
+        .type_name("NODE");
     wishes->add_flags(verb);
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return release_mirror(options, *wishes); }; });
 }

@@ -50,7 +50,8 @@ struct NodeDuties {
         return ask("hand-back/unit", adoption_json(UnitRequest{step, {.unit = name}}), parse_unit_reply, false);
     }
     MirrorReply mirror(MirrorRequest const& request) const {
-        bool const only_reads = request.step == MirrorStep::look || request.step == MirrorStep::inspect || request.step == MirrorStep::inspect_room;
+        bool const only_reads =
+            request.step == MirrorStep::look || request.step == MirrorStep::inspect || request.step == MirrorStep::inspect_room;
         return ask("mirror/step", mirror_json(request), parse_mirror_reply, request.step == MirrorStep::remove,
                    only_reads ? exit_refused : exit_failed);
     }

@@ -121,12 +121,11 @@ private:
                  .group = group_of_mirror(spec, name)->name});
         for (auto const& [name, file] : files_)
             if (!file.failure.empty() && is_configured(name))
-                findings.push_back(
-                    {.cause = Cause::storage_filling,
-                     .message = fmt::format("On {}, the mirror {} may lose its disk: {}.", spec.nodes[at(context_.self)].name, name,
-                                            file.failure),
-                     .next = "Check that file, and the free space of its filesystem.",
-                     .group = group_of_mirror(spec, name)->name});
+                findings.push_back({.cause = Cause::storage_filling,
+                                    .message = fmt::format("On {}, the mirror {} may lose its disk: {}.",
+                                                           spec.nodes[at(context_.self)].name, name, file.failure),
+                                    .next = "Check that file, and the free space of its filesystem.",
+                                    .group = group_of_mirror(spec, name)->name});
         post_.report(std::move(findings));
         if (failures_.empty()) return;
         retry_ = context_.loop.at(boot_now() + std::chrono::seconds(10), [this] {
