@@ -256,7 +256,8 @@ void DataHome::discard_copy_back() const {
 std::string objection_to_adoption(procedures::DataPlace const& place, procedures::DataFacts const& own,
                                   Result<procedures::DataPeer> const& peer) {
     auto const is_elsewhere = [&place](std::string const& home) { return served_elsewhere(place.path, home); };
-    if (peer && peer->facts.has_files) return fmt::format("this node has not received {} from {} yet", place.path, peer->node);
+    std::string not_received = peer ? fmt::format("the contents of {} have not arrived from {} yet", place.path, peer->node) : "";
+    if (peer && peer->facts.has_files) return not_received;
     if (!own.covered_by.empty()) return is_elsewhere(own.covered_by);
     if (!peer) return fmt::format("this node has no copy of {}, and cannot ask the other node for it: {}", place.path, peer.error());
     if (!peer->facts.covered_by.empty()) return is_elsewhere(peer->facts.covered_by);
@@ -264,9 +265,7 @@ std::string objection_to_adoption(procedures::DataPlace const& place, procedures
     bool const is_peers = peer->facts.contents == own.contents ? peer->owns_group : peer->facts.contents > own.contents;
     if (own.contents == DataContents::missing && peer->facts.contents == DataContents::missing)
         return fmt::format("the directory {} does not exist. Create it on the group's owner", place.path);
-    if (peer->facts.prepared || is_peers)
-        return fmt::format("the contents of {} are on {}, where the group must start first", place.path, peer->node);
-    return {};
+    return peer->facts.prepared || is_peers ? not_received : "";
 }
 
 }  // namespace clusterd

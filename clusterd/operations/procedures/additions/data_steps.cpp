@@ -77,7 +77,7 @@ std::string obstacle_to_serving(MachinePair& pair, DataAddition const& plan, boo
         ResourceReport const report = report_in(status, resource);
         has_failed = report.state == ResourceState::failed;
         if (report.state != ResourceState::online)
-            return fmt::format("{} is {}{}{}", resource, word(report.state), report.message.empty() ? "" : ": ", report.message);
+            return fmt::format("{} {}{}{}", resource, has_failed ? "has failed" : "is not online", report.message.empty() ? "" : ": ", report.message);
     }
     return {};
 }
@@ -92,7 +92,6 @@ void await_serving(MachinePair& pair, DataAddition const& plan) {
 }
 
 void copy_early(MachinePair& pair, DataAddition const& plan) {
-    for (auto const& node : pair.nodes) node->on_undo(RetireData{plan.data.place});
     for (int pass = 0; pass < most_early_passes; ++pass)
         if (pair.node(plan.source).perform(PrepareData{plan.data.place}) < few_changed_bytes) break;
 }
@@ -102,6 +101,8 @@ void take_data_out(MachinePair& pair, DataAddition const& plan) {
     DataPlace const& place = plan.data.place;
     auto const facts_on = [&place](Machine& node) { return node.perform(LookAtData{place}); };
     stop_data(pair, plan.data.resource, plan.timeout);
+    // The cluster refuses this move if the first node's copy is outdated. The data then stays where it is.
+    pair.attempt([&] { bring_group_to(pair, plan.group, plan.source); });
     std::string node = owner_of_data(pair, plan.group);
     DataFacts const here = facts_on(pair.node(node));
     DataFacts const there = facts_on(node_other_than(pair, node));
@@ -169,6 +170,7 @@ Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& mea
     procedure.way_back.push_back({"hand the directory back", "", "", [=](MachinePair& pair) {
                                       if (is_configured(pair, plan.data.resource)) take_data_out(pair, plan);
                                       restart_data_users(pair, plan.serving);
+                                      for (auto const& node : pair.nodes) retire_data(pair, *node, plan.data.place);
                                   }});
     return procedure;
 }

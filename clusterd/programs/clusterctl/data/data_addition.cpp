@@ -232,6 +232,7 @@ private:
     void check_accounts(procedures::InspectDataTarget::Reply const& found) {
         std::string const& node = standby().name;
         std::string const obstacle = found.mapping_obstacle.empty() ? mapping_obstacle_ : found.mapping_obstacle;
+        std::set<std::string> mapped;
         for (std::size_t index = 0; index < size_.accounts.size(); ++index) {
             procedures::DataAccount const& own = size_.accounts[index];
             std::int64_t const peers_id = found.accounts.at(index).id;
@@ -247,8 +248,10 @@ private:
                 throw data_refusal(fmt::format("the {}, and ID-mapped mounts do not work: {}. Run '{}mod -{} {} {}' on {}, or use "
                                                "'--storage copy'",
                                                fact, obstacle, noun, letter, own.id, own.name, node));
-            notes_.push_back(fmt::format("The {}, which will use an ID-mapped mount.", fact));
+            mapped.insert(own.name);
         }
+        if (!mapped.empty())
+            notes_.push_back(fmt::format("{} will use an ID-mapped mount, because it has other IDs for {}.", node, listed(mapped)));
     }
 
     void write_configuration(std::string const& xml, std::string const& storage) {
@@ -271,7 +274,8 @@ private:
 
     void show_plan(procedures::Procedure const& procedure) {
         pair_.dialog.say(fmt::format("{} on {}, with {} {} and {}", path_, owner().name, size_.entries - 1,
-                                     size_.entries == 2 ? "file" : "files", disk_size_text(size_.bytes)),
+                                     size_.entries == 2 ? "file" : "files",
+                                     size_.bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(size_.bytes)),
                          "Data     ");
         pair_.dialog.say(storage_text(), "Storage  ");
         pair_.dialog.say(is_copy() ? copy_promise : "No flushed write is lost.", "Promise  ");
@@ -303,13 +307,13 @@ private:
         pair_.confirm();
         if (volume_) run_procedure(pair_, volume_->procedure);
         run_procedure(pair_, procedure);
-        pair_.unlock();
         std::string const outcome = fmt::format("{} now follows the group {}.", path_, running_.name);
         return pair_.finish(is_copy() ? outcome + " " + await_first_copy() : outcome);
     }
 
     // The adoption is complete, so neither the time limit nor Ctrl-C is a failure.
     std::string await_first_copy() {
+        pair_.unlock();
         std::string const& node = standby().name;
         auto const failure = procedures::failure_from([&] {
             pair_.await(pair_.options.timeout, [&] {
@@ -318,8 +322,16 @@ private:
                 return is_current ? "" : node + " is receiving its first copy";
             });
         });
-        if (!failure) return node + " has a current copy.";
-        return node + " has no current copy yet, so the group cannot fail over. 'clusterctl status' shows when it can.";
+        if (failure) return node + " has no current copy yet, so the group cannot fail over. 'clusterctl status' shows when it can.";
+        // The standby's driver notices the copy a moment later, and a move would be refused until then.
+        procedures::failure_from([&] {
+            pair_.await(std::chrono::seconds(8), [&] {
+                for (GroupStatus const& each : pair_.nodes[0]->status().groups)
+                    if (each.name == running_.name) return each.note;
+                return std::string();
+            });
+        });
+        return node + " has a current copy.";
     }
 
     DataWishes const& wishes_;
@@ -357,7 +369,7 @@ void add_data_addition(Syntax const& add, Options const& options, Chosen& chosen
     verb.add_option("--group", wishes->group, "The group of the service that uses the directory").type_name("NAME");
     verb.add_option("--storage", wishes->storage,
                     "mirror, copy, or a filesystem of the group (default: the group's filesystem, or else a mirror)")
-        .type_name("KIND");
+        .type_name("STORAGE");
     verb.add_option("--size", wishes->size, "The size of a new mirror, such as 20G (default: it depends on the data)").type_name("SIZE");
     verb.add_option("--max-loss", wishes->max_loss, "How far a copy may fall behind before it is marked as outdated (default: 30s)")
         .type_name("DURATION");

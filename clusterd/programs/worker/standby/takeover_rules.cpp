@@ -8,8 +8,8 @@
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/planner.hpp"
-#include "config/types.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/types.hpp"
 
 #include <fmt/format.h>
 
@@ -73,6 +73,7 @@ void find_differences_of(std::vector<SettingDifference>& found, Readiness const&
         if (state == decision.groups.end() || name_of(spec, state->second.owner) != owner.node) continue;
         // Without a disk in the group, the numbers matter only if the files are shared in a way that clusterd does not know.
         bool const breaks = !is_account_setting(here) || needs_same_account(*group, entry.resource, here);
+        if (!breaks && std::ranges::any_of(group->resources, is_data)) continue;
         if (!reported.emplace(group->name, here.kind, here.name, breaks).second) continue;
         found.push_back({standby.node, owner.node, group->name, entry.resource, here, there->setting.value, breaks});
     }
