@@ -1,4 +1,5 @@
-// The descriptor of the resource type <data>. It derives the attributes `mount` and `device` of the bind mount, and the dependencies.
+// The descriptor of the resource type <data>. It derives the attributes `mount` and `device` of the bind mount, and the
+// dependencies.
 #include "config/resource_types/data.hpp"
 
 #include "clusterd/core/model/names.hpp"
@@ -23,17 +24,19 @@ constexpr std::size_t longest_home_name = 200;
 constexpr std::size_t most_data_directories = 64;
 
 // Nothing at or below these paths is an application's data.
-constexpr auto machine_directories = std::to_array<std::string_view>(
-    {"/proc",         "/sys",          "/dev",         "/run",          "/var/run",      "/var/lock",        "/boot",
-     "/bin",          "/sbin",         "/lib",         "/lib64",        "/usr/bin",      "/usr/sbin",        "/usr/lib",
-     "/usr/lib64",    "/usr/libexec",  "/etc/ssh",     "/etc/systemd",  "/var/lib/apt",  "/var/lib/dpkg",    "/var/lib/rpm",
-     "/var/lib/dnf",  "/var/lib/dbus", "/var/lib/drbd", "/var/lib/systemd", "/var/log/journal"});
+constexpr auto machine_directories =
+    std::to_array<std::string_view>({"/proc",           "/sys",         "/dev",          "/run",          "/var/run",
+                                     "/var/lock",       "/boot",        "/bin",          "/sbin",         "/lib",
+                                     "/lib64",          "/usr/bin",     "/usr/sbin",     "/usr/lib",      "/usr/lib64",
+                                     "/usr/libexec",    "/etc/ssh",     "/etc/systemd",  "/var/lib/apt",  "/var/lib/dpkg",
+                                     "/var/lib/rpm",    "/var/lib/dnf", "/var/lib/dbus", "/var/lib/drbd", "/var/lib/systemd",
+                                     "/var/log/journal"});
 // These hold the files of many programs, but a directory below them may belong to one.
 constexpr auto common_directories = std::to_array<std::string_view>(
     {"/root", "/tmp", "/var/tmp", "/var/cache", "/var/spool", "/usr/local", "/usr/share", "/var/lib/private", "/var/log/private",
      "/var/cache/private", "/var/lib/docker", "/var/lib/containers"});
-constexpr auto cluster_directories = std::to_array<std::string_view>(
-    {"/etc/clusterd", "/var/lib/clusterd", data_directory, "/var/lib/clusterd-procedures"});
+constexpr auto cluster_directories =
+    std::to_array<std::string_view>({"/etc/clusterd", "/var/lib/clusterd", data_directory, "/var/lib/clusterd-procedures"});
 
 bool paths_overlap(std::string_view first, std::string_view second) {
     return lies_within(first, second) || lies_within(second, first);
@@ -106,9 +109,10 @@ void order_users_after(GroupSpec& group, ResourceSpec const& data, Validation& f
     for (ResourceSpec& user : group.resources) {
         if (!may_use_data(user) || (providers.contains(user.name) && (user.type == "ocf" || user.type == "script"))) continue;
         if (is_warm(user))
-            file.error(user, fmt::format("the resource may run on both nodes, but only the group's owner has the data of {}. Remove "
-                                         "the attribute '{}', or move the resource into another group",
-                                         data.name, is_clone(user) ? "runs" : "warm"));
+            file.error(user,
+                       fmt::format("the resource may run on both nodes, but only the group's owner has the data of {}. Remove "
+                                   "the attribute '{}', or move the resource into another group",
+                                   data.name, is_clone(user) ? "runs" : "warm"));
         else if (earlier.contains(user.name))
             file.error(data, fmt::format("{0} would start before its data. Remove the dependency on {0}. In a group with "
                                          "order=\"listed\", list the <data> and its filesystem first",

@@ -47,7 +47,8 @@ bool share_depends_on_its_storage(GroupSpec const& group, ResourceSpec const& sh
     auto const needed = with_dependencies(group, share.name);
     return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
         // The dependency on a <data> is added later.
-        if (other.type == "data" && other.attributes.contains("path") && lies_in(share.attributes.at("path"), other.attributes.at("path")))
+        if (other.type == "data" && other.attributes.contains("path") &&
+            lies_in(share.attributes.at("path"), other.attributes.at("path")))
             return true;
         if (!needed.contains(other.name)) return false;
         if (other.type == "ocf" || other.type == "script") return true;

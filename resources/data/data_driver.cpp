@@ -36,7 +36,8 @@ Result<procedures::DataPeer> ask_peer_about(procedures::DataPlace const& place, 
     try {
         SocketResponse response = daemon.request({"POST", "/v1/requests/data/peer", {}, procedures::pack(place)}, time_left());
         auto const id = parse_accepted(response.body);
-        while (id && response.status == 202) response = daemon.request({"GET", "/v1/answers/" + *id + "?wait_ms=5000"}, time_left());
+        while (id && response.status == 202)
+            response = daemon.request({"GET", "/v1/answers/" + *id + "?wait_ms=5000"}, time_left());
         if (response.status == 200) return procedures::unpack<procedures::DataPeer>(response.body);
         return Error{"it is down, or does not answer"};
     } catch (SocketFailure const& failure) {
@@ -197,11 +198,12 @@ void check_data_readiness(ReadinessCheck& check) {
         if (std::string const obstacle = obstacle_to_covering(path); !obstacle.empty()) check.fail(obstacle, "");
         return;
     }
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) != 0) return;
     for (procedures::DataAccount const& account : accounts_of({.users = {status.st_uid}, .groups = {status.st_gid}}))
         if (!account.name.empty())
-            check.found.settings.push_back({account.is_group ? Setting::group : Setting::user, account.name, std::to_string(account.id)});
+            check.found.settings.push_back(
+                {account.is_group ? Setting::group : Setting::user, account.name, std::to_string(account.id)});
 }
 
 }  // namespace clusterd

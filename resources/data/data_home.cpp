@@ -27,7 +27,7 @@ constexpr char accounts_file[] = "accounts.json";  // The ids that the files on 
 
 // Only a missing entry counts as absent. An I/O error must not look like a home without files.
 bool entry_exists(std::string const& path) {
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) == 0) return true;
     require_call(errno == ENOENT || errno == ENOTDIR, "examine", path);
     return false;
@@ -52,7 +52,7 @@ void make_folder_of_node(std::string const& folder) {
 UniqueFd open_private_directory(int parent, std::string const& name, std::string const& shown) {
     require_call(::mkdirat(parent, name.c_str(), 0700) == 0 || errno == EEXIST, "create", shown);
     UniqueFd directory(::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-    struct stat status {};
+    struct stat status{};
     require_call(directory && ::fstat(directory.get(), &status) == 0, "open", shown);
     if (status.st_uid != ::geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         throw std::runtime_error(shown + " must belong to root, and nobody else may write to it. Correct that, or remove it");
@@ -75,9 +75,10 @@ std::string path_through(int directory, std::string const& name) {
 }
 
 std::string served_elsewhere(std::string const& path, std::string const& home) {
-    return fmt::format("{} was last served from {}, which has its newest data. Bring that storage back, or remove the group and "
-                       "start again with 'clusterctl add data'",
-                       path, home);
+    return fmt::format(
+        "{} was last served from {}, which has its newest data. Bring that storage back, or remove the group and "
+        "start again with 'clusterctl add data'",
+        path, home);
 }
 
 }  // namespace
@@ -152,7 +153,8 @@ void DataHome::set_mark(char const* kind) const {
     make_folder_of_node(path.parent_path());
     std::string const temporary = mark_path("locks") + " new";  // No home's name has a space.
     ::unlink(temporary.c_str());
-    require_call(::symlink(place_.home.c_str(), temporary.c_str()) == 0 && ::rename(temporary.c_str(), path.c_str()) == 0, "create", path);
+    require_call(::symlink(place_.home.c_str(), temporary.c_str()) == 0 && ::rename(temporary.c_str(), path.c_str()) == 0, "create",
+                 path);
     flush_entry(path);
 }
 
@@ -186,11 +188,14 @@ void DataHome::adopt(Instant deadline) {
         throw std::runtime_error(
             fmt::format("{} writes to {}, but is not part of the group. Stop it, or add it to the group", writer, place_.path));
     UniqueFd const home = open_home();
-    TreeSummary const tree = update_local_copy({open_real_directory(place_.path).get(), place_.path, home.get(), staging_folder, deadline});
+    TreeSummary const tree =
+        update_local_copy({open_real_directory(place_.path).get(), place_.path, home.get(), staging_folder, deadline});
     if (!is_copy())
-        if (auto const stored = os::replace_file_in(home.get(), place_.home, accounts_file, procedures::pack(accounts_of(tree))); !stored)
+        if (auto const stored = os::replace_file_in(home.get(), place_.home, accounts_file, procedures::pack(accounts_of(tree)));
+            !stored)
             throw std::runtime_error(stored.error());
-    require_call(::renameat(home.get(), staging_folder, home.get(), std::string(data_files_folder).c_str()) == 0, "create", files());
+    require_call(::renameat(home.get(), staging_folder, home.get(), std::string(data_files_folder).c_str()) == 0, "create",
+                 files());
     ::unlinkat(home.get(), fmt::format("{}.known", staging_folder).c_str(), 0);
     require_call(::fsync(home.get()) == 0, "flush", place_.home);
 }
@@ -226,7 +231,8 @@ std::string DataHome::copy_back(bool is_last) const {
     UniqueFd const parent = open_real_directory(path.parent_path());
     if (is_last && is_mount_root(parent.get(), name)) throw std::runtime_error(place_.path + " is still mounted");
     UniqueFd const mapped = mapped_files();
-    UniqueFd const source(::openat(mapped ? mapped.get() : AT_FDCWD, mapped ? "." : files().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    UniqueFd const source(
+        ::openat(mapped ? mapped.get() : AT_FDCWD, mapped ? "." : files().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     require_call(static_cast<bool>(source), "open", files());
     std::string const folder = copy_back_folder(path);
     UniqueFd const staging = open_private_directory(parent.get(), folder, path.parent_path() / folder);
@@ -249,7 +255,8 @@ void DataHome::discard_copy_back() const {
     if (!entry_exists(path.parent_path() / folder)) return;
     UniqueFd const parent = open_real_directory(path.parent_path());
     UniqueFd const staging = open_private_directory(parent.get(), folder, path.parent_path() / folder);
-    for (auto const& entry : std::filesystem::directory_iterator(path_through(staging.get(), "."))) std::filesystem::remove_all(entry);
+    for (auto const& entry : std::filesystem::directory_iterator(path_through(staging.get(), ".")))
+        std::filesystem::remove_all(entry);
     ::unlinkat(parent.get(), folder.c_str(), AT_REMOVEDIR);
 }
 
@@ -259,7 +266,8 @@ std::string objection_to_adoption(procedures::DataPlace const& place, procedures
     std::string not_received = peer ? fmt::format("the contents of {} have not arrived from {} yet", place.path, peer->node) : "";
     if (peer && peer->facts.has_files) return not_received;
     if (!own.covered_by.empty()) return is_elsewhere(own.covered_by);
-    if (!peer) return fmt::format("this node has no copy of {}, and cannot ask the other node for it: {}", place.path, peer.error());
+    if (!peer)
+        return fmt::format("this node has no copy of {}, and cannot ask the other node for it: {}", place.path, peer.error());
     if (!peer->facts.covered_by.empty()) return is_elsewhere(peer->facts.covered_by);
     // Of two equally plausible directories, the owner's counts.
     bool const is_peers = peer->facts.contents == own.contents ? peer->owns_group : peer->facts.contents > own.contents;

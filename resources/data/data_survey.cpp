@@ -14,7 +14,7 @@ namespace clusterd {
 namespace {
 
 std::filesystem::path nearest_existing(std::filesystem::path path) {
-    for (struct stat status {}; ::lstat(path.c_str(), &status) != 0 && path.has_relative_path();) path = path.parent_path();
+    for (struct stat status{}; ::lstat(path.c_str(), &status) != 0 && path.has_relative_path();) path = path.parent_path();
     return path;
 }
 
@@ -30,15 +30,17 @@ std::string resolve_data_path(std::string const& path) {
         for (auto part = std::next(rest.begin()); part != rest.end(); ++part)
             if (!part->empty()) later /= *part;
         rest = later;
-        struct stat status {};
+        struct stat status{};
         require_call(::lstat(next.c_str(), &status) == 0, "find", next);
         if (S_ISDIR(status.st_mode)) {
             real = next.has_filename() ? next : next.parent_path();
             continue;
         }
-        if (!S_ISLNK(status.st_mode)) throw std::runtime_error(next.string() + " is not a directory. Name the directory that holds it");
+        if (!S_ISLNK(status.st_mode))
+            throw std::runtime_error(next.string() + " is not a directory. Name the directory that holds it");
         if (status.st_uid != 0 || ++links > 40)
-            throw std::runtime_error(next.string() + " is a symbolic link that is not root's, or part of a loop. Name the real directory");
+            throw std::runtime_error(next.string() +
+                                     " is a symbolic link that is not root's, or part of a loop. Name the real directory");
         std::filesystem::path const target = std::filesystem::read_symlink(next);
         if (target.is_absolute()) real = "/";
         rest = rest.empty() ? target.relative_path() : target.relative_path() / rest;
@@ -65,13 +67,14 @@ std::string obstacle_to_covering(std::string const& path) {
 
 procedures::InspectDataTarget::Reply inspect_data_target(procedures::InspectDataTarget const& action) {
     std::string const directory = nearest_existing(action.directory);
-    struct statvfs space {};
+    struct statvfs space{};
     require_call(::statvfs(directory.c_str(), &space) == 0, "examine", directory);
-    return {.obstacle = obstacle_to_covering(action.path),
-            .free_bytes = static_cast<std::int64_t>(space.f_bavail * space.f_frsize),
-            .free_entries = space.f_files == 0 ? -1 : static_cast<std::int64_t>(space.f_favail),
-            .accounts = local_accounts(action.accounts),
-            .mapping_obstacle = obstacle_to_mapping(directory, directory == action.directory && is_mount_root(AT_FDCWD, directory))};
+    return {
+        .obstacle = obstacle_to_covering(action.path),
+        .free_bytes = static_cast<std::int64_t>(space.f_bavail * space.f_frsize),
+        .free_entries = space.f_files == 0 ? -1 : static_cast<std::int64_t>(space.f_favail),
+        .accounts = local_accounts(action.accounts),
+        .mapping_obstacle = obstacle_to_mapping(directory, directory == action.directory && is_mount_root(AT_FDCWD, directory))};
 }
 
 }  // namespace clusterd

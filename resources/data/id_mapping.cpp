@@ -130,16 +130,16 @@ UniqueFd mapped_mount(std::string const& directory, DataAccounts const& stored) 
     auto const noun = [](DataAccount const& account) { return account.is_group ? "group" : "user"; };
     for (DataAccount const& account : local)
         if (account.id < 0)
-            throw std::runtime_error(
-                fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it", noun(account), account.name));
+            throw std::runtime_error(fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it",
+                                                 noun(account), account.name));
     auto const [there, here] = std::ranges::mismatch(stored, local);
     if (there == stored.end()) return {};
     UniqueFd mount = mount_with_maps(directory, id_map_text(stored, local, false), id_map_text(stored, local, true));
     if (mount) return mount;
-    throw std::runtime_error(
-        fmt::format("the {0} {1} has the ID {2} in the data and {3} on this node, and an ID-mapped mount failed: {4}. Run '{0}mod -{5} "
-                    "{2} {1}' on this node",
-                    noun(*here), here->name, there->id, here->id, errno_text(), here->is_group ? 'g' : 'u'));
+    throw std::runtime_error(fmt::format(
+        "the {0} {1} has the ID {2} in the data and {3} on this node, and an ID-mapped mount failed: {4}. Run '{0}mod -{5} "
+        "{2} {1}' on this node",
+        noun(*here), here->name, there->id, here->id, errno_text(), here->is_group ? 'g' : 'u'));
 }
 
 std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {
@@ -150,7 +150,8 @@ std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {
 }
 
 void attach_mount(UniqueFd const& mount, int point, std::string const& shown) {
-    require_call(::syscall(SYS_move_mount, mount.get(), "", point, "", move_from_descriptor | move_to_descriptor) == 0, "mount", shown);
+    require_call(::syscall(SYS_move_mount, mount.get(), "", point, "", move_from_descriptor | move_to_descriptor) == 0, "mount",
+                 shown);
 }
 
 }  // namespace clusterd

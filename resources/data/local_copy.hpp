@@ -24,8 +24,8 @@ bool is_mount_root(int directory, std::string const& name);
 
 struct TreeSummary {
     std::int64_t entries = 0;
-    std::int64_t bytes = 0;    // What a copy occupies.
-    std::int64_t written = 0;  // What this pass has changed.
+    std::int64_t bytes = 0;                           // What a copy occupies.
+    std::int64_t written = 0;                         // What this pass has changed.
     std::set<std::uint32_t> users = {}, groups = {};  // The owners, and the accounts in ACLs.
 };
 

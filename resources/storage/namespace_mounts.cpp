@@ -48,7 +48,8 @@ bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::D
 
 }  // namespace
 
-std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted, std::string const& root) {
+std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted,
+                                            std::string const& root) {
     auto const namespace_of = [](std::string const& process) {
         struct stat found{};
         return stat(fmt::format("/proc/{}/ns/mnt", process).c_str(), &found) == 0 ? found.st_ino : 0;
@@ -71,7 +72,8 @@ bool signal_users_in_other_namespaces(guard::DeviceNumber device, std::string co
     guard::for_each_process([&](int pid) {
         if (guard::detail::has_our_mounts(pid)) return;
         for (std::string const& point : mount_points_seen_by(pid, device, root))
-            if (guard::detail::any_link(pid, [&point](char const* link) { return guard::detail::leads_below(link, point.c_str()); }))
+            if (guard::detail::any_link(pid,
+                                        [&point](char const* link) { return guard::detail::leads_below(link, point.c_str()); }))
                 found = kill(pid, signal) == 0 || found;
     });
     return found;

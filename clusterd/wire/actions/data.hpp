@@ -12,9 +12,9 @@ struct DataPlace {
 enum class DataContents : std::uint8_t { missing, empty, filled };
 
 struct DataFacts {
-    DataContents contents = {};  // What this node sees at the path.
-    bool has_files = false;      // The home is complete.
-    bool prepared = false;       // This node's own directory has the newest data, and is meant for this home.
+    DataContents contents = {};   // What this node sees at the path.
+    bool has_files = false;       // The home is complete.
+    bool prepared = false;        // This node's own directory has the newest data, and is meant for this home.
     std::string covered_by = {};  // The home that this node has mounted on the path at some time. Its own directory is old.
 };
 

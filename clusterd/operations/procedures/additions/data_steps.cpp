@@ -77,7 +77,8 @@ std::string obstacle_to_serving(MachinePair& pair, DataAddition const& plan, boo
         ResourceReport const report = report_in(status, resource);
         has_failed = report.state == ResourceState::failed;
         if (report.state != ResourceState::online)
-            return fmt::format("{} {}{}{}", resource, has_failed ? "has failed" : "is not online", report.message.empty() ? "" : ": ", report.message);
+            return fmt::format("{} {}{}{}", resource, has_failed ? "has failed" : "is not online",
+                               report.message.empty() ? "" : ": ", report.message);
     }
     return {};
 }
@@ -158,7 +159,8 @@ Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& mea
              ? fmt::format("Copy the last changes, and mount the copy on {}.", path)
              : fmt::format("Stop {0}, copy the last changes, mount the copy on {1}, and start {0} again.", users, path),
          plan.serving.empty() ? "" : "Restarting " + users, [=](MachinePair& pair) {
-             if (owner_of_data(pair, plan.group) != plan.source) throw Stop{exit_failed, "the group has just moved. Repeat the command"};
+             if (owner_of_data(pair, plan.group) != plan.source)
+                 throw Stop{exit_failed, "the group has just moved. Repeat the command"};
              activate(pair, means.proposed, means.active);
          }});
     procedure.steps.push_back({"start the group", "", "", [=](MachinePair& pair) { await_serving(pair, plan); }});
@@ -181,7 +183,8 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
                         .plan = pack(plan),
                         .undone = "The data was not handed back."};
     procedure.steps.push_back(
-        {"copy the data", fmt::format("Copy the newest data of {} to the own disk of {}, while it is in use.", paths_of(plan), plan.owner),
+        {"copy the data",
+         fmt::format("Copy the newest data of {} to the own disk of {}, while it is in use.", paths_of(plan), plan.owner),
          "Copying " + paths_of(plan), [=](MachinePair& pair) {
              for (HandedData const& each : plan.directories)
                  pair.node(plan.owner).perform(CopyDataBack{each.place}, DiscardCopyBack{each.place});
@@ -192,10 +195,10 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
                                "Copying the last changes", [=](MachinePair& pair) { stop_and_put_back(pair, plan); }});
     procedure.steps.push_back({"apply the configuration", fmt::format("Remove from the cluster: {}.", listed(means.removed)), "",
                                [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
-    procedure.final_steps.push_back(
-        {"start the programs",
-         plan.units.empty() ? "Start the group's programs again." : fmt::format("Enable and start {} on {}.", listed(plan.units), plan.owner),
-         "", [=](MachinePair& pair) { release_data_users(pair, plan); }});
+    procedure.final_steps.push_back({"start the programs",
+                                     plan.units.empty() ? "Start the group's programs again."
+                                                        : fmt::format("Enable and start {} on {}.", listed(plan.units), plan.owner),
+                                     "", [=](MachinePair& pair) { release_data_users(pair, plan); }});
     procedure.final_steps.push_back({"set the copies aside", "", "", [=](MachinePair& pair) {
                                          for (HandedData const& each : plan.directories)
                                              if (!is_configured(pair, each.resource))

@@ -91,7 +91,8 @@ private:
         if (data_at(active_.spec, path_) != nullptr) return;
         if (auto const objection = objection_to_data_path(path_)) throw data_refusal(*objection);
         std::string const real = surveyed(owner(), procedures::ResolveDataPath{path_});
-        if (auto const objection = objection_to_data_path(real)) throw data_refusal(path_ + " leads to " + real + ", and " + *objection);
+        if (auto const objection = objection_to_data_path(real))
+            throw data_refusal(path_ + " leads to " + real + ", and " + *objection);
         if (real != path_)
             notes_.push_back(fmt::format("{} leads to {} through a link, which {} needs too.", path_, real, standby().name));
         path_ = real;
@@ -100,23 +101,26 @@ private:
     int exists_already(ResourceSpec const& known) {
         GroupSpec const& home = *find_by_name(active_.spec, known.name).group;
         std::string const& storage = known.attributes.at("storage");
-        bool const same_storage =
-            wishes_.storage.empty() || wishes_.storage == storage || (wishes_.storage == mirror_storage && rests_on_mirror(home, known));
+        bool const same_storage = wishes_.storage.empty() || wishes_.storage == storage ||
+                                  (wishes_.storage == mirror_storage && rests_on_mirror(home, known));
         std::string const fact = fmt::format("{} is already the resource {} in the group {}", path_, known.name, home.name);
         if (same_storage && home.name == running_.name) return pair_.finish(fact + ". Nothing to do.");
-        throw data_refusal(fmt::format("{}, with storage=\"{}\". To change that, first run 'clusterctl remove {} --hand-back'", fact,
-                                       storage, known.name));
+        throw data_refusal(fmt::format("{}, with storage=\"{}\". To change that, first run 'clusterctl remove {} --hand-back'",
+                                       fact, storage, known.name));
     }
 
     // The mark on an outdated copy outlives its resource, and would apply to a new one of that name.
     void choose_name() {
         auto const is_taken = [this](std::string const& name) {
-            auto const has_files_named = [&name](GroupSpec const& each) { return std::ranges::count(each.files, name, &FilesSpec::name) > 0; };
+            auto const has_files_named = [&name](GroupSpec const& each) {
+                return std::ranges::count(each.files, name, &FilesSpec::name) > 0;
+            };
             return find_by_name(active_.spec, name).group != nullptr || find_node(active_.spec, name) ||
                    status_.old_copies.contains(name) || std::ranges::any_of(active_.spec.groups, has_files_named);
         };
         if (!wishes_.name.empty() && is_taken(wishes_.name))
-            throw data_refusal(fmt::format("the name {} is in use, or an outdated copy has it. Choose another --name", wishes_.name));
+            throw data_refusal(
+                fmt::format("the name {} is in use, or an outdated copy has it. Choose another --name", wishes_.name));
         std::string stem = editing::name_for_directory(path_);
         stem = (stem == "data" ? running_.name.substr(0, 40) : stem) + "-data";
         name_ = wishes_.name.empty() ? stem : wishes_.name;
@@ -130,10 +134,12 @@ private:
         for (ResourceSpec const& each : group().resources) {
             if (each.type != "filesystem") continue;
             bool const is_mirrored = rests_on_mirror(group(), each);
-            if (each.name == wishes_.storage || (is_group_volume(each) && (wishes_.storage.empty() || wishes_.storage == mirror_storage)))
+            if (each.name == wishes_.storage ||
+                (is_group_volume(each) && (wishes_.storage.empty() || wishes_.storage == mirror_storage)))
                 return &each;
             names.push_back(each.name);
-            if (wishes_.storage.empty() && (is_mirrored || each.attributes.at("device").starts_with("/dev/"))) found.push_back(&each);
+            if (wishes_.storage.empty() && (is_mirrored || each.attributes.at("device").starts_with("/dev/")))
+                found.push_back(&each);
         }
         if (found.size() > 1) throw data_refusal("the group has several filesystems. Choose one with --storage: " + listed(names));
         if (wishes_.storage.empty() || wishes_.storage == mirror_storage) return found.empty() ? nullptr : found.front();
@@ -174,16 +180,22 @@ private:
             mount_ = volume_->mount;
             is_mirrored_ = true;
         }
-        if (!wishes_.size.empty() && !volume_) throw data_refusal("--size applies only to a new mirror. Omit it, or use 'clusterctl grow'");
+        if (!wishes_.size.empty() && !is_mirrored_) throw data_refusal("--size applies only to a new mirror. Omit it");
+        // An interrupted run of the same command may have created it.
+        if (!wishes_.size.empty() && !volume_)
+            notes_.push_back(
+                fmt::format("The mirror exists already, and keeps its size. 'clusterctl grow {}' enlarges it.", storage_));
         if (!wishes_.max_loss.empty() && !is_copy()) throw data_refusal("--max-loss applies only to '--storage copy'. Omit it");
     }
 
     void check_copy_limits() const {
-        if (size_.entries <= static_cast<std::int64_t>(most_copied_entries) && size_.bytes <= static_cast<std::int64_t>(most_copied_bytes))
+        if (size_.entries <= static_cast<std::int64_t>(most_copied_entries) &&
+            size_.bytes <= static_cast<std::int64_t>(most_copied_bytes))
             return;
-        throw data_refusal(fmt::format("{} has {} files and {}, but copies are limited to {} files and {}. Use a mirror or a shared disk",
-                                       path_, size_.entries, disk_size_text(size_.bytes), most_copied_entries,
-                                       disk_size_text(static_cast<std::int64_t>(most_copied_bytes))));
+        throw data_refusal(
+            fmt::format("{} has {} files and {}, but copies are limited to {} files and {}. Use a mirror or a shared disk", path_,
+                        size_.entries, disk_size_text(size_.bytes), most_copied_entries,
+                        disk_size_text(static_cast<std::int64_t>(most_copied_bytes))));
     }
 
     void check_contents() {
@@ -191,16 +203,19 @@ private:
         procedures::DataFacts const own = surveyed(owner(), procedures::LookAtData{place_});
         procedures::DataFacts const peers = surveyed(standby(), procedures::LookAtData{place_});
         if (own.contents != DataContents::filled && peers.contents == DataContents::filled)
-            throw data_refusal(fmt::format("{0} is empty on {1}, where the group runs, but has files on {2}. To adopt those, first run "
-                                           "'clusterctl move {3} {2}'. Otherwise rename the directory on {2}",
-                                           path_, owner().name, standby().name, running_.name));
+            throw data_refusal(
+                fmt::format("{0} is empty on {1}, where the group runs, but has files on {2}. To adopt those, first run "
+                            "'clusterctl move {3} {2}'. Otherwise rename the directory on {2}",
+                            path_, owner().name, standby().name, running_.name));
         if (peers.contents == DataContents::filled)
-            notes_.push_back(fmt::format("{} has files of its own in {}. They stay below the mount, and are not used.", standby().name, path_));
+            notes_.push_back(
+                fmt::format("{} has files of its own in {}. They stay below the mount, and are not used.", standby().name, path_));
         std::string const earlier = !own.covered_by.empty() ? own.covered_by : peers.covered_by;
         if (!earlier.empty())
-            notes_.push_back(fmt::format("An earlier <data> was removed without --hand-back, so {}/{} may have newer data than {}. It "
-                                         "is kept, but not used.",
-                                         earlier, data_files_folder, path_));
+            notes_.push_back(
+                fmt::format("An earlier <data> was removed without --hand-back, so {}/{} may have newer data than {}. It "
+                            "is kept, but not used.",
+                            earlier, data_files_folder, path_));
     }
 
     void check_node(procedures::Machine& node) {
@@ -225,8 +240,8 @@ private:
             throw data_refusal(fmt::format("the data needs {}, but {} has only {} free. {}", disk_size_text(needed), place,
                                            disk_size_text(found.free_bytes), remedy));
         if (found.free_entries >= 0 && found.free_entries < size_.entries)
-            throw data_refusal(
-                fmt::format("the data has {} files, but {} has only {} free inodes. {}", size_.entries, place, found.free_entries, remedy));
+            throw data_refusal(fmt::format("the data has {} files, but {} has only {} free inodes. {}", size_.entries, place,
+                                           found.free_entries, remedy));
     }
 
     void check_accounts(procedures::InspectDataTarget::Reply const& found) {
@@ -239,15 +254,18 @@ private:
             std::string const noun = own.is_group ? "group" : "user";
             char const letter = own.is_group ? 'g' : 'u';
             if (peers_id < 0)
-                throw data_refusal(fmt::format("the {0} {1} owns files in {2}, but does not exist on {3}. Install the service's package "
-                                               "there, or run '{0}add --system -{4} {5} {1}' there",
-                                               noun, own.name, path_, node, letter, own.id));
+                throw data_refusal(
+                    fmt::format("the {0} {1} owns files in {2}, but does not exist on {3}. Install the service's package "
+                                "there, or run '{0}add --system -{4} {5} {1}' there",
+                                noun, own.name, path_, node, letter, own.id));
             if (peers_id == own.id || is_copy()) continue;
-            std::string const fact = fmt::format("{} {} has the ID {} on {} and {} on {}", noun, own.name, own.id, owner().name, peers_id, node);
+            std::string const fact =
+                fmt::format("{} {} has the ID {} on {} and {} on {}", noun, own.name, own.id, owner().name, peers_id, node);
             if (!obstacle.empty())
-                throw data_refusal(fmt::format("the {}, and ID-mapped mounts do not work: {}. Run '{}mod -{} {} {}' on {}, or use "
-                                               "'--storage copy'",
-                                               fact, obstacle, noun, letter, own.id, own.name, node));
+                throw data_refusal(
+                    fmt::format("the {}, and ID-mapped mounts do not work: {}. Run '{}mod -{} {} {}' on {}, or use "
+                                "'--storage copy'",
+                                fact, obstacle, noun, letter, own.id, own.name, node));
             mapped.insert(own.name);
         }
         if (!mapped.empty())
@@ -296,14 +314,16 @@ private:
                                                 wishes_.storage.empty() ? "" : " --storage " + wishes_.storage);
         procedures::DataAddition const plan{
             command, {name_, place_}, running_.name, owner().name, online_among(running_, users_), pair_.options.timeout};
-        procedures::Procedure const procedure = data_addition_procedure(plan, {volume_ ? volume_->edit.xml : active_.xml, edit_.xml});
+        procedures::Procedure const procedure =
+            data_addition_procedure(plan, {volume_ ? volume_->edit.xml : active_.xml, edit_.xml});
         procedures::Procedure shown = procedure;
         if (volume_)
             for (auto const* const steps : {&volume_->procedure.final_steps, &volume_->procedure.steps})
                 shown.steps.insert(shown.steps.begin(), steps->begin(), steps->end());
         show_plan(shown);
         if (wishes_.dry_run)
-            return pair_.finish_dry_run(shown, fmt::format(R"({{"xml":{},"storage":{}}})", json_text(edit_.xml), json_text(storage_)));
+            return pair_.finish_dry_run(shown,
+                                        fmt::format(R"({{"xml":{},"storage":{}}})", json_text(edit_.xml), json_text(storage_)));
         pair_.confirm();
         if (volume_) run_procedure(pair_, volume_->procedure);
         run_procedure(pair_, procedure);
@@ -322,7 +342,8 @@ private:
                 return is_current ? "" : node + " is receiving its first copy";
             });
         });
-        if (failure) return node + " has no current copy yet, so the group cannot fail over. 'clusterctl status' shows when it can.";
+        if (failure)
+            return node + " has no current copy yet, so the group cannot fail over. 'clusterctl status' shows when it can.";
         // The standby's driver notices the copy a moment later, and a move would be refused until then.
         procedures::failure_from([&] {
             pair_.await(std::chrono::seconds(8), [&] {
@@ -354,8 +375,10 @@ private:
 
 int add_data(Options const& options, DataWishes const& wishes) {
     if (!wishes.path.starts_with('/'))
-        throw Stop{exit_usage, fmt::format("{}: expected an absolute path, as in 'add data /var/lib/mosquitto'", quoted(wishes.path))};
-    if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty()) throw Stop{exit_usage, "--name: " + wrong->message};
+        throw Stop{exit_usage,
+                   fmt::format("{}: expected an absolute path, as in 'add data /var/lib/mosquitto'", quoted(wishes.path))};
+    if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty())
+        throw Stop{exit_usage, "--name: " + wrong->message};
     if (auto const size = parse_size(wishes.size); !size && !wishes.size.empty()) throw Stop{exit_usage, "--size: " + size.error()};
     return DataAdoption(options, wishes).run();
 }
@@ -370,13 +393,16 @@ void add_data_addition(Syntax const& add, Options const& options, Chosen& chosen
     verb.add_option("--storage", wishes->storage,
                     "mirror, copy, or a filesystem of the group (default: the group's filesystem, or else a mirror)")
         .type_name("STORAGE");
-    verb.add_option("--size", wishes->size, "The size of a new mirror, such as 20G (default: it depends on the data)").type_name("SIZE");
+    verb.add_option("--size", wishes->size, "The size of a new mirror, such as 20G (default: it depends on the data)")
+        .type_name("SIZE");
     verb.add_option("--max-loss", wishes->max_loss, "How far a copy may fall behind before it is marked as outdated (default: 30s)")
         .type_name("DURATION");
     verb.add_option("--name", wishes->name, "The name of the new resource").type_name("NAME");
     verb.add_flag("--yes", wishes->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
     auto const dry_run = verb.add_flag("--dry-run", wishes->dry_run, "Show the changes without making them");
-    verb.add_option("--revision", wishes->revision, "Make the change only if revision N is still active").type_name("N").excludes(dry_run);
+    verb.add_option("--revision", wishes->revision, "Make the change only if revision N is still active")
+        .type_name("N")
+        .excludes(dry_run);
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return add_data(options, *wishes); }; });
 }
 

@@ -37,9 +37,10 @@ void require_room_for_hand_back(DaemonPair const& pair, procedures::DataHandBack
     for (procedures::HandedData const& each : plan.directories) {
         bytes += owner.perform(procedures::MeasureData{each.place.path}).bytes;
         std::string const parent = std::filesystem::path(each.place.path).parent_path();
-        if (std::int64_t const room = owner.perform(procedures::InspectDataTarget{each.place.path, parent}).free_bytes; room < bytes)
-            throw data_refusal(fmt::format("the data needs {}, but {} on {} has only {} free. Make room there", disk_size_text(bytes),
-                                           parent, plan.owner, disk_size_text(room)));
+        if (std::int64_t const room = owner.perform(procedures::InspectDataTarget{each.place.path, parent}).free_bytes;
+            room < bytes)
+            throw data_refusal(fmt::format("the data needs {}, but {} on {} has only {} free. Make room there",
+                                           disk_size_text(bytes), parent, plan.owner, disk_size_text(room)));
     }
 }
 
@@ -55,13 +56,15 @@ procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string
         if (!removed.contains(resource.name)) continue;
         bool const is_online = !online_among(running, {resource.name}).empty();
         if (resource.traits.replicated)
-            throw data_refusal(fmt::format("{} also has the database {}. First hand back each <data> by its name, and then the group",
-                                           group.name, resource.name));
+            throw data_refusal(
+                fmt::format("{} also has the database {}. First hand back each <data> by its name, and then the group", group.name,
+                            resource.name));
         if (resource.type == "service" && is_online) plan.units.push_back(resource.attributes.at("unit"));
         if (!is_data(resource)) continue;
         if (!is_online)
-            throw data_refusal(fmt::format("{0} is not online, so its newest data may not be on {1}. First run 'clusterctl online {0}'",
-                                           resource.name, plan.owner));
+            throw data_refusal(
+                fmt::format("{0} is not online, so its newest data may not be on {1}. First run 'clusterctl online {0}'",
+                            resource.name, plan.owner));
         plan.directories.push_back({resource.name, {data_path_of(resource), data_home_of(resource)}});
         stopping.merge(with_dependents(group, resource.name));
     }
@@ -80,7 +83,8 @@ GroupStatus settled_group(DaemonPair const& pair, Status const& status, std::str
         throw data_refusal("this command needs root on a node, and both nodes must be up and run this version of clusterd");
     if (status.confirm_until != 0) throw data_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
     auto const group = std::ranges::find(status.groups, name, &GroupStatus::name);
-    if (group == status.groups.end() || !group->owner || group->draining_to || !group->wanted_online || group->maintenance_until != 0)
+    if (group == status.groups.end() || !group->owner || group->draining_to || !group->wanted_online ||
+        group->maintenance_until != 0)
         throw data_refusal(fmt::format("the group {} is offline, moving or in maintenance. Try again when it runs", name));
     return *group;
 }
@@ -115,13 +119,15 @@ std::optional<int> hand_back_data(Options const& options, std::string const& nam
     settle_addition(pair, dry_run);
     pair.require_revision(choices.revision);
     CheckedFile const before = parsed_configuration(pair.nodes[0]->configuration());
-    if (dependents == editing::Dependents::refuse && find_group(before.spec, name) == nullptr) dependents = editing::Dependents::keep;
+    if (dependents == editing::Dependents::refuse && find_group(before.spec, name) == nullptr)
+        dependents = editing::Dependents::keep;
     editing::Edit const edit = procedures::value_or_stop(editing::with_removal(before.xml, name, dependents), exit_refused);
     CheckedFile const after = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
     std::set<std::string> const removed = compare(before.spec, after.spec).dropped;
     procedures::DataHandBack const plan = plan_data_hand_back(pair, name, before.spec, removed);
     require_room_for_hand_back(pair, plan);
-    procedures::Procedure const procedure = data_hand_back_procedure(plan, {before.xml, after.xml, {removed.begin(), removed.end()}});
+    procedures::Procedure const procedure =
+        data_hand_back_procedure(plan, {before.xml, after.xml, {removed.begin(), removed.end()}});
     for (std::string const& note : edit.notes) pair.dialog.say(note, "Note: ");
     if (find_group(after.spec, plan.group) != nullptr)
         pair.dialog.say(fmt::format("If the group {} leaves {} later, its programs will find the other node's old directory.",

@@ -78,7 +78,9 @@ Result<Done> compare_units(PairFacts const& facts, bool shares_data, Warnings& w
             if (auto const usable = check_unit(unit, machine.name); !usable) return usable;
     for (std::string const& difference : differing_accounts(facts)) {
         if (shares_data) return Error{difference + ". The service shares data, so make the ids equal with usermod and groupmod"};
-        warnings.push_back("The " + difference + ". Make the ids equal before you put the service's files on shared storage, unless you use 'clusterctl add data'.");
+        warnings.push_back(
+            "The " + difference +
+            ". Make the ids equal before you put the service's files on shared storage, unless you use 'clusterctl add data'.");
     }
     return Done{};
 }

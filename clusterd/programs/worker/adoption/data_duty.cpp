@@ -72,11 +72,12 @@ private:
             tell(Error{"another command has interrupted the action"});
             id_ = request.id;
             outcome_.reset();
-            job_ = context_.jobs.run("data", pack(request.action), std::chrono::hours(24 * 7), [this](Result<std::string> const& line) {
-                outcome_ = line;
-                tell(line);
-                job_.reset();
-            });
+            job_ = context_.jobs.run("data", pack(request.action), std::chrono::hours(24 * 7),
+                                     [this](Result<std::string> const& line) {
+                                         outcome_ = line;
+                                         tell(line);
+                                         job_.reset();
+                                     });
         }
         if (outcome_) return reply(*outcome_);
         waiting_ = reply;

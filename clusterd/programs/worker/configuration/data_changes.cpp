@@ -34,10 +34,11 @@ struct DataInquiry {
 };
 
 std::string refusal_of_taking(ResourceSpec const& data, Spec const& next) {
-    return fmt::format("the group's programs would restart on old contents of {}. To keep the newest data, use 'clusterctl remove {} "
-                       "--hand-back'{}",
-                       data_path_of(data), data.name,
-                       data_at(next, data_path_of(data)) != nullptr ? ", and then 'clusterctl add data' with the new storage" : "");
+    return fmt::format(
+        "the group's programs would restart on old contents of {}. To keep the newest data, use 'clusterctl remove {} "
+        "--hand-back'{}",
+        data_path_of(data), data.name,
+        data_at(next, data_path_of(data)) != nullptr ? ", and then 'clusterctl add data' with the new storage" : "");
 }
 
 }  // namespace
@@ -49,9 +50,10 @@ void check_data_change(DataChangeContext const& context, Command const& command,
     for (GroupSpec const& group : next.groups)
         for (ResourceSpec const& data : group.resources)
             if (command.confirm_ms > 0 && is_data(data) && data_at(context.active, data_path_of(data)) == nullptr)
-                return done(Error{fmt::format("a rollback would return {} to its old contents, so a new <data> cannot be on trial. "
-                                              "Apply the configuration without --confirm, or use 'clusterctl add data'",
-                                              data_path_of(data))});
+                return done(
+                    Error{fmt::format("a rollback would return {} to its old contents, so a new <data> cannot be on trial. "
+                                      "Apply the configuration without --confirm, or use 'clusterctl add data'",
+                                      data_path_of(data))});
     std::vector<ResourceSpec const*> const taken = data_taken_from_users(context.active, next);
     if (taken.empty()) return done(Done{});
     auto const inquiry = std::make_shared<DataInquiry>(DataInquiry{{}, 2 * taken.size(), {}, done});

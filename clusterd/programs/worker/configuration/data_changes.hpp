@@ -17,6 +17,7 @@ struct DataChangeContext {
 };
 
 // `command` is an apply with a parsed configuration. `done` is called at once, unless the nodes must be asked.
-void check_data_change(DataChangeContext const& context, Command const& command, std::function<void(Result<Done> const&)> const& done);
+void check_data_change(DataChangeContext const& context, Command const& command,
+                       std::function<void(Result<Done> const&)> const& done);
 
 }  // namespace clusterd

@@ -54,8 +54,11 @@ bool needs_same_account(GroupSpec const& group, std::string const& reporter, Set
     std::set<std::string> mapped;
     for (ResourceSpec const& r : group.resources)
         if (is_data(r) && !here.value.empty()) mapped.merge(with_dependencies(group, r.name));
-    if (std::ranges::any_of(group.resources, [&](ResourceSpec const& r) { return r.name == reporter && r.traits.uses_block_device(); })) mapped.clear();
-    return std::ranges::any_of(group.resources, [&](ResourceSpec const& r) { return r.traits.holds_shared_data() && !mapped.contains(r.name); });
+    if (std::ranges::any_of(group.resources,
+                            [&](ResourceSpec const& r) { return r.name == reporter && r.traits.uses_block_device(); }))
+        mapped.clear();
+    return std::ranges::any_of(group.resources,
+                               [&](ResourceSpec const& r) { return r.traits.holds_shared_data() && !mapped.contains(r.name); });
 }
 
 void find_differences_of(std::vector<SettingDifference>& found, Readiness const& standby, Readiness const& owner, Spec const& spec,
