@@ -50,9 +50,9 @@ def new_room(bin_dir, in_memory=True):
             run(["mount", "-t", "tmpfs", "none", folder])
             mounts.callback(run, ["umount", "--lazy", folder])
         (room / "memory").mkdir(exist_ok=True)
-        tried = run([*KERNEL, "mem=64M", f"uml_dir={room}", "init=/bin/echo", "has-booted"], check=False, timeout=120,
-                    env={"TMPDIR": str(room / "memory")})
-        if "has-booted" not in tried.stdout.split("Run /bin/echo")[-1]:
+        tried = run(["timeout", "--signal=KILL", 120, *KERNEL, "mem=64M", f"uml_dir={room}", "init=/bin/echo", "has-booted"],
+                    check=False, timeout=180, env={"TMPDIR": str(room / "memory")})
+        if "has-booted" not in tried.stdout.partition("Run /bin/echo")[2]:
             raise Skip(f"User-Mode Linux does not run on this processor or kernel: {(tried.stdout + tried.stderr)[-400:]}")
         (room / "shared/bin").mkdir(parents=True)
         for program in PROGRAMS:

@@ -25,9 +25,10 @@ def failover(arguments):
         start_with_data(pair)
         pair.await_mirror()
         for node in pair.nodes:
-            expect(node.run("cat /sys/block/loop0/loop/dio").strip() == "1", f"{node.name} does not use direct I/O")
-        pair.alpha.attempt(f"fstrim {VOLUME}")
-        expect(not any(map(pair.missing_bytes, pair.nodes)), "a file has a hole")
+            direct = node.run("losetup --noheadings --output DIO $(readlink /dev/clusterd/app-volume)")
+            expect(direct.strip() == "1", f"{node.name} does not use direct I/O")
+        expect(not pair.alpha.succeeds(f"fstrim {VOLUME}"), "the mirror takes discards")
+        wait_for("files without holes", lambda: not any(map(pair.missing_bytes, pair.nodes)), 180, 5)
         fail_over(pair, pair.alpha)
 
 
