@@ -137,7 +137,7 @@ def lost_file(arguments):
 def reboot_both(pair):
     for node in pair.nodes:
         os.truncate(node.console, 0)
-        node.run("systemctl poweroff --no-block")
+        node.run("{ sleep 2; systemctl poweroff; } &")
     wait_for("the shutdown", lambda: not any(node.is_on() for node in pair.nodes), 300, 1)
     for node in pair.nodes:
         console = node.console.read_text(errors="replace")

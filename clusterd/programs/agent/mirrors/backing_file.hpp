@@ -34,7 +34,7 @@ void delete_backing_file(std::string const& path);
 
 // The following functions work while the file is in use.
 
-// A loop device turns a request to write zeros into a hole. This allocates such holes again, and changes no data.
+// Some kernels turn a request to write zeros into a hole even without discards. This allocates holes again, and changes no data.
 void fill_holes(std::string const& path);
 // Allocates the room for the file to reach `bytes`, without changing its size. If it has reached that, the extra room is freed.
 void reserve_room(std::string const& path, std::int64_t bytes);

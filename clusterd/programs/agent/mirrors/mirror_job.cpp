@@ -354,7 +354,7 @@ private:
         if (MirrorState const now = state(); !now.primary || now.connection != "Connected")
             throw std::runtime_error("DRBD is not the primary, or is not connected. See 'clusterctl status'");
         std::vector<std::string> argv{"drbdadm", "resize", name_};
-        if (has_file()) argv.insert(argv.begin() + 2, "--assume-clean");
+        if (has_file()) argv.insert(argv.begin() + 1, {"--", "--assume-clean"});
         run_tool(argv);
     }
 

@@ -99,7 +99,7 @@ private:
                 });
     }
 
-    // A request to write zeros makes a hole in a mirror's file, and a full disk could later refuse a write there.
+    // A request to write zeros can make a hole in a mirror's file, and a full disk could later refuse a write there.
     void fill_holes(std::string const& name) {
         enqueue({.step = MirrorStep::reserve, .record = {.name = name}}, [this, name](Result<std::string> const& line) {
             auto const reply = line ? parse_mirror_reply(*line) : line.failure();
