@@ -122,7 +122,7 @@ class Node:
         with self.data_disk.losing_power() if self.data_disk else contextlib.nullcontext():
             return self._lose_power(at_once and self.cgroup)
 
-    def _freeze_cgroup(self, frozen):
+    def freeze_cgroup(self, frozen):
         with open(os.path.join(self.cgroup, "cgroup.freeze"), "w") as file:
             file.write(str(int(frozen)))
 
@@ -130,7 +130,7 @@ class Node:
         dead = [f'{direction} "{self.port(link)}" drop' for link in (0, 1) for direction in ("iifname", "oifname")]
         when = boot_ms()
         if freeze:
-            self._freeze_cgroup(True)
+            self.freeze_cgroup(True)
         self.lab.add_faults(dead)
         if self.lab.shared:
             self.lab.shared.power_cut(self.name)
@@ -138,7 +138,7 @@ class Node:
             signal_process(each.pid, signal.SIGKILL)
         end_process(self.init)
         if freeze:
-            self._freeze_cgroup(False)
+            self.freeze_cgroup(False)
         end_process(self.entered, signal.SIGCONT)  # nsenter stops with a frozen clusterd, and would leave it unreaped, which the namespace waits for
         self.lab.drop_hanging(self.name)
         wait_for(f"{self.name} to be off", lambda: not alive(self.init) and not alive(self.holder))

@@ -1,6 +1,7 @@
 """Compares what each start of the writer found in the stores with the writes that had been acknowledged before."""
 import collections
 import json
+import math
 import os
 from typing import NamedTuple
 
@@ -16,6 +17,8 @@ class Start(NamedTuple):
     kept: int  # Acknowledged writes that the stores had.
     lost: int  # Acknowledged writes that went missing at this start.
     age_s: float  # The time from the first to the last of the lost writes.
+    time: float
+    lost_since: float  # The time of the first lost write, or infinity.
 
 
 class Checker:
@@ -104,7 +107,7 @@ class Checker:
         self._moments[record["run"]] = moment
         if lost:
             self._before_loss = expected
-        return Start(record["host"], sum(moment.values()), len(lost), age_s)
+        return Start(record["host"], sum(moment.values()), len(lost), age_s, record["run"] / 1e6, min(lost, default=math.inf))
 
     def _moment(self, found):
         """A write that was in progress may or may not be there, so it is left out."""

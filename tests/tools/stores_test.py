@@ -53,7 +53,7 @@ class Stores(unittest.TestCase):
         return min((self.root / "mail" / folder).iterdir())
 
     def test_complete_copy_passes(self):
-        self.assertEqual(self.start(unflushed=True)[1:], (210, 0, 0))
+        self.assertEqual(self.start(unflushed=True)[1:4], (210, 0, 0))
 
     def test_killed_writer_loses_nothing(self):
         checker = Checker(self.log)

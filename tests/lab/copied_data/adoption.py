@@ -10,7 +10,7 @@ from replication.pair import Violation, status_of
 from stores.model import STORES
 from var_lib import inside
 
-KINDS = ("power_cut", "power_cut", "power_cut", "kill_worker", "kill_job", "kill_command", "link_cut", "full_disk")
+KINDS = ("power_cut", "kill_command", "full_disk", "power_cut", "kill_worker", "link_cut", "power_cut", "kill_job")
 OWN_FILE = f"{ROOT}/own-file"
 
 
@@ -61,7 +61,8 @@ class AdoptionFault(Fault):
         pair.wait(step, lambda: has_begun() or (self._is_configured() and not self._command_runs()), every=0.01)
         time.sleep(self.dice.choice([0, 0, 0.05, 0.3]))
         pair.run.step(f"  at {step}")
-        self._second_fault(KINDS)
+        self._second_fault([KINDS[pair.counts["adoptions"] % len(KINDS)]])
+        pair.counts["adoptions"] += 1
         pair.wait("the command to end", lambda: not self._command_runs())
         pair.wait("the repeated command to succeed", lambda: self._repeat(command), every=2)
 

@@ -1,14 +1,18 @@
 """Faults in a random order for copied directories. After each fault, the pair must recover and keep its promises."""
 import collections
 import math
+import os
 import random
 import signal
 import statistics
 import time
 
-from copied_data.pair import GROUP, LIMIT_S, PERMIT_S, copying_jobs
+from copied_data.pair import COPIES, GROUP, LIMIT_S, PERMIT_S, copying_jobs
 from replication.pair import Violation
-from tools import signal_process
+from tools import signal_process, wait_for
+from var_lib import inside
+
+CHANGING = ("sqlite/files/items.db-wal", "ldap/files/data.mdb", "mail/files/new", "mail/files/cur")
 
 
 class Fault:
@@ -38,9 +42,12 @@ class Fault:
         time.sleep(self.dice.uniform(low, high) * PERMIT_S)
 
     def _hold(self):
-        """Usually waits until the other node writes, or refuses because its copy is outdated."""
-        if self.dice.random() < 0.25:
-            return self._pause(0, 1.2)
+        if self.dice.random() < 0.2:
+            self._pause(0, 1.2)
+        else:
+            self._await_survivor()
+
+    def _await_survivor(self):
         survivor, since = self.pair.other(self.victim), time.time() + 1.1 * PERMIT_S
         self.pair.wait(f"{survivor.name} to write or to refuse",
                        lambda: self.pair.checker.writing_host(since) == survivor.name or self.pair.refuses(survivor))
@@ -49,10 +56,10 @@ class Fault:
         for each in processes:
             signal_process(each.pid, number)
 
-    def _cut_power(self, node):
+    def _cut_power(self, node, at_once=False):
         self.unflushed = False
         self._may_fail_over()
-        node.power_cut()
+        node.power_cut(at_once)
 
     def _outdate_standby(self):
         self.standby.power_cut()
@@ -67,8 +74,8 @@ class Fault:
 
     def _second_fault(self, kinds=("power_cut", "power_cut", "kill_job", "kill_worker", "link_cut", "full_disk")):
         self.single = False
-        kind, self.victim = self.dice.choice(kinds), self.dice.choice(self.pair.nodes)
-        self.pair.run.step(f"  then {kind} on {self.victim.name}")
+        kind = self.dice.choice(kinds)
+        self.pair.run.step(f"  then {kind}")
         getattr(self, kind)()
 
     def move(self):
@@ -87,6 +94,30 @@ class Fault:
         for node in self.dice.sample(self.pair.nodes, 2):
             node.power_on()
             self._pause(0, self.dice.choice([0, 1.5]))
+
+    def both_off_while_storing(self):
+        """The standby stops in the middle of storing a moment, with only some of its changes on the disk. It then starts alone."""
+        self.single, self.victim = False, self.owner
+        changing = inside(self.standby, f"{COPIES}/var-lib-stores-{self.dice.choice(CHANGING)}")
+        before = changing.stat().st_mtime_ns
+        wait_for("the standby to store a moment", lambda: changing.stat().st_mtime_ns != before, LIMIT_S, every=0.0002)
+        self.standby.freeze_cgroup(True)
+        if self.dice.random() < 0.7:  # A commit of the filesystem's journal stores the names, but not the overwritten blocks.
+            with open(self.standby.data_disk.path("unrelated"), "w") as file:
+                os.fsync(file.fileno())
+        self._cut_power(self.standby, at_once=True)
+        self._cut_power(self.owner)
+        self.standby.power_on()
+        self._await_survivor()
+        self.owner.power_on()
+
+    def power_cut_after_move(self):
+        """Whichever node runs the group next, it must have every write from before the move."""
+        self.single = False
+        self.owner.ctl("move", GROUP, "--to", self.standby.name, check=True, timeout=LIMIT_S)
+        self.pair.wait_for_write(self.standby)
+        self.pair.note_copied(self.pair.check()[-1].time)
+        self.dice.choice([self.power_cut, self.both_off])()
 
     def link_cut(self):
         self._may_fail_over()
@@ -170,9 +201,10 @@ class Fault:
         self.owner.power_on()
 
 
+OF_THE_OWNER = " of the owner"
 # The faults that the promise is about come more often.
-FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move", "power_cut", "power_cut",
-          "full_disk", "link_cut")
+FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move",
+          "both_off_while_storing", "full_disk" + OF_THE_OWNER, *["power_cut" + OF_THE_OWNER] * 4)
 
 
 def run_faults(pair, numbers, kinds=FAULTS, new_fault=Fault):
@@ -184,9 +216,12 @@ def run_faults(pair, numbers, kinds=FAULTS, new_fault=Fault):
     for number in numbers:
         remaining = remaining or order.sample(kinds, len(kinds))
         kind, fault = remaining.pop(), new_fault(pair, random.Random(f"{seed}/{number}"), owner)
+        if kind.endswith(OF_THE_OWNER):
+            kind, fault.victim = kind.removesuffix(OF_THE_OWNER), owner
         time.sleep(fault.dice.uniform(0, 3))  # A moment has just arrived, and the fault may come at any time before the next.
-        run.step(f"{time.strftime('%T')} fault {number}: {kind}, {fault.victim.name} (the owner is {owner.name})")
+        run.step(f"{time.strftime('%T')} fault {number}: {kind} (owner {owner.name}, victim {fault.victim.name})")
         injected[kind] += 1
+        pair.cause = kind
         getattr(fault, kind)()
         pair.settle()
         fault.judge()
@@ -196,9 +231,9 @@ def run_faults(pair, numbers, kinds=FAULTS, new_fault=Fault):
 
 
 def summarize(pair):
-    run, ages = pair.run, pair.ages_s
+    run = pair.run
     run.step(", ".join(f"{kind} {count}" for kind, count in sorted(run.notes["faults"].items())))
     totals = {"acknowledged": pair.checker.acknowledged(), **pair.counts}
     run.step(", ".join(f"{name.replace('_', ' ')} {count}" for name, count in totals.items()))
-    if ages:
-        run.step(f"{len(ages)} failovers lost writes: median {statistics.median(ages):.2f} s, at most {max(ages):.2f} s")
+    for kind, ages in sorted(pair.ages_s.items()):
+        run.step(f"{kind}: {len(ages)} losses of writes, median {statistics.median(ages):.2f} s, at most {max(ages):.2f} s")

@@ -80,7 +80,10 @@ class StoresPair:
         self.nodes = list(self.lab.nodes.values())
         self.resources = resources or stores_xml(max_loss_s)
         self.checker = Checker(*(f"{node.directory}/writes.jsonl" for node in self.nodes))
-        self.counts, self.ages_s = collections.Counter(), []
+        self.counts = collections.Counter()
+        self.cause = "fault"  # The kind of the current fault.
+        self.ages_s = collections.defaultdict(list)  # For each kind, the time that the lost writes spanned.
+        self._copied = []  # Pairs of times: from the first, the standby was known to have every write before the second.
 
     def prepare(self, node):
         prepare_node(node, 512)
@@ -105,7 +108,7 @@ class StoresPair:
 
     def __exit__(self, kind, *_):
         self.run.numbers.update(self.counts, acknowledged=self.checker.acknowledged())
-        self.run.notes["ages_s"] = [round(age, 2) for age in self.ages_s]
+        self.run.notes["ages_s"] = self.ages_s
         if kind or self.run.wrong:
             self._keep_evidence()
 
@@ -172,6 +175,7 @@ class StoresPair:
                 raise LabError(f"the standby's ages are {ages} ms")
             return self.lab[writing]
         found = self.wait("a writing group and a current standby", look)
+        self.note_copied(began)
         if mounts := [each for each in self.other(found).mounts() if each.startswith(ROOT)]:
             raise Violation(f"the standby has mounted {mounts}")
         return found
@@ -206,15 +210,20 @@ class StoresPair:
 
     # ---- The promises.
 
+    def note_copied(self, until):
+        """No later fault may lose a write from before that time, whatever max-loss allows."""
+        self._copied.append((time.time(), until))
+
     def check(self, max_age_s=None, unflushed=True):
         """Judges the writer's starts since the last call, as Checker.check() does, and returns them."""
         starts = self.checker.check(max_age_s, unflushed)
         self.counts.update(starts=len(starts), lost=sum(start.lost for start in starts))
         for start in starts:
+            if any(known < start.time and start.lost_since < until for known, until in self._copied):
+                raise Violation(f"writes are lost that the standby was said to have: {start}")
             if start.lost:
                 self.run.step(f"  {start.host} began without the last {start.lost} writes, of {start.age_s:.2f} s")
-                if max_age_s == self.max_loss_s:
-                    self.ages_s.append(start.age_s)
+                self.ages_s[self.cause].append(round(start.age_s, 2))
         return starts
 
     def check_preserved(self, node):

@@ -27,13 +27,10 @@ def copy_moves_and_fails_over(run):
     with StoresPair(run, PATIENT_S) as pair:
         pair.move(run.beta)
         run.expect([start.host for start in pair.check()] == ["beta"], "the move did not start the writer exactly once")
-        copied = pair.checker.acknowledged()
-        pair.settle(run.beta)
         pair.wait_for_write(run.beta)
         run.beta.power_cut()
         pair.wait_for_write(run.alpha)
         start = pair.check(PATIENT_S)[0]
-        run.expect(start.kept >= copied, f"the status had shown {copied} writes as copied, but alpha has {start.kept}")
         run.beta.power_on()
         pair.settle(run.alpha)
         if start.lost >= 3:  # Each store has then changed.
