@@ -108,10 +108,9 @@ DatabaseReply install_mariadb_backup() {
                            .timeout = std::chrono::minutes(8)});
         return {};
     } catch (std::runtime_error const& error) {
-        return {
-            .notes = {fmt::format("mariadb-backup could not be installed ({}). The replica is therefore built from a dump, which "
-                                  "rounds FLOAT values. Install that package, and then run 'clusterctl copy rebuild'.",
-                                  error.what())}};
+        return {.notes = {fmt::format("mariadb-backup could not be installed ({}). The replica is therefore built from a dump, "
+                                      "which rounds FLOAT values.",
+                                      error.what())}};
     }
 }
 
