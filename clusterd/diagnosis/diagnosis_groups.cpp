@@ -204,7 +204,12 @@ GroupStatus const* group_of_copied(Status const& status, std::string const& reso
     return nullptr;
 }
 
+// One finding covers the directories of a group, and one command accepts their loss.
 void report_outdated_copy(Findings& found, GroupStatus const& group, std::string const& resource, OldCopy const& old) {
+    std::vector<std::string_view> names;
+    for (auto const& [name, mark] : found.status.old_copies)
+        if (mark.node == old.node && std::ranges::count(group.data, name, &DataStatus::resource) > 0) names.emplace_back(name);
+    if (names.front() != resource) return;
     std::string const& node = found.status.nodes[at(old.node)].name;
     NodeStatus const& newer = found.status.nodes[at(other(old.node))];
     auto const is_gone = [](NodeStatus const& each) { return each.state == NodeState::down || each.state == NodeState::unknown; };
@@ -213,25 +218,25 @@ void report_outdated_copy(Findings& found, GroupStatus const& group, std::string
     if (is_gone(newer))
         next = fmt::format("Start {} again. If that node's data is permanently lost: clusterctl copy accept-loss {}", newer.name,
                            resource);
-    Finding& finding = found.add(Cause::outdated_replica,
-                                 fmt::format("The copy of {} on {} has been outdated since {}. The later writes of {} are missing, "
-                                             "so group {} cannot run on {}.",
-                                             resource, node, found.time(old.since_wall_ms), newer.name, group.name, node),
-                                 std::move(next));
-    finding.summary = fmt::format("the copy of {} on {} is outdated", resource, node);
+    Finding& finding =
+        found.add(Cause::outdated_replica,
+                  fmt::format("The copy of {} on {} has been outdated since {}. The later writes of {} are missing, "
+                              "so group {} cannot run on {}.",
+                              fmt::join(names, ", "), node, found.time(old.since_wall_ms), newer.name, group.name, node),
+                  std::move(next));
+    finding.summary = fmt::format("the data of {} on {} is outdated", group.name, node);
     finding.node = node;
     finding.group = group.name;
-    finding.resource = resource;
     if (is_gone(newer)) finding.severity = Severity::error;
 }
 
 // A mark outlives its resource, because the resource may return.
 void report_unused_mark(Findings& found, std::string const& name, OldCopy const& old) {
     std::string const& node = found.status.nodes[at(old.node)].name;
-    Finding& finding = found.add(
-        Cause::outdated_replica,
-        fmt::format("{} is no longer in the configuration, but its copy on {} is still marked as outdated.", name, node),
-        "If it will not return, remove the mark: clusterctl copy accept-loss " + name);
+    Finding& finding =
+        found.add(Cause::outdated_replica,
+                  fmt::format("{} is no longer in the configuration, but its copy on {} is still marked as outdated.", name, node),
+                  "If it will not return, remove the mark: clusterctl copy accept-loss " + name);
     finding.summary = "a removed resource has an outdated copy";
     finding.severity = Severity::info;
 }

@@ -19,7 +19,8 @@ bool claims(Machine const& machine, std::string const& group) {
 bool has_address_and_no_data(GroupSpec const& group) {
     auto const is_address = [](ResourceSpec const& resource) { return resource.traits.floating_address; };
     auto const has_data = [](ResourceSpec const& resource) {
-        return resource.traits.uses_block_device() || resource.traits.copied || resource.traits.replicated || resource.traits.shares_data;
+        return resource.traits.uses_block_device() || resource.traits.copied || resource.traits.replicated ||
+               resource.traits.shares_data;
     };
     return !group.shares_data && std::ranges::any_of(group.resources, is_address) &&
            std::ranges::none_of(group.resources, has_data);

@@ -54,7 +54,9 @@ std::string corosync_conf(std::string const& cluster, std::vector<NodeSpec> cons
 
 bool has_data_to_protect(Spec const& spec) {
     return std::ranges::any_of(spec.groups, [](GroupSpec const& group) {
-        auto const holds_data = [](ResourceSpec const& each) { return each.traits.uses_block_device() || each.traits.copied || each.traits.replicated; };
+        auto const holds_data = [](ResourceSpec const& each) {
+            return each.traits.uses_block_device() || each.traits.copied || each.traits.replicated;
+        };
         return group.shares_data || std::ranges::any_of(group.resources, holds_data);
     });
 }

@@ -100,7 +100,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "If the disk or the machine was replaced, run 'clusterctl mirror restore'."},
     {Cause::data_not_copied, "data-not-copied", Severity::warning, "a data directory is not being copied",
      "The standby does not receive the changes of a <data> directory, so its copy is falling behind.",
-     "Fix the cause that the finding names. Copying then continues automatically."},
+     "Copying continues automatically when the cause is fixed."},
     {Cause::outdated_replica, "outdated-replica", Severity::warning, "a replica is outdated",
      "One node's replica of a mirror or a data directory is outdated, so its group cannot run on that node.",
      "Bring both nodes up, so that the replica can catch up."},

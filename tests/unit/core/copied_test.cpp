@@ -45,7 +45,9 @@ struct CopyingPair : ReplicatedPair {
         run(5 * second);
     }
     void move_to(NodeIndex node) {
-        if (!serves(node)) { ASSERT_EQ(order(alpha, Verb::move, group), Outcome::done); }
+        if (!serves(node)) {
+            ASSERT_EQ(order(alpha, Verb::move, group), Outcome::done);
+        }
         run(2 * second);
     }
     Outcome outcome_of(Command const& command) {

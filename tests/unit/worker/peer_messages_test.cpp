@@ -86,8 +86,8 @@ TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     EXPECT_THAT(sent, testing::IsEmpty());
     up = true;
     versions.peer_connected();
-    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2",
-                                           "reads configuration format 4", "lets go"));
+    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "reads configuration format 4",
+                                           "lets go"));
 }
 
 TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {

@@ -24,7 +24,8 @@ TEST(Space, AWarningEndsOnlyWithAMargin) {
 }
 
 TEST(Space, InodesRunOutToo) {
-    EXPECT_EQ(shortage_of({.total_bytes = 100, .free_bytes = 90, .total_inodes = 1000, .free_inodes = 19}, false), Shortage::inodes);
+    EXPECT_EQ(shortage_of({.total_bytes = 100, .free_bytes = 90, .total_inodes = 1000, .free_inodes = 19}, false),
+              Shortage::inodes);
 }
 
 }  // namespace

@@ -199,9 +199,10 @@ void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
         auto const command = std::make_shared<Command>();
         command->verb = verb;
         auto const syntax = family.add_subcommand(word, help);
-        syntax.add_option("RESOURCE", command->target,
-                          verb == Verb::accept_loss ? "The name of a redis, postgres, mariadb or data resource"
-                                                    : "The name of a redis, postgres or mariadb resource")
+        syntax
+            .add_option("RESOURCE", command->target,
+                        verb == Verb::accept_loss ? "The name of a redis, postgres, mariadb or data resource"
+                                                  : "The name of a redis, postgres or mariadb resource")
             .required();
         if (warning != nullptr)
             syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");

@@ -47,15 +47,17 @@ std::string loss_question(PairSnapshot const& pair, std::vector<std::string> con
     bool const newer_runs = newer.state != NodeState::down && newer.state != NodeState::unknown;
     if (newer_runs && group != nullptr && !lacks_other_data(pair, *group, other(old.node)))
         throw Stop{exit_refused,
-                   fmt::format("{0} is running and has the data that is missing on {1}, so no data needs to be lost. {2} when the "
-                               "nodes reconnect. If the data on {0} is destroyed, stop clusterd there first",
-                               newer.name, node, is_copied ? "The copy catches up" : "DRBD updates the outdated replica")};
+                   fmt::format("{0} is running and has the data that is missing on {1}, so no data needs to be lost. {2}. "
+                               "If the data on {0} is destroyed, stop clusterd there first",
+                               newer.name, node,
+                               is_copied ? "'clusterctl status' shows what keeps the copy from catching up"
+                                         : "DRBD updates the outdated replica when the nodes reconnect")};
     char const* const noun = is_copied ? "copy" : "replica";
-    std::string const text =
-        fmt::format("The {0} of {1} on {2} has been outdated since {3}.\nEverything that {4} has written since then is "
-                    "permanently lost if {2} uses this {0}. The two {5} cannot be merged later.\n",
-                    noun, fmt::join(marks, ", "), node, local_time(old.since_wall_ms, wall_now_ms()), newer.name,
-                    is_copied ? "copies" : "replicas");
+    std::string const text = fmt::format(
+        "The {0} of {1} on {2} has been outdated since {3}.\nEverything that {4} has written since then is "
+        "permanently lost if {2} uses this {0}. The two {5} cannot be merged later.\n",
+        noun, fmt::join(marks, ", "), node, local_time(old.since_wall_ms, wall_now_ms()), newer.name,
+        is_copied ? "copies" : "replicas");
     return newer_runs ? text : text + fmt::format("If you can start {} again, start that node instead. ", newer.name);
 }
 
@@ -65,7 +67,8 @@ int accept_storage_loss(Options const& options, std::string const& name, std::st
     Daemon daemon(options.socket);
     PairSnapshot const pair(daemon);
     std::vector<std::string> marks = marks_meant_by(pair, name);
-    if (marks.empty()) throw Stop{exit_refused, fmt::format("no replica of {} is outdated, so there is no data loss to accept", name)};
+    if (marks.empty())
+        throw Stop{exit_refused, fmt::format("no replica of {} is outdated, so there is no data loss to accept", name)};
     auto const node_of = [&pair](std::string const& mark) { return pair.status.old_copies.at(mark).node; };
     NodeIndex const outdated = node_of(pair.status.old_copies.contains(name) ? name : marks.front());
     std::erase_if(marks, [&](std::string const& mark) { return node_of(mark) != outdated; });

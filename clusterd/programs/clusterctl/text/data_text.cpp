@@ -14,11 +14,12 @@ std::string standby_text(Status const& status, GroupStatus const& group, DataSta
     if (auto const mark = status.old_copies.find(data.resource); mark != status.old_copies.end())
         return fmt::format("the copy on {} has been outdated since {}, so the group cannot run there",
                            status.nodes[at(mark->second.node)].name, local_time(mark->second.since_wall_ms, now_ms));
-    std::string const promise = "a move loses nothing, and a failover returns to the last copy";
+    std::string promise = "a move loses nothing, a failover the last seconds";
     if (!group.owner) return promise;
     std::string const& standby = status.nodes[at(other(*group.owner))].name;
-    if (data.standby_age_ms < 0) return fmt::format("{}; its age on {} is not known", promise, standby);
-    return fmt::format("{}, which is {} old on {}", promise, for_people(data.standby_age_ms), standby);
+    if (data.standby_age_ms < 0) return fmt::format("{}; the age of the copy on {} is not known", promise, standby);
+    if (data.standby_age_ms == 0) return fmt::format("{}; the copy on {} is up to date", promise, standby);
+    return fmt::format("{}; the copy on {} is {} old", promise, standby, for_people(data.standby_age_ms));
 }
 
 }  // namespace
