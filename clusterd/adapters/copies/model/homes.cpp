@@ -90,7 +90,8 @@ std::optional<std::string> Homes::keep_as_previous(std::string const& home) cons
 void Homes::copy_files(std::string const& home, std::string const& target) const {
     std::string const source = path_of(root_of_home(home)), draft = path_of(home) + "/keeping";
     remove_tree(AT_FDCWD, draft, draft);
-    require_space(allocated_bytes(source), "to preserve " + source);
+    if (!has_space(allocated_bytes(source)))
+        throw Failure(fmt::format("there is too little space to preserve {}; free some space, or move that folder to another disk", source));
     auto const copied = os::run_child({.argv = {"/bin/cp", "--archive", "--reflink=auto", "--no-target-directory", "--", source, draft}},
                                       {.timeout = std::chrono::hours(1), .max_output = 512});
     if (!copied || !copied->success()) {
@@ -102,11 +103,14 @@ void Homes::copy_files(std::string const& home, std::string const& target) const
     if (::rename(draft.c_str(), target.c_str()) != 0) files::fail_to("create", target);
 }
 
-void Homes::require_space(std::uint64_t bytes, std::string const& purpose) const {
+bool Homes::has_space(std::uint64_t bytes) const {
     struct statvfs filesystem{};
     if (::statvfs(directory_.c_str(), &filesystem) != 0) files::fail_to("open", directory_);
-    if (std::uint64_t{filesystem.f_bavail} * filesystem.f_frsize < bytes + reserved_bytes)
-        throw Failure(fmt::format("{} has too little space {}; free some space there", directory_, purpose));
+    return std::uint64_t{filesystem.f_bavail} * filesystem.f_frsize >= bytes + reserved_bytes;
+}
+
+void Homes::require_space(std::uint64_t bytes) const {
+    if (!has_space(bytes)) throw Failure(directory_ + " has too little space for the changes; free some space there");
 }
 
 void make_private_directories(std::string const& path) {

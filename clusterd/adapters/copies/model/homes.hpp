@@ -41,7 +41,8 @@ public:
     std::optional<std::string> keep_as_previous(std::string const& home) const;
 
     // The state directory is usually on the same filesystem, so a copy never takes its last space.
-    void require_space(std::uint64_t bytes, std::string const& purpose) const;
+    bool has_space(std::uint64_t bytes) const;
+    void require_space(std::uint64_t bytes) const;
 
 private:
     void copy_files(std::string const& home, std::string const& target) const;

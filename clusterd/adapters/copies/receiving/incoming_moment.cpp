@@ -23,7 +23,7 @@ IncomingMoment::IncomingMoment(Homes homes, std::string const& group, std::set<s
       tree_(homes_.directory()),
       allowed_homes_(std::move(allowed_homes)),
       folder_(folder_of_moments(homes_) + "/" + group) {
-    homes_.require_space(0, "for the changes");
+    homes_.require_space(0);
     make_private_directories(folder_);
     directory_ = files::open_in(AT_FDCWD, folder_, O_RDONLY | O_DIRECTORY);
     if (directory_) journal_ = files::open_in(directory_.get(), "journal", O_WRONLY | O_CREAT | O_EXCL);
@@ -96,7 +96,7 @@ void IncomingMoment::note_written(std::uint64_t bytes) {
     unflushed_bytes_ += bytes;
     if (unflushed_bytes_ < 8U << 20U) return;
     unflushed_bytes_ = 0;
-    homes_.require_space(needed_bytes_, "for the changes");
+    homes_.require_space(needed_bytes_);
     flush_filesystem(folder_);
 }
 
@@ -108,7 +108,7 @@ void IncomingMoment::write_journal() {
 void IncomingMoment::commit() {
     write_journal();
     for (std::string const& home : changed_homes_) make_private_directories(homes_.path_of(home));
-    homes_.require_space(needed_bytes_, "for the changes");
+    homes_.require_space(needed_bytes_);
     flush_filesystem(folder_);
     if (::renameat(directory_.get(), "journal", directory_.get(), "committed") != 0 || ::fsync(directory_.get()) != 0)
         files::fail_to("write", folder_);
