@@ -47,9 +47,9 @@ struct CopySituation {
 };
 
 enum class CopyNews : std::uint8_t {
-    prepared,         // The resource may be mounted. `is_closed`: it was handed over. `wall_ms`: its moment, unless it was written here.
-    unusable,         // It cannot be prepared, for the reason in `text`.
-    sent,             // The peer has stored a moment that was taken at `at_ns`.
+    prepared,  // The resource may be mounted. `is_closed`: it was handed over. `wall_ms`: its moment, unless it was written here.
+    unusable,  // It cannot be prepared, for the reason in `text`.
+    sent,      // The peer has stored a moment that was taken at `at_ns`.
     nothing_to_send,  // This node has no changes that the peer could need.
     received,         // This node has stored a moment that was taken at `at_ns`.
     failed,           // Sending has failed for the reason in `text`.

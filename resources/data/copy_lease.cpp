@@ -25,15 +25,16 @@ Result<copying::LeaseAnswer> ask_copies_once(char const* verb, copying::LeaseReq
     SocketClient daemon(fmt::format("{}/clusterd.sock", run != nullptr ? run : "/run/clusterd"));
     auto const left = [deadline] { return std::max<Duration>(deadline - boot_now(), std::chrono::milliseconds(1)); };
     try {
-        SocketResponse response =
-            daemon.request({.method = "POST", .target = std::string("/v1/requests/copies/") + verb, .body = copy_json(request)}, left());
+        SocketResponse response = daemon.request(
+            {.method = "POST", .target = std::string("/v1/requests/copies/") + verb, .body = copy_json(request)}, left());
         auto const id = parse_accepted(response.body);
         while (id && response.status == 202) response = daemon.request({"GET", "/v1/answers/" + *id + "?wait_ms=5000"}, left());
         if (response.status != 200) return Error{fmt::format("the daemon has answered with the status {}", response.status)};
         return copying::parse_copy_json<copying::LeaseAnswer>(response.body);
     } catch (SocketFailure const& failure) {
         if (failure.kind != SocketFailure::Kind::timed_out) return Error{std::string("cannot reach the daemon: ") + failure.what()};
-        return Error{"the other node's copy is not up to date, and the cluster could not mark it as outdated; see clusterctl status"};
+        return Error{
+            "the other node's copy is not up to date, and the cluster could not mark it as outdated; see clusterctl status"};
     }
 }
 

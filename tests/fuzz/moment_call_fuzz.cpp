@@ -35,7 +35,8 @@ RecordsCall scripted_moment(std::string_view& script) {
         if (line[0] == 'l') item.entry.target = line.substr(line.rfind(' ') + 1);
         if (line[0] == 'f' || line[0] == 'u') {
             item.entry.kind = files::EntryKind::file;
-            append_record(call.records, {.kind = line[0] == 'f' ? RecordKind::create : RecordKind::use, .file = ++file, .path = path});
+            append_record(call.records,
+                          {.kind = line[0] == 'f' ? RecordKind::create : RecordKind::use, .file = ++file, .path = path});
             append_record(call.records, {.kind = RecordKind::write, .file = file, .bytes = "dead"});
         }
         RecordKind const kind = line[0] == 'x' ? RecordKind::remove : RecordKind::set;
@@ -68,7 +69,8 @@ void receive_in(fs::path const& base, std::string const& input) {
     parcel_of_line(input);
 
     for (auto const& each : fs::directory_iterator(base))
-        if (std::string const name = each.path().filename(); name != "app" && name != "outside" && name != "%incoming") std::abort();
+        if (std::string const name = each.path().filename(); name != "app" && name != "outside" && name != "%incoming")
+            std::abort();
     if (outside() != before) std::abort();
 }
 

@@ -107,7 +107,8 @@ void GroupKeeper::follow(CopySituation next) {
     }
     CopySituation const previous = std::exchange(situation_, std::move(next));
     for (CopiedDirectory const& directory : group_.directories)
-        if (lists(situation_, directory) && (!lists(previous, directory) || situation_.serial != previous.serial)) prepare(directory);
+        if (lists(situation_, directory) && (!lists(previous, directory) || situation_.serial != previous.serial))
+            prepare(directory);
     next_round_ = situation_.part == CopyPart::sender ? boot_now() : forever;
 }
 
@@ -207,8 +208,8 @@ void GroupKeeper::send_round(std::int64_t serial) {
     std::set<std::string> homes, closed;
     for (auto const& [home, directory] : directories_) {
         bool const is_used = is_in_use(directory);
-        bool const has_news = homes_.root_inode(home) != 0 &&
-                              (situation_.peer_is_outdated || homes_.state_of(home).origin != CopyOrigin::received);
+        bool const has_news =
+            homes_.root_inode(home) != 0 && (situation_.peer_is_outdated || homes_.state_of(home).origin != CopyOrigin::received);
         if (is_used || has_news) homes.insert(home);
         if (!is_used && has_news) closed.insert(home);
         if (!is_used && !has_news) tell({.news = CopyNews::nothing_to_send, .resource = directory.resource, .serial = serial});
@@ -234,7 +235,8 @@ void GroupKeeper::send_round(std::int64_t serial) {
               .serial = serial,
               .is_closed = is_closed,
               .at_ns = round.moment->ns});
-        if (is_closed && homes_.state_of(home).origin != CopyOrigin::handed_over) homes_.set_state(home, {CopyOrigin::handed_over, wall_clock_ms()});
+        if (is_closed && homes_.state_of(home).origin != CopyOrigin::handed_over)
+            homes_.set_state(home, {CopyOrigin::handed_over, wall_clock_ms()});
     }
 }
 
@@ -247,7 +249,8 @@ Parcel GroupKeeper::round_trip(Parcel parcel) {
         auto reply = await_parcel(forever);
         if (!reply || reply->kind == ParcelKind::changed) continue;
         if (reply->kind == ParcelKind::hello) throw Interrupted(peer_ + " has begun again");
-        if (reply->kind == ParcelKind::request) tell_peer({.kind = ParcelKind::interruption, .id = reply->id, .bytes = "both nodes send"});
+        if (reply->kind == ParcelKind::request)
+            tell_peer({.kind = ParcelKind::interruption, .id = reply->id, .bytes = "both nodes send"});
         if (reply->kind == ParcelKind::request || reply->id != id) continue;
         if (reply->kind == ParcelKind::failure) throw PeerFailure(reply->bytes);
         return std::move(*reply);

@@ -56,16 +56,18 @@ public:
 
     void connect() {
         sender.reset();
-        receiver.emplace(standby, "group", std::set<std::string>{"app"},
-                         MomentReceiver::Outputs{[] {}, [](auto const&, Duration, bool) {},
-                                                 [this](auto const&, std::string const& folder, bool) { preserved.push_back(folder); },
-                                                 [this] { before_step(); }});
+        receiver.emplace(
+            standby, "group", std::set<std::string>{"app"},
+            MomentReceiver::Outputs{[] {}, [](auto const&, Duration, bool) {},
+                                    [this](auto const&, std::string const& folder, bool) { preserved.push_back(folder); },
+                                    [this] { before_step(); }});
         auto const call = [this](std::string const& request) {
             traffic += request.size();
             before_call(request[0]);
             return receiver->serve(request);
         };
-        sender.emplace(MomentSender::Means{owner, cgroups, freezer, call, [this] { while_reading(); }}, std::set<std::string>{"app"});
+        sender.emplace(MomentSender::Means{owner, cgroups, freezer, call, [this] { while_reading(); }},
+                       std::set<std::string>{"app"});
     }
 
     // Returns the bytes that it has sent, or nothing if there was no moment.

@@ -64,7 +64,9 @@ private:
         if (kind == 8) ::renameat2(AT_FDCWD, path.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE);
         if (kind == 9 && fs::is_regular_file(fs::symlink_status(path))) fs::create_hard_link(path, other, refused);
         if (kind == 10) fs::remove_all(path);
-        if (kind == 11) std::ignore = below(2) == 0 ? ::symlink(below(2) == 0 ? "nowhere" : "gone", path.c_str()) : ::mkfifo(path.c_str(), 0640);
+        if (kind == 11)
+            std::ignore =
+                below(2) == 0 ? ::symlink(below(2) == 0 ? "nowhere" : "gone", path.c_str()) : ::mkfifo(path.c_str(), 0640);
         if (kind == 12) ::chmod(path.c_str(), 0700 | below(64));
         if (kind == 13) ::lsetxattr(path.c_str(), "user.note", "note", 1 + below(4), 0);
     }

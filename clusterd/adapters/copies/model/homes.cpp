@@ -26,7 +26,8 @@ std::uint64_t allocated_bytes(std::string const& directory) {
     std::error_code error;
     for (std::filesystem::recursive_directory_iterator each(directory, error), end; !error && each != end; each.increment(error))
         if (struct stat status{}; ::lstat(each->path().c_str(), &status) == 0)
-            if (status.st_nlink == 1 || linked.insert(status.st_ino).second) bytes += static_cast<std::uint64_t>(status.st_blocks) * 512;
+            if (status.st_nlink == 1 || linked.insert(status.st_ino).second)
+                bytes += static_cast<std::uint64_t>(status.st_blocks) * 512;
     return bytes;
 }
 
@@ -91,9 +92,11 @@ void Homes::copy_files(std::string const& home, std::string const& target) const
     std::string const source = path_of(root_of_home(home)), draft = path_of(home) + "/keeping";
     remove_tree(AT_FDCWD, draft, draft);
     if (!has_space(allocated_bytes(source)))
-        throw Failure(fmt::format("there is too little space to preserve {}; free some space, or move that folder to another disk", source));
-    auto const copied = os::run_child({.argv = {"/bin/cp", "--archive", "--reflink=auto", "--no-target-directory", "--", source, draft}},
-                                      {.timeout = std::chrono::hours(1), .max_output = 512});
+        throw Failure(
+            fmt::format("there is too little space to preserve {}; free some space, or move that folder to another disk", source));
+    auto const copied =
+        os::run_child({.argv = {"/bin/cp", "--archive", "--reflink=auto", "--no-target-directory", "--", source, draft}},
+                      {.timeout = std::chrono::hours(1), .max_output = 512});
     if (!copied || !copied->success()) {
         remove_tree(AT_FDCWD, draft, draft);
         throw Failure(fmt::format("cannot preserve {}: {}", source, copied ? trim(copied->output) : copied.error()));

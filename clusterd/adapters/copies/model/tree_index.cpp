@@ -75,7 +75,8 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
     UniqueFd const fd = files::open_in(directory, name, O_PATH);
     if (!fd && errno != ENOENT) files::fail_to("open", shown(path));
     if (!fd || ::fstat(fd.get(), &status) != 0 || !is_copied_kind(status)) return remove(path);
-    if (status.st_dev != device_) throw Failure(shown(path) + " is on another filesystem; unmount it");
+    if (S_ISDIR(status.st_mode) && status.st_dev != device_) throw Failure(shown(path) + " is on another filesystem; unmount it");
+    file_devices_.insert(status.st_dev);
     if (!files::is_confined(path)) throw Failure(shown(path) + " has a name that is too long or reserved; rename it");
 
     Item item{metadata_.read_any(fd.get(), shown(path)), S_ISFIFO(status.st_mode), nanoseconds_of(status.st_mtim)};
@@ -254,8 +255,8 @@ void TreeIndex::receive(std::vector<Listed> const& entries) {
         home_of_path(listed.path);
         ObjectPtr object = listed.file == 0 ? nullptr : received_[listed.file];
         if (!object) {
-            object = std::make_shared<Object>(
-                Object{.kind = listed.kind, .has_content = listed.file != 0, .item_digest = listed.item_digest, .size = listed.size});
+            object = std::make_shared<Object>(Object{
+                .kind = listed.kind, .has_content = listed.file != 0, .item_digest = listed.item_digest, .size = listed.size});
             object->blocks.reserve(listed.blocks.size() / sizeof(std::uint64_t));
             for (wire::Reader blocks(listed.blocks); blocks.left() > 0;) object->blocks.push_back(blocks.u64());
             blocks_ += object->blocks.size();

@@ -39,7 +39,8 @@ public:
 
     // Null unless the index has a regular file with this inode.
     std::string const* path_of(ino_t inode);
-    dev_t device() const { return device_; }
+    // On overlayfs, files have other devices than their directories.
+    std::set<dev_t> const& file_devices() const { return file_devices_; }
     std::size_t regular_files_in(std::string const& home) const;
 
     // The next entries of the index, which forgets them. The other node passes them to its empty index.
@@ -51,8 +52,8 @@ private:
         files::EntryKind kind = {};
         bool has_content = false;
         std::uint32_t names = 0;
-        std::uint32_t number = 0;  // In the current moment, or 0.
-        ino_t inode = 0;           // It is 0 until the standby's file has been matched with one of this node.
+        std::uint32_t number = 0;     // In the current moment, or 0.
+        ino_t inode = 0;              // It is 0 until the standby's file has been matched with one of this node.
         std::int64_t changed_ns = 0;  // The ctime, or 0 if a later change could have the same one.
         std::uint64_t item_digest = 0, size = 0;
         std::string const* path = nullptr;  // One of its paths, if that is known.
@@ -75,6 +76,7 @@ private:
 
     files::Tree tree_;
     dev_t device_ = 0;
+    std::set<dev_t> file_devices_;
     std::uint64_t seed_;
     Outputs outputs_;
     BlockReader reader_;

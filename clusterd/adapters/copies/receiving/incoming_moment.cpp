@@ -133,7 +133,8 @@ void settle_moment(Homes const& homes, std::string const& group, BeforeStep cons
 std::vector<std::string> groups_with_moments(Homes const& homes) {
     std::vector<std::string> groups;
     std::error_code error;
-    for (std::filesystem::directory_iterator each(folder_of_moments(homes), error), end; !error && each != end; each.increment(error))
+    for (std::filesystem::directory_iterator each(folder_of_moments(homes), error), end; !error && each != end;
+         each.increment(error))
         groups.push_back(each->path().filename());
     return groups;
 }

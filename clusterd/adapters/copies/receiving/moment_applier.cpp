@@ -22,7 +22,8 @@ public:
 
     void change(Record const& record) {
         if (record.kind < RecordKind::set) {
-            if (std::exchange(open_number_, record.file) != record.file) open_ = open_numbered_file(directory_, record.file, shown_);
+            if (std::exchange(open_number_, record.file) != record.file)
+                open_ = open_numbered_file(directory_, record.file, shown_);
             return change_content(open_.get(), record, shown_);
         }
         files::Place const place = tree_.place(record.path);
@@ -59,7 +60,8 @@ private:
         struct stat present{}, wanted{};
         if (::fstatat(parent, name, &present, AT_SYMLINK_NOFOLLOW) == 0) {
             if (item.entry.is_directory() && S_ISDIR(present.st_mode)) return;
-            if (item.has_content() && ::fstatat(directory_, file.c_str(), &wanted, 0) == 0 && wanted.st_ino == present.st_ino) return;
+            if (item.has_content() && ::fstatat(directory_, file.c_str(), &wanted, 0) == 0 && wanted.st_ino == present.st_ino)
+                return;
             remove_tree(parent, place.name, place.shown);
         }
         int result = 0;

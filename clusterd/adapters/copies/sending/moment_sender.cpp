@@ -85,7 +85,7 @@ void MomentSender::check_roots() const {
 }
 
 OpenWriters MomentSender::writers_among(std::set<pid_t> const& processes) {
-    return find_open_writers(processes, index_.device(), [this](ino_t inode) { return index_.path_of(inode) != nullptr; });
+    return find_open_writers(processes, index_.file_devices(), [this](ino_t inode) { return index_.path_of(inode) != nullptr; });
 }
 
 CgroupSet MomentSender::cgroups_to_pause() const {

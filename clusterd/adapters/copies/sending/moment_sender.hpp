@@ -55,8 +55,8 @@ private:
     std::set<std::string> closed_;                    // In the last moment.
     std::uint64_t committed_records_ = 0;
     Instant examined_all_ = long_ago, searched_writers_ = long_ago;
-    OpenWriters last_writers_;                     // A file may have been written just before it was unmapped or closed.
-    std::set<pid_t> other_writers_;                // Of the whole machine, when they were last searched for.
+    OpenWriters last_writers_;                      // A file may have been written just before it was unmapped or closed.
+    std::set<pid_t> other_writers_;                 // Of the whole machine, when they were last searched for.
     std::map<std::string, Instant> other_cgroups_;  // With the time at which each last had a writer.
 };
 

@@ -30,7 +30,7 @@ std::uint64_t number_at(std::string_view text, int base) {
 }
 
 // A line has the form "START-END rw-s OFFSET DEVICE INODE PATH". On btrfs and overlayfs, its device is not that of stat.
-std::set<ino_t> mapped_by(pid_t process, dev_t device, std::function<bool(ino_t)> const& is_copied) {
+std::set<ino_t> mapped_by(pid_t process, std::set<dev_t> const& devices, std::function<bool(ino_t)> const& is_copied) {
     std::set<ino_t> inodes;
     auto const maps = os::read_file(fmt::format("/proc/{}/maps", process), 64U << 20U);
     for (std::string_view rest = maps ? std::string_view(*maps) : ""; !rest.empty();) {
@@ -44,18 +44,18 @@ std::set<ino_t> mapped_by(pid_t process, dev_t device, std::function<bool(ino_t)
         if (words[1].size() != 4 || words[1][1] != 'w' || words[1][3] != 's' || !is_copied(inode)) continue;
         auto const file = file_behind(fmt::format("/proc/{}/map_files/{:x}-{:x}", process, number_at(words[0], 16),
                                                   number_at(words[0].substr(words[0].find('-') + 1), 16)));
-        if (!file || file->first == device) inodes.insert(inode);
+        if (!file || devices.contains(file->first)) inodes.insert(inode);
     }
     return inodes;
 }
 
-std::set<ino_t> opened_by(pid_t process, dev_t device, std::function<bool(ino_t)> const& is_copied) {
+std::set<ino_t> opened_by(pid_t process, std::set<dev_t> const& devices, std::function<bool(ino_t)> const& is_copied) {
     std::set<ino_t> inodes;
     for (pid_t const descriptor : numbered_entries(fmt::format("/proc/{}/fd", process).c_str())) {
         std::string const link = fmt::format("/proc/{}/fd/{}", process, descriptor);
         auto const file = file_behind(link);
         struct stat access{};
-        if (file && file->first == device && ::lstat(link.c_str(), &access) == 0 && (access.st_mode & S_IWUSR) != 0 &&
+        if (file && devices.contains(file->first) && ::lstat(link.c_str(), &access) == 0 && (access.st_mode & S_IWUSR) != 0 &&
             is_copied(file->second))
             inodes.insert(file->second);
     }
@@ -64,11 +64,12 @@ std::set<ino_t> opened_by(pid_t process, dev_t device, std::function<bool(ino_t)
 
 }  // namespace
 
-OpenWriters find_open_writers(std::set<pid_t> const& processes, dev_t device, std::function<bool(ino_t)> const& is_copied) {
+OpenWriters find_open_writers(std::set<pid_t> const& processes, std::set<dev_t> const& devices,
+                              std::function<bool(ino_t)> const& is_copied) {
     OpenWriters writers;
     for (pid_t const process : processes) {
         if (process == ::getpid()) continue;
-        std::set<ino_t> mapped = mapped_by(process, device, is_copied), open = opened_by(process, device, is_copied);
+        std::set<ino_t> mapped = mapped_by(process, devices, is_copied), open = opened_by(process, devices, is_copied);
         if (!mapped.empty() || !open.empty()) writers.processes.insert(process);
         writers.mapped.merge(mapped);
         writers.open.merge(open);

@@ -14,7 +14,8 @@ struct OpenWriters {
     std::set<pid_t> processes = {};
 };
 
-OpenWriters find_open_writers(std::set<pid_t> const& processes, dev_t device, std::function<bool(ino_t)> const& is_copied);
+OpenWriters find_open_writers(std::set<pid_t> const& processes, std::set<dev_t> const& devices,
+                              std::function<bool(ino_t)> const& is_copied);
 
 // The numbers that name the entries of a directory, such as /proc.
 std::set<pid_t> numbered_entries(char const* directory);

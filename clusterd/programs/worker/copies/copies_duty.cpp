@@ -94,8 +94,8 @@ public:
             for (DataStatus& data : group.data) {
                 auto const found = directories_.find(data.resource);
                 if (found == directories_.end() || status.old_copies.contains(data.resource)) continue;
-                auto const age = group.owner == context_.self ? found->second.use.standby_age(now())
-                                                              : found->second.reports.received_age(now());
+                auto const age =
+                    group.owner == context_.self ? found->second.use.standby_age(now()) : found->second.reports.received_age(now());
                 if (age) data.standby_age_ms = to_ms(*age);
             }
     }
@@ -148,8 +148,8 @@ private:
         job_.reset();
         told_.clear();
         if (setup_.groups.empty()) return;
-        job_ = context_.jobs.start("copies",
-                                   {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
+        job_ = context_.jobs.start(
+            "copies", {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
         job_->send(copy_json(setup_));
     }
 
@@ -192,7 +192,8 @@ private:
         facts.is_owner = group.owner == context_.self;
         facts.is_arriving = group.draining_to == context_.self;
         facts.is_leaving = group.draining_to == peer();
-        if (OldCopy const* const mark = mark_of(names.resource); mark != nullptr && mark->node == peer()) facts.peer_mark = mark->mark;
+        if (OldCopy const* const mark = mark_of(names.resource); mark != nullptr && mark->node == peer())
+            facts.peer_mark = mark->mark;
         return facts;
     }
 

@@ -33,9 +33,10 @@ std::optional<effect::RecordEvent> CopyReports::take(Now now, CopyNote const& no
             kept_ = note;
             break;
         case CopyNews::preserved:
-            return event(Severity::info, fmt::format("{} has preserved its own files of {} in {}, because they may have writes that "
-                                                     "never reached {}",
-                                                     names_.node, names_.path, note.text, names_.peer));
+            return event(Severity::info,
+                         fmt::format("{} has preserved its own files of {} in {}, because they may have writes that "
+                                     "never reached {}",
+                                     names_.node, names_.path, note.text, names_.peer));
         case CopyNews::emptied:
             return event(Severity::info, fmt::format("all or most files of {} were deleted; {} keeps the previous ones in {}",
                                                      names_.path, names_.node, note.text));
@@ -52,11 +53,11 @@ std::optional<effect::RecordEvent> CopyReports::started(Now now, CopyNote const&
     if (prepared.wall_ms == 0 || (prepared.is_closed && !peer_lost_)) return std::nullopt;
     if (last && !prepared.is_closed) {
         Duration const missing = std::max(peer_lost_.value_or(now.mono) - Instant{last->at_ns}, Duration{});
-        missing_ = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing", names_.node,
-                               names_.path, std::chrono::ceil<std::chrono::seconds>(missing).count(), names_.peer);
+        missing_ = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing",
+                               names_.node, names_.path, std::chrono::ceil<std::chrono::seconds>(missing).count(), names_.peer);
     } else {
-        missing_ = fmt::format("{} has taken over {} from its copy of {}, and lacks anything that {} has written since", names_.node, names_.path,
-                               rfc3339(prepared.wall_ms), names_.peer);
+        missing_ = fmt::format("{} has taken over {} from its copy of {}, and lacks anything that {} has written since",
+                               names_.node, names_.path, rfc3339(prepared.wall_ms), names_.peer);
     }
     missing_until_ = now.mono + loss_shown_for;
     return event(Severity::warning, missing_);
@@ -74,7 +75,8 @@ void CopyReports::add_findings(Now now, std::vector<Finding>& findings) const {
         return findings.emplace_back(Finding{cause, std::move(message), std::move(next), names_.group, names_.resource});
     };
     if (now.mono >= trouble_.shown_from) {
-        Finding& finding = add(Cause::data_not_copied, fmt::format("{} is not being copied to {}: {}.", names_.path, names_.peer, trouble_.text));
+        Finding& finding =
+            add(Cause::data_not_copied, fmt::format("{} is not being copied to {}: {}.", names_.path, names_.peer, trouble_.text));
         finding.hinders = names_.peer_index;
         finding.definite = true;
     }
@@ -88,7 +90,8 @@ void CopyReports::add_findings(Now now, std::vector<Finding>& findings) const {
 
 std::optional<Duration> CopyReports::received_age(Instant now) const {
     if (!received_) return std::nullopt;
-    return received_->is_closed && now - Instant{received_->at_ns} < delay_shown_after ? Duration{} : now - Instant{received_->at_ns};
+    return received_->is_closed && now - Instant{received_->at_ns} < delay_shown_after ? Duration{}
+                                                                                       : now - Instant{received_->at_ns};
 }
 
 effect::RecordEvent CopyReports::event(Severity severity, std::string message) const {
