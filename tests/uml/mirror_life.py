@@ -98,6 +98,7 @@ def grow_shared_disk(pair):
 def growth(arguments):
     with new_pair(arguments.bin, shared_disk=128 << 20) as pair:
         start_with_data(pair)
+        expect((pair.shared / "alpha.log").read_text().count("found") == 2, "the writer should be restarted once")
         for part in (grow_files, grow_disks, grow_shared_disk):
             part(pair)
             pair.await_writes()
@@ -111,13 +112,8 @@ def lost_file(arguments):
         pair.beta.run("mount -t tmpfs none /var/lib/clusterd-data")
         pair.refuses(f"add data {DATA} --storage mirror", "not on ext4 or xfs")
         pair.beta.run("umount /var/lib/clusterd-data")
-        pair.add_data()
-        pair.await_writes()
-        expect((pair.shared / "alpha.log").read_text().count("found") == 2, "the writer should be restarted once")
-        # ext4 has the disk zero the small rest of a preallocated extent.
-        pair.alpha.run(f"cd {DATA}; for n in {{1..40}}; do fallocate -l 28K $n; "
-                       "dd if=/dev/zero of=$n bs=4K count=1 conv=notrunc,fsync; done")
-        say(f"bytes in holes: {[pair.missing_bytes(node) for node in pair.nodes]}")
+        expect("restarts writer" in " ".join(pair.add_data().split()), "the plan does not name the restart")
+        pair.beta.run(f"fallocate --punch-hole --offset 60M --length 1M {FILE}")  # The filesystem has not used that part.
         wait_for("files without holes", lambda: not any(map(pair.missing_bytes, pair.nodes)), 120, 5)
         pair.beta.run(f"rm {FILE}; sync")
         pair.beta.cut_power()

@@ -129,7 +129,7 @@ class Pair:
         wait_for("the end of the mark", lambda: not any("old_copies" in self.status(node) for node in self.nodes), 120, 2)
 
     def add_data(self, size="64M"):
-        self.show(f"add data {DATA} --group app --storage mirror --size {size} --name stores")
+        return self.show(f"add data {DATA} --group app --storage mirror --size {size} --name stores")
 
     def missing_bytes(self, node):
         """How much of the mirror's file is not allocated."""

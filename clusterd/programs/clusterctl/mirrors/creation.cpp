@@ -191,6 +191,8 @@ private:
             added_.insert(resource.name);
             if (resource.type == "filesystem" && resource.attributes.at("mount") == record_.mount) filesystem_ = resource.name;
         }
+        new_dependents_ = with_dependents(*group, filesystem_);
+        new_dependents_.erase(filesystem_);
         for (GroupStatus const& running : survey_.status.groups) {
             if (running.name != group_) continue;
             if (!running.wanted_online || running.maintenance_until != 0)
@@ -231,6 +233,8 @@ private:
                                           disk_size_text(*record_.file_bytes), record_.disk);
         means.link_change = fmt::format("Mirror the files with DRBD, over TCP port {} between {} and {}.", record_.port,
                                         record_.link.own, record_.link.peer);
+        if (!new_dependents_.empty())
+            means.link_change += fmt::format(" This restarts {}, because the group has order=\"listed\".", listed(new_dependents_));
         return means;
     }
 
@@ -247,6 +251,7 @@ private:
     std::string group_;
     std::string filesystem_;
     std::set<std::string> added_;
+    std::set<std::string> new_dependents_;
 };
 
 bool mirror_exists_already(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {

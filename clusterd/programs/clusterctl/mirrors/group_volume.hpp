@@ -22,7 +22,7 @@ struct VolumePlan {
     std::string filesystem = {};    // The name of the new <filesystem>.
     std::string mount = {};         // It lies below /var/lib/clusterd-data.
     std::int64_t usable_bytes = 0;  // A cautious estimate of what the filesystem will hold.
-    editing::Edit edit = {};        // The configuration with the two new resources. The others stay as they are, and keep running.
+    editing::Edit edit = {};        // The configuration with the two new resources. Only order="listed" restarts others.
     // changes_of() gives the sentences of the plan. After run_procedure(), the group's owner has mounted the filesystem.
     procedures::Procedure procedure = {};
 };
