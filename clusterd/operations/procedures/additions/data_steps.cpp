@@ -63,9 +63,14 @@ void put_data_back(MachinePair& pair, std::string const& owner, DataPlace const&
         pair.say(fmt::format("{}: what the mount had covered is now in {}.", owner, aside));
 }
 
-void retire_data(MachinePair& pair, Machine& node, DataPlace const& place) {
-    for (std::string const& kept : node.perform(RetireData{place}))
-        pair.say(fmt::format("{}: the cluster's earlier copy is kept in {}. Delete it when you do not need it.", node.name, kept));
+// A mark on an outdated copy means nothing once both homes are gone.
+void retire_data(MachinePair& pair, HandedData const& data) {
+    for (auto const& node : pair.nodes)
+        for (std::string const& kept : node->perform(RetireData{data.place}))
+            pair.say(fmt::format("{}: the cluster's copy is kept in {}. Delete it when you do not need it.", node->name, kept));
+    auto const marks = pair.nodes[0]->status().old_copies;
+    if (auto const old = marks.find(data.resource); old != marks.end() && !is_configured(pair, data.resource))
+        pair.give({.verb = Verb::outdate, .target = data.resource, .to = old->second.mark, .on = false});
 }
 
 // Empty once the directory is mounted, and everything that ran before runs again.
@@ -147,9 +152,7 @@ Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& mea
                         .command = plan.command,
                         .plan = pack(plan),
                         .undone = path + " is an ordinary directory, and has all its data."};
-    procedure.steps.push_back({"set earlier copies aside", "", "", [=](MachinePair& pair) {
-                                   for (auto const& node : pair.nodes) retire_data(pair, *node, plan.data.place);
-                               }});
+    procedure.steps.push_back({"set earlier copies aside", "", "", [=](MachinePair& pair) { retire_data(pair, plan.data); }});
     procedure.steps.push_back({"copy the directory", fmt::format("Copy {} on {}, while it is in use.", path, plan.source),
                                "Copying " + path, [=](MachinePair& pair) { copy_early(pair, plan); }});
     std::string const users = listed(plan.serving);
@@ -172,7 +175,7 @@ Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& mea
     procedure.way_back.push_back({"hand the directory back", "", "", [=](MachinePair& pair) {
                                       if (is_configured(pair, plan.data.resource)) take_data_out(pair, plan);
                                       restart_data_users(pair, plan.serving);
-                                      for (auto const& node : pair.nodes) retire_data(pair, *node, plan.data.place);
+                                      retire_data(pair, plan.data);
                                   }});
     return procedure;
 }
@@ -184,7 +187,7 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
                         .undone = "The data was not handed back."};
     procedure.steps.push_back(
         {"copy the data",
-         fmt::format("Copy the newest data of {} to the own disk of {}, while it is in use.", paths_of(plan), plan.owner),
+         fmt::format("Copy the newest data of {} to an ordinary directory on {}, while it is in use.", paths_of(plan), plan.owner),
          "Copying " + paths_of(plan), [=](MachinePair& pair) {
              for (HandedData const& each : plan.directories)
                  pair.node(plan.owner).perform(CopyDataBack{each.place}, DiscardCopyBack{each.place});
@@ -201,8 +204,7 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
                                      "", [=](MachinePair& pair) { release_data_users(pair, plan); }});
     procedure.final_steps.push_back({"set the copies aside", "", "", [=](MachinePair& pair) {
                                          for (HandedData const& each : plan.directories)
-                                             if (!is_configured(pair, each.resource))
-                                                 for (auto const& node : pair.nodes) retire_data(pair, *node, each.place);
+                                             if (!is_configured(pair, each.resource)) retire_data(pair, each);
                                      }});
     // Another command may have removed the group before its data was back.
     procedure.has_passed_the_point = [=](MachinePair& pair) {
