@@ -182,7 +182,7 @@ std::string const& data_path_of(ResourceSpec const& data) {
 }
 
 std::string data_home_of(ResourceSpec const& data) {
-    std::string const& files = data.attributes.at("device");
+    std::string const files = Attributes(data.attributes).text("device");
     return files.substr(0, files.rfind('/'));
 }
 

@@ -4,6 +4,7 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/status_watch.hpp"
@@ -56,11 +57,11 @@ class DataDriver final : public Driver {
 public:
     DataDriver(ResourceSpec const& resource, DriverContext const& context)
         : name_(resource.name),
-          place_{data_path_of(resource), data_home_of(resource)},
+          place_{Attributes(resource.attributes).text("path"), data_home_of(resource)},
           guard_(context.guard),
           mount_(make_plain_mount_driver(as_bind_mount(resource), context)),
           renewals_(context.guard, context.events, context.changed) {
-        if (resource.attributes.at("storage") == copy_storage) lease_.emplace(resource.name);
+        if (Attributes(resource.attributes).text("storage") == copy_storage) lease_.emplace(resource.name);
     }
 
     // An earlier agent host may have died between the unmount and the end of the lease.
