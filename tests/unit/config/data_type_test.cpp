@@ -68,7 +68,9 @@ TEST(DataType, NamesAWrongStorageOrLoss) {
 TEST(DataType, NoProgramRunsWithoutIt) {
     expect_error(group("<service name='s' unit='a.service' warm='yes'/>" + data_element("/srv/a")), "Remove the attribute 'warm'");
     expect_error(group("<service name='s' unit='a.service' runs='both'/>" + data_element("/srv/a")), "Remove the attribute 'runs'");
-    auto const listed = [](std::string const& resources) { return cluster("<group name='g' order='listed'>" + resources + "</group>"); };
+    auto const listed = [](std::string const& resources) {
+        return cluster("<group name='g' order='listed'>" + resources + "</group>");
+    };
     expect_error(listed(data_user + data_element("/srv/a")), "s would start before its data");
     expect_error(listed(data_element("/srv/a", "f") + data_volume), "list f first");
     expect_no_problem(

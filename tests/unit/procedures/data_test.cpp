@@ -1,7 +1,7 @@
 // `add data` and its hand-back, on a model whose service writes at every moment and fails over with its node.
+#include "config/resource_types/data.hpp"
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "config/edit/edits.hpp"
-#include "config/resource_types/data.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 
 namespace clusterd::procedures::model {
@@ -38,7 +38,8 @@ public:
     Status status_on(Box& machine) override {
         Status status = ConfiguredWorld::status_on(machine);
         GroupStatus group{.name = "app", .owner = owner == 0 ? NodeIndex::a : NodeIndex::b};
-        group.resources.emplace_back(ResourceStatus{.name = "data"}).report.state = is_mounted ? ResourceState::online : ResourceState::offline;
+        group.resources.emplace_back(ResourceStatus{.name = "data"}).report.state =
+            is_mounted ? ResourceState::online : ResourceState::offline;
         group.resources.emplace_back(ResourceStatus{.name = "server"}).report.state =
             serves() ? ResourceState::online : (is_mounted && !holds_server ? ResourceState::failed : ResourceState::offline);
         status.groups = {group};
@@ -73,9 +74,11 @@ public:
         bool prepared = false, covered = false;
     };
     std::string const plain =
-        "<cluster name='c'>\n<node name='alpha'><link address='10.0.0.1'/></node>\n<node name='beta'><link address='10.0.0.2'/></node>\n"
+        "<cluster name='c'>\n<node name='alpha'><link address='10.0.0.1'/></node>\n<node name='beta'><link "
+        "address='10.0.0.2'/></node>\n"
         "<group name='app'>\n<service name='server' unit='app.service'/>\n</group>\n</cluster>\n";
-    std::string const adopted = editing::with_data(plain, "app", {{"name", "data"}, {"path", "/srv/app"}, {"storage", "copy"}})->xml;
+    std::string const adopted =
+        editing::with_data(plain, "app", {{"name", "data"}, {"path", "/srv/app"}, {"storage", "copy"}})->xml;
     HandedData const data{"data", {"/srv/app", data_home_on("", "/srv/app")}};
     std::array<Disk, 2> disks{Disk{0}, Disk{-1}};
     std::optional<int> home;
