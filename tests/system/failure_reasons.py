@@ -1,5 +1,6 @@
 """Status quotes the error line of a unit that was restarted. These steps are part of services.py."""
 from containers import say, settled
+from probe import expect
 from tools import wait_for
 
 DROP_IN = "/run/systemd/system/nginx.service.d/fails-once.conf"
@@ -15,7 +16,9 @@ def exits_after_its_start(world):
     owner = world["alpha"]
     owner.run(["sh", "-c", 'printf %s "$1" >"$0"', DROP_IN, FAILS_ONCE])
     owner.systemctl("daemon-reload")
-    owner.run(["clusterctl", "restart", "web-server"], check=False)  # It reports the exit as a failure.
+    restart = owner.run(["clusterctl", "restart", "web-server"], check=False)
+    say(restart.stdout + restart.stderr)
+    expect(restart.returncode != 5, "a restart that is not refused", restart.stderr)
     reason = "last failure: unit nginx.service: the unit's main process exited with status 1 (the unit logged: "
     for node in world.nodes.values():
         wait_for(f"the unit's error line on {node.name}", every=0.3,

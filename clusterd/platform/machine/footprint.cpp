@@ -44,6 +44,12 @@ Words with_variables(Words const& command, Words const& assignments) {
     return expanded;
 }
 
+// In `sh -c 'nginx -c FILE'`, the first option is not the server's.
+bool runs_shell_code(std::string const& program) {
+    static std::set<std::string> const names{"sh", "bash", "dash"};
+    return names.contains(std::filesystem::path(program).filename());
+}
+
 // The test has to read the same files as `command`.
 void add_known_server(Footprint& found, KnownServer const& server, Words const& command) {
     found.is_known = true;
@@ -52,7 +58,8 @@ void add_known_server(Footprint& found, KnownServer const& server, Words const& 
     Words test = words_between(server.test, " ");
     Words files;
     for (std::size_t index = 1; index + 1 < command.size(); ++index)
-        if (command[index] == server.file_option) files.insert(files.end(), {command[index], command[index + 1]});
+        if (command[index] == server.file_option && !runs_shell_code(command[index - 1]))
+            files.insert(files.end(), {command[index], command[index + 1]});
     if (test.empty() || ::access(test[0].c_str(), X_OK) != 0) return;
     add_program(found, test[0]);
     if (!files.empty()) test.erase(std::ranges::find(test, server.file_option), test.end());
