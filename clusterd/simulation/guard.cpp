@@ -1,5 +1,6 @@
 // The guard of a simulated machine: it ends everything before the permit does, whatever the worker does, and proves that it is gone.
 #include "clusterd/simulation/cluster.hpp"
+#include "clusterd/simulation/copied_files.hpp"
 
 #include <algorithm>
 
@@ -63,6 +64,7 @@ void Cluster::nothing_runs_at(Machine& m, Instant end) {
 void Cluster::start_emergency(Machine& m, bool by_guard) {
     if (by_guard && logging) note(std::string(name_of(m.self)) + ": the guard stops everything");
     if (m.emergency) return;
+    for (auto const& [name, files] : copied) files->emergency_stop(m.self);
     m.emergency = true;
     m.emergency_unproven = false;
     std::uint64_t const serial = ++m.emergency_serial;
