@@ -7,7 +7,8 @@ CLIENT = """
 import itertools, sys, pymongo
 documents = pymongo.MongoClient("127.0.0.1", journal=True, serverSelectionTimeoutMS=200_000).test.documents
 found = sorted(each["_id"] for each in documents.find())
-assert found == list(range(len(found))) and documents.database.validate_collection(documents, full=True)["valid"]
+assert found == list(range(len(found)))
+assert not found or documents.database.validate_collection(documents, full=True)["valid"]
 print("found", len(found), flush=True)
 for number in itertools.count(len(found)):
     documents.insert_one({"_id": number, "text": "x" * 1000})
@@ -30,8 +31,8 @@ def mongodb(arguments):
             logs.append(log)
             pair.await_owner(node)
             client = node.run(f"{arguments.mongodb}/bin/python /host/client.py &>/host/{log.name} & echo $!").strip()
-            wait_for("200 writes", lambda: log.read_text().count("\n") > 200 or "Error" in log.read_text(), 300, 0.5)
-            expect("Error" not in log.read_text(), log.read_text())
+            wait_for("200 writes", lambda: log.read_text().count("\n") > 200 or "Traceback" in log.read_text(), 300, 0.5)
+            expect("Traceback" not in log.read_text(), log.read_text())
             found = int(log.read_text().split()[1])
             expect(found >= acknowledged, f"{node.name} has {found} of {acknowledged} documents")
             say(f"{node.name} has {found} documents, and {acknowledged} were acknowledged")
