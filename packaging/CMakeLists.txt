@@ -2,6 +2,7 @@
 # Debian package (packaging/build-deb), which has the same and what only a package needs (component `debian`).
 install(FILES ${PROJECT_SOURCE_DIR}/config/cluster.xsd DESTINATION share/clusterd)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/applications DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd-update.timer DESTINATION lib/systemd/system)

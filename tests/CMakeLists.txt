@@ -87,6 +87,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(console)
   add_library(setup ALIAS clusterctlverbs)   # tests/unit/setup tests a part of clusterctl
   unit_tests(setup)
+  add_library(protect ALIAS clusterctlverbs)
+  unit_tests(protect)
   unit_tests(guardclient)
   unit_tests(worker)
   unit_tests(sentinel)

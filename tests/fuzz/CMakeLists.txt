@@ -16,6 +16,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/procedures/join_cipher clusterd/programs/clusterctl/procedures/messages
       clusterd/programs/clusterctl/databases/database_type
+      clusterd/programs/clusterctl/protect/cron_text clusterd/programs/clusterctl/protect/places clusterd/programs/clusterctl/protect/profile
       clusterd/platform/os/child_process clusterd/platform/os/run_child
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
@@ -55,7 +56,7 @@ list(TRANSFORM targets REPLACE "_fuzz\\.cpp$" "")
 foreach(name IN LISTS targets)
   add_library(${name}_fuzz OBJECT ${name}_fuzz.cpp)
   target_link_libraries(${name}_fuzz PUBLIC parsers)
-  if(name STREQUAL "setup_line" AND NOT CLUSTERD_CORE_ONLY)
+  if(name MATCHES "^(setup_line|application_text)$" AND NOT CLUSTERD_CORE_ONLY)
     target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
   endif()
   test_code(${name}_fuzz)

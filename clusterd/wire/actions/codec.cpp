@@ -1,6 +1,7 @@
 // The messages that all procedures share.
 #include "clusterd/wire/actions/codec.hpp"
 
+#include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/actions/journal.hpp"
@@ -74,5 +75,15 @@ CLUSTERD_MESSAGE(DataPeer, (node, owns_group, facts));
 BOOST_DESCRIBE_STRUCT(HandedData, (), (resource, place))
 CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout));
 CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout));
+
+BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
+BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))
+BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers))
+CLUSTERD_MESSAGE(PreviewEquipment, (equipment));
+CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, removed, other_versions, running));
+CLUSTERD_MESSAGE(Equip, (equipment));
+CLUSTERD_MESSAGE(ReloadUnitFiles, ());
+BOOST_DESCRIBE_STRUCT(ProtectedUnit, (), (resource, unit))
+CLUSTERD_MESSAGE(ApplicationAddition, (command, group, source, directories, units, serving, timeout));
 
 }  // namespace clusterd::procedures

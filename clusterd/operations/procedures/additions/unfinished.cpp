@@ -1,5 +1,6 @@
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 
+#include "clusterd/operations/procedures/additions/application_steps.hpp"
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "clusterd/operations/procedures/additions/database_adoption.hpp"
 #include "clusterd/operations/procedures/additions/database_hand_back.hpp"
@@ -20,6 +21,7 @@ Procedure addition_of_journal(JournalHead const& head) {
     if (head.kind == "mirror restore") return restoration_procedure(unpack<MirrorRestoration>(head.plan));
     if (head.kind == "mirror release") return release_procedure(unpack<MirrorRelease>(head.plan));
     if (head.kind == "grow") return growth_procedure(unpack<StorageGrowth>(head.plan));
+    if (head.kind == "protect") return application_procedure(unpack<ApplicationAddition>(head.plan));
     throw Stop{exit_refused,
                "refused: 'clusterctl " + head.command + "' of another version did not finish. Repeat it with that version"};
 }

@@ -1,5 +1,6 @@
 #include "clusterd/programs/agent/jobs/data_job.hpp"
 
+#include "clusterd/adapters/actions/applications/equipment.hpp"
 #include "clusterd/adapters/actions/server_units.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -34,6 +35,7 @@ std::string perform_data_action(procedures::PackedAction const& wanted) {
     performer.offer<DiscardCopyBack>([](auto const& action) { DataHome(action.place).lock().discard_copy_back(); });
     performer.offer<UncoverData>([](auto const& action) { DataHome(action.place).lock().uncover(); });
     performer.offer<StartReleasedUnit>(start_released_unit);
+    offer_equipment_actions(performer);
     return performer.perform({wanted});
 }
 

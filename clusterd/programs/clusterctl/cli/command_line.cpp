@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
+#include "clusterd/programs/clusterctl/protect/protect_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
@@ -210,6 +211,8 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_explain(verbs, options, chosen);
     add_apply(verbs, options, chosen);
     add_editing(verbs, options, chosen);
+    protect::add_protect(verbs, options, chosen);
+    protect::add_is_owner(verbs, options, chosen);
     add_plan(verbs, options, chosen);
     add_check(verbs, options, chosen);
     add_import(verbs, options, chosen);

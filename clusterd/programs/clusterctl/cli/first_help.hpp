@@ -22,6 +22,7 @@ Operate:
 
 Set up and change:
   setup            Turn two machines into a pair
+  protect          Make a running application highly available, with its data
   add, remove      Add or remove a service, database, share or address
   edit             Edit and apply the cluster's configuration
   replace-node     Put a blank machine in the place of a lost one

@@ -58,6 +58,8 @@ std::array<std::uint8_t, 16> address_bytes(sockaddr const* address) {
     return bytes;
 }
 
+}  // namespace
+
 std::vector<IpPrefix> subnets_of_this_machine() {
     std::vector<IpPrefix> subnets;
     ifaddrs* first = nullptr;
@@ -72,6 +74,8 @@ std::vector<IpPrefix> subnets_of_this_machine() {
     }
     return subnets;
 }
+
+namespace {
 
 void print_edit(editing::Edit const& edit) {
     if (edit.added.empty()) return;

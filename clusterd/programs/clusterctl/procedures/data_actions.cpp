@@ -3,6 +3,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
+#include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/data.hpp"
 
 #include <fmt/format.h>
@@ -48,6 +49,7 @@ void offer_data_duty(procedures::Performer& performer, std::string const& socket
     using namespace procedures;
     offer_each<LookAtData, ResolveDataPath, MeasureData, InspectDataTarget, PrepareData, RetireData, CopyDataBack, DiscardCopyBack,
                UncoverData, StartReleasedUnit>(performer, socket, node);
+    offer_each<PreviewEquipment, Equip, ReloadUnitFiles>(performer, socket, node);
 }
 
 }  // namespace clusterd::tool

@@ -1,0 +1,11 @@
+// Gives a node the accounts and packages of an application, without starting it.
+#pragma once
+
+#include "clusterd/operations/procedures/performer.hpp"
+
+namespace clusterd::procedures {
+
+// The actions of wire/actions/applications.hpp.
+void offer_equipment_actions(Performer& performer);
+
+}  // namespace clusterd::procedures

@@ -1,0 +1,81 @@
+// What the user asks of `clusterctl protect`, and what it has observed on this machine.
+#pragma once
+
+#include "clusterd/core/model/spec.hpp"
+#include "clusterd/wire/actions/applications.hpp"
+
+#include <map>
+#include <set>
+
+namespace clusterd::tool::protect {
+
+using procedures::Texts;
+using Names = std::set<std::string>;
+
+struct Wishes {
+    Texts units = {};
+    std::string address = {}, group = {}, storage = {};
+    Texts with = {}, without = {};  // Paths and units.
+    bool yes = false, dry_run = false, no_test = false;
+};
+
+// Why a path is thought to be the application's, from the weakest reason to the strongest.
+enum class Clue : std::uint8_t {
+    suspected,   // Something that the application controls points there, or a profile says that state may be there.
+    mentioned,   // In its configuration.
+    used,        // It is open, or a program, an argument, a package's directory or an account's.
+    configured,  // It is known to be configuration.
+    written,     // It is open for writing, or declared as state.
+};
+
+struct PathFacts {
+    Clue clue = Clue::mentioned;
+    bool is_wanted = false;  // The user has named it.
+    bool is_local = false;   // A profile leaves it out.
+    bool is_directory = true;
+    bool is_writable = false;       // The application's accounts can change something in it.
+    bool has_local_files = true;  // Its packages alone would not restore it.
+    std::int64_t entries = 1, bytes = 0;
+    std::string other_user = {};  // Another service that writes there.
+    std::string obstacle = {};    // To a <data>.
+    FilesSpec files = {};         // How `add service` would copy it.
+    std::set<std::uint32_t> users = {}, groups = {};  // The owners of its files.
+};
+
+struct UnitFacts {
+    std::string name = {};
+    std::vector<std::pair<std::string, int>> listeners = {};  // An empty address stands for all.
+    int port = 0;                                             // From its profile.
+    bool has_processes = true;
+    Texts sockets = {};
+};
+
+struct JobFacts {
+    std::string name = {};      // A timer, or a file of cron.
+    std::string obstacle = {};  // Why it cannot follow the group.
+    Texts files = {};           // Its unit files and scripts that no package has.
+    std::string service = {};   // What a timer starts.
+    std::string package = {};
+};
+
+// Another service of this machine.
+struct ServerFacts {
+    std::string unit = {};
+    std::string database = {};  // Its type, if it can be replicated.
+    bool is_used = false;       // Otherwise it is a database of which that is not known.
+    std::string group = {};     // The cluster already runs it there.
+    Texts packages = {};
+};
+
+struct Facts {
+    std::vector<UnitFacts> units = {};
+    Texts wrappers = {};  // Units that only start one of the above.
+    std::map<std::string, PathFacts> paths = {};
+    std::vector<JobFacts> jobs = {};
+    std::vector<ServerFacts> servers = {};
+    Names packages = {};
+    std::set<std::uint32_t> users = {};  // Those of its processes, except root.
+    Texts advice = {};
+};
+
+}  // namespace clusterd::tool::protect

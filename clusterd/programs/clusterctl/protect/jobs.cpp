@@ -1,0 +1,126 @@
+#include "clusterd/programs/clusterctl/protect/jobs.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/protect/cron_text.hpp"
+#include "clusterd/programs/clusterctl/protect/places.hpp"
+#include "clusterd/programs/clusterctl/protect/processes.hpp"
+#include "clusterd/programs/clusterctl/protect/trees.hpp"
+#include "config/file_sets.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::tool::protect {
+namespace {
+
+// The paths, and those in the administrator's scripts among them.
+Names with_paths_of_scripts(Names paths) {
+    for (std::string const& path : Names(paths))
+        if (zone_of(path) == Zone::state && ::access(path.c_str(), X_OK) == 0)
+            if (std::string const text = machine::text_of_file(path); text.starts_with("#!")) paths.merge(paths_in(text));
+    return paths;
+}
+
+bool names_marked_path(JobMarks const& marks, Names const& paths) {
+    return std::ranges::any_of(paths, [&marks](std::string const& path) { return marks.paths.contains(application_root(path)); });
+}
+
+// Another package's job belongs to that package, whatever it is called and whatever it reads.
+bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
+    std::string const name = std::filesystem::path(job.name).stem();
+    auto const is_stem = [&name](std::string const& stem) { return name == stem || name.starts_with(stem + "-"); };
+    return marks.wanted.contains(job.name) || marks.packages.contains(job.package) ||
+           (job.package.empty() && std::ranges::any_of(marks.stems, is_stem));
+}
+
+void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, Names& named) {
+    auto timer = properties_of(unit);
+    auto service = properties_of(timer["Unit"]);
+    JobFacts job{.name = unit, .service = timer["Unit"], .package = package_of(timer["FragmentPath"])};
+    Names paths = with_paths_of_scripts(paths_of_commands(service));
+    if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) && !(job.package.empty() && names_marked_path(marks, paths)))
+        return;
+    if (timer["Transient"] == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
+    job.files = own_unit_files(timer);
+    std::ranges::copy(own_unit_files(service), std::back_inserter(job.files));
+    for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.insert("/var/lib/" + name);
+    if (job.package.empty()) named.merge(paths);
+    jobs.push_back(std::move(job));
+}
+
+void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<JobFacts>& jobs, Names& named) {
+    std::string const text = machine::text_of_file(path);
+    std::string const name = std::filesystem::path(path).filename();
+    CronFormat const format = cron_format_of(path);
+    JobFacts job{.name = path, .package = path == "/etc/crontab" ? "" : package_of(path)};
+    // cron ignores a name with a dot. A package's job that asks for systemd leaves the work to a timer.
+    bool const is_idle = (format != CronFormat::user_table && name.find('.') != std::string::npos) ||
+                         (!job.package.empty() && text.find("/run/systemd/system") != std::string::npos);
+    if (is_idle) return;
+    bool const is_whole = is_marked_whole(marks, job) || (format == CronFormat::user_table && marks.users.contains(name));
+    std::vector<CronJob> const all = cron_jobs_in(text, format);
+    std::size_t own = 0;
+    Names paths;
+    for (CronJob const& each : all) {
+        Names its = with_paths_of_scripts(paths_in(each.command));
+        if (!is_whole && !marks.users.contains(each.user) && !(job.package.empty() && names_marked_path(marks, its))) continue;
+        ++own;
+        paths.merge(its);
+    }
+    if (own == 0) return;
+    if (!with_cron_guard(text, format, "") || std::filesystem::is_symlink(path))
+        job.obstacle = "this job is a link or not a shell script, so it runs only on this node";
+    // Without the bus, only root can ask systemd.
+    if (::access("/run/dbus/system_bus_socket", F_OK) != 0) job.obstacle = "this job needs the package dbus to follow the group";
+    if (own < all.size() || path == "/etc/crontab" || path == "/var/spool/cron/crontabs/root")
+        job.obstacle = "it has a job of the application, which runs only on this node. Give that job its own file in /etc/cron.d";
+    if (job.package.empty() && job.obstacle.empty()) named.merge(paths);
+    jobs.push_back(std::move(job));
+}
+
+}  // namespace
+
+Texts own_unit_files(std::map<std::string, std::string>& properties) {
+    Texts files = machine::words_between(properties["FragmentPath"] + " " + properties["DropInPaths"], " ");
+    std::erase_if(files, [](std::string const& path) {
+        return path.starts_with("/run/") || path.find("/zzz-clusterd") != std::string::npos ||
+               path.find("/service.d/") != std::string::npos || !package_of(path).empty();
+    });
+    return files;
+}
+
+Names paths_of_commands(std::map<std::string, std::string> const& properties) {
+    Names paths;
+    for (auto const& [name, value] : properties)
+        if (name.starts_with("Exec") || name.starts_with("Environment") || name == "WorkingDirectory" || name == "ReadWritePaths")
+            paths.merge(paths_in(value));
+    return paths;
+}
+
+std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
+    std::vector<JobFacts> jobs;
+    auto const timers = machine::output_of({"systemctl", "list-units", "--type=timer", "--state=active", "--plain", "--no-legend"});
+    if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
+    for (std::string const& line : machine::words_between(*timers, "\n")) find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
+    for (char const* const pattern : {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"})
+        for (std::string const& path : machine::paths_matching(pattern))
+            if (!machine::program_path("cron").empty()) find_cron_file(marks, path, jobs, named);
+    return jobs;
+}
+
+void guard_cron_file(std::string const& path, std::string const& unit) {
+    using namespace procedures;
+    std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
+    auto const guarded = with_cron_guard(text, cron_format_of(path), unit);
+    struct stat status {};
+    if (!guarded || ::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
+    auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
+    if (*guarded != text) value_or_stop(os::replace_file(path, *guarded, {.mode = status.st_mode & 0777U, .sync = keep_owner}));
+}
+
+}  // namespace clusterd::tool::protect

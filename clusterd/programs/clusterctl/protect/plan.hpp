@@ -1,0 +1,62 @@
+// Decides what follows an application's group, and writes it as text and as configuration. Pure.
+#pragma once
+
+#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "config/edit/edits.hpp"
+
+namespace clusterd::tool::protect {
+
+struct LeftBehind {
+    std::string name, reason;
+};
+
+// It has only what is new.
+struct Plan {
+    std::string group = {};
+    std::vector<UnitFacts> services = {};
+    Texts timers = {}, cron_files = {};
+    Texts databases = {};  // Their units.
+    Texts data = {};
+    std::vector<FilesSpec> files = {};
+    Names packages = {};
+    Texts local = {};                   // Logs and caches.
+    std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
+    Texts notes = {};
+
+    bool restarts() const { return !services.empty() || !timers.empty() || !data.empty(); }
+    bool changes() const { return restarts() || !databases.empty() || !files.empty(); }
+};
+
+// `group` need not exist yet.
+Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+
+// The group that has the unit, or null.
+GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);
+
+// The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address.
+Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address);
+
+struct ApplicationEdit {
+    std::string xml = {};
+    std::vector<procedures::ProtectedUnit> units = {};
+    std::map<std::string, std::string> data = {};  // The resources' names by path.
+};
+
+// The second change adds the units and the directories. No new <data> gets one of the names in `marked`.
+Result<ApplicationEdit> with_application(std::string const& xml, Plan const& plan, std::string const& address,
+                                         std::string const& storage, Names const& marked);
+
+// What is known about the other node and the storage.
+struct Surroundings {
+    std::string peer = {};
+    std::string promise = {};  // Of the storage.
+    procedures::PreviewEquipment::Reply equipment = {};
+    Texts replaced = {};  // The other node's files that the first copy changes or removes.
+};
+
+// Each row has a label, which may be empty, and a text.
+std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings);
+// The members of a JSON object.
+std::string plan_members(Plan const& plan, Surroundings const& surroundings);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,77 @@
+// A plan as a screen and as JSON.
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/wire/api.hpp"
+#include "config/text/sizes.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+std::string first_few(Texts const& names) {
+    constexpr std::ptrdiff_t most = 6;
+    if (std::ssize(names) <= most + 1) return listed(names);
+    return fmt::format("{} and {} more", fmt::join(names.begin(), names.begin() + most, ", "), std::ssize(names) - most);
+}
+
+template <class Item, class Member>
+Texts each_of(std::vector<Item> const& items, Member member) {
+    Texts texts;
+    for (Item const& item : items) texts.push_back(item.*member);
+    return texts;
+}
+
+Texts jobs_of(Plan const& plan) {
+    Texts jobs = plan.timers;
+    jobs.insert(jobs.end(), plan.cron_files.begin(), plan.cron_files.end());
+    return jobs;
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings) {
+    std::vector<std::pair<std::string, std::string>> rows;
+    std::string last;
+    auto const add = [&](std::string const& label, std::string const& before, std::string const& names, std::string const& after = {}) {
+        if (names.empty()) return;
+        rows.emplace_back(label == last ? "" : label, before + names + after);
+        last = label;
+    };
+    add("Services", "", listed(each_of(plan.services, &UnitFacts::name)));
+    add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
+    for (std::string const& path : plan.data) add("Data", path + ", ", disk_size_text(facts.paths.at(path).bytes));
+    if (!plan.data.empty()) add("Data", "", surroundings.promise);
+    add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
+    add("Jobs", "", listed(plan.timers), ": on the owner only");
+    add("Jobs", "", listed(plan.cron_files), ": edited to run on the owner only");
+    std::string const peer = "On " + surroundings.peer;
+    auto const& equipment = surroundings.equipment;
+    add(peer, "create the accounts ", first_few(equipment.accounts), ", without passwords");
+    add(peer, "install ", first_few(equipment.installed));
+    add(peer, "upgrade ", listed(equipment.upgraded));
+    add(peer, "stop and disable ", listed(equipment.running));
+    add(peer, "replace or remove ", first_few(surroundings.replaced));
+    add("Stays", "", listed(plan.local));
+    for (LeftBehind const& each : plan.left) add("At risk", each.name + ": ", each.reason, ".");
+    add("Note", surroundings.peer + " will have other versions of ", first_few(equipment.other_versions), ".");
+    for (std::string const& note : plan.notes) add("Note", "", note);
+    return rows;
+}
+
+std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
+    using procedures::pack;
+    Texts left;
+    for (LeftBehind const& each : plan.left)
+        left.push_back(fmt::format(R"({{"name":{},"reason":{}}})", json_text(each.name), json_text(each.reason)));
+    return fmt::format(
+        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{})",
+        json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
+        pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
+        pack(surroundings.equipment), pack(surroundings.replaced));
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,111 @@
+// Writes a plan into the configuration, with the edits of `add`.
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "config/edit/files_element.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+using procedures::value_or_stop;
+
+Spec spec_or_stop(std::string const& xml) {
+    ParseResult parsed = parse_config(xml, "the new configuration", Standing::counts);
+    for (Problem const& problem : parsed.problems)
+        if (!problem.warning) throw procedures::Stop{procedures::exit_refused, problem.message};
+    return std::move(parsed.spec.value());
+}
+
+Names names_in_use(Spec const& spec) {
+    Names names{spec.nodes[0].name, spec.nodes[1].name};
+    for (GroupSpec const& group : spec.groups) {
+        names.insert(group.name);
+        for (FilesSpec const& files : group.files) names.insert(files.name);
+        for (ResourceSpec const& resource : group.resources) names.insert(resource.name);
+    }
+    return names;
+}
+
+std::string take_name(Names& taken, std::string const& path, char const* suffix) {
+    std::string const stem = editing::name_for_directory(path) + suffix;
+    std::string name = stem;
+    for (int number = 2; !taken.insert(name).second; ++number) name = fmt::format("{}-{}", stem, number);
+    return name;
+}
+
+std::string add_unit_to(ApplicationEdit& edit, editing::Addition addition, std::string const& unit, Texts const& needed) {
+    addition.subject = unit;
+    addition.depends = fmt::format("{}", fmt::join(needed, " "));
+    Spec const spec = spec_or_stop(edit.xml);
+    Names taken = names_in_use(spec);
+    if (!unit.ends_with(".service")) addition.name = take_name(taken, unit, "");
+    editing::Edit const added = value_or_stop(editing::with_addition(edit.xml, spec, addition));
+    edit.xml = added.xml;
+    edit.units.push_back({added.resource, unit});
+    return added.resource;
+}
+
+void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& address) {
+    Spec const spec = spec_or_stop(edit.xml);
+    Texts base, services;
+    for (ResourceSpec const& each : find_group(spec, plan.group)->resources) {
+        bool const is_its_address = each.traits.floating_address && each.attributes.contains("address") &&
+                                    each.attributes.at("address").starts_with(address.substr(0, address.find('/')) + "/");
+        if (is_its_address || each.traits.replicated || each.type == "filesystem") base.push_back(each.name);
+    }
+    editing::Addition plain;
+    plain.group = plan.group;
+    for (UnitFacts const& unit : plan.services) {
+        Texts needed = base;
+        for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, base));
+        editing::Addition checked = plain;
+        checked.listeners = unit.listeners;
+        if (unit.port != 0) checked.listeners = {{"", unit.port}};
+        services.push_back(add_unit_to(edit, checked, unit.name, needed));
+    }
+    for (std::string const& timer : plan.timers) add_unit_to(edit, plain, timer, services.empty() ? base : services);
+}
+
+}  // namespace
+
+Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address) try {
+    std::string const addressed = value_or_stop(editing::with_addition(xml, spec_or_stop(xml), address)).xml;
+    if (plan.files.empty()) return addressed;
+    Names taken = names_in_use(spec_or_stop(addressed));
+    Texts lines;
+    for (FilesSpec files : plan.files) {
+        files.name = take_name(taken, files.path, "-files");
+        lines.push_back(editing::files_element(files));
+    }
+    editing::ElementText const root = editing::outline_of(addressed);
+    editing::TextEditor editor(addressed);
+    for (editing::ElementText const& each : root.children)
+        if (each.tag == "group" && each.value("name") == plan.group) editor.append(each, lines);
+    spec_or_stop(editor.result());
+    return editor.result();
+} catch (procedures::Stop const& stop) {
+    return Error{stop.message};
+}
+
+Result<ApplicationEdit> with_application(std::string const& xml, Plan const& plan, std::string const& address,
+                                         std::string const& storage, Names const& marked) try {
+    ApplicationEdit edit{.xml = xml};
+    add_units_to(edit, plan, address);
+    Names taken = names_in_use(spec_or_stop(edit.xml));
+    taken.insert(marked.begin(), marked.end());
+    for (std::string const& path : plan.data) {
+        edit.data[path] = take_name(taken, path, "-data");
+        edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, {{"name", edit.data[path]}, {"path", path}, {"storage", storage}})).xml;
+    }
+    spec_or_stop(edit.xml);
+    return edit;
+} catch (procedures::Stop const& stop) {
+    return Error{stop.message};
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,140 @@
+#include "clusterd/programs/clusterctl/protect/trees.hpp"
+
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "config/file_sets.hpp"
+
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+constexpr std::int64_t most_examined_entries = 200'000;
+constexpr std::size_t most_listed_files = 4000;
+
+// systemd lends these IDs to units with DynamicUser=yes.
+bool is_dynamic_id(std::uint32_t id) {
+    return id >= 61184 && id <= 65519;
+}
+
+// The primary group comes first.
+std::vector<gid_t> groups_of_user(std::uint32_t id) {
+    passwd const* const user = ::getpwuid(id);
+    if (user == nullptr) return {};
+    int count = 256;
+    std::vector<gid_t> groups(256);
+    ::getgrouplist(std::string(user->pw_name).c_str(), user->pw_gid, groups.data(), &count);
+    groups.resize(std::min(groups.size(), static_cast<std::size_t>(count)));
+    return groups;
+}
+
+struct TreeWalk {
+    std::string const& top;
+    std::set<std::uint32_t> const& users;
+    PathFacts& facts;
+    std::set<gid_t> groups = {};
+    TreeContents contents = {};
+
+    void note(std::filesystem::path const& path, struct stat const& status) {
+        ++facts.entries;
+        facts.users.insert(status.st_uid);
+        facts.groups.insert(status.st_gid);
+        if (is_dynamic_id(status.st_uid)) facts.obstacle = "it belongs to a temporary account of DynamicUser=. Give the unit a User=";
+        if (S_ISLNK(status.st_mode)) {
+            std::error_code error;
+            std::string const target = std::filesystem::canonical(path, error);
+            if (!error && !lies_within(target, top)) contents.links.insert(target);
+            if (!error && lies_within(target, top) && contents.aliases.size() < most_listed_files) contents.aliases.insert(path);
+            return;
+        }
+        bool const by_group = (status.st_mode & S_IWGRP) != 0 && groups.contains(status.st_gid);
+        if (users.contains(status.st_uid) || by_group || (status.st_mode & S_IWOTH) != 0) facts.is_writable = true;
+        if (!S_ISREG(status.st_mode)) return;
+        facts.bytes += status.st_size;
+        if (contents.files.size() < most_listed_files && path.extension() != ".pyc") contents.files.insert(path);
+    }
+
+    void enter(std::filesystem::path const& path, int depth) {
+        struct stat status {};
+        if (facts.entries > most_examined_entries || ::lstat(path.c_str(), &status) != 0) return;
+        if (depth == 0) {
+            facts.is_directory = S_ISDIR(status.st_mode);
+            device = status.st_dev;
+        }
+        note(path, status);
+        if (!S_ISDIR(status.st_mode) || status.st_dev != device || depth > 100) return;
+        for (auto const& entry : unit_files::entries_of_directory(path)) enter(entry, depth + 1);
+    }
+
+    dev_t device = 0;
+};
+
+}  // namespace
+
+std::string real_path_of(std::string const& path, bool& is_trusted) {
+    std::filesystem::path walked;
+    for (auto const& part : std::filesystem::path(path)) {
+        struct stat status {};
+        if (::lstat((walked /= part).c_str(), &status) != 0) return {};
+        if (S_ISLNK(status.st_mode) && status.st_uid != 0) is_trusted = false;
+    }
+    std::error_code error;
+    return std::filesystem::canonical(path, error);
+}
+
+TreeContents examine_tree(std::string const& path, std::set<std::uint32_t> const& users, PathFacts& facts) {
+    TreeWalk walk{path, users, facts};
+    for (std::uint32_t const user : users)
+        for (gid_t const group : groups_of_user(user)) walk.groups.insert(group);
+    facts.entries = 0;
+    walk.enter(path, 0);
+    return std::move(walk.contents);
+}
+
+Names directories_of_users(std::set<std::uint32_t> const& users) {
+    Names found;
+    for (std::string const place : {"/var", "/var/lib", "/var/spool", "/var/cache", "/var/log", "/var/www", "/srv", "/opt"})
+        for (char const* const pattern : {"/*", "/*/*"})
+            for (std::string const& path : machine::paths_matching(place + pattern)) {
+                struct stat status {};
+                if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid)) found.insert(path);
+            }
+    return found;
+}
+
+// A line is "??5?????? c PATH", where 5 stands for another checksum.
+Names changed_files_of(std::string const& package) {
+    Names changed;
+    for (std::string const& line : machine::words_between(machine::output_of({"dpkg", "--verify", "--", package}, 1).value_or(""), "\n"))
+        if (line.size() > 12 && line[2] == '5') changed.insert(line.substr(12));
+    return changed;
+}
+
+std::string package_of(std::string const& path) {
+    auto const packages = machine::packages_of_files({path});
+    return packages && packages->contains(path) ? packages->at(path) : "";
+}
+
+std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t> const& users, std::set<std::uint32_t> groups) {
+    std::vector<procedures::NeededAccount> accounts;
+    for (std::uint32_t const id : users) {
+        std::vector<gid_t> const memberships = groups_of_user(id);
+        passwd const* const user = ::getpwuid(id);
+        if (id == 0 || is_dynamic_id(id) || user == nullptr) continue;
+        procedures::NeededAccount account{false, user->pw_name, id, user->pw_dir, user->pw_shell};
+        for (gid_t const membership : memberships)
+            if (group const* const named = ::getgrgid(membership)) account.groups.emplace_back(named->gr_name);
+        groups.insert(memberships.begin(), memberships.end());
+        if (!account.groups.empty()) accounts.push_back(std::move(account));
+    }
+    for (std::uint32_t const id : groups)
+        if (group const* const named = ::getgrgid(id); named != nullptr && id != 0 && !is_dynamic_id(id))
+            accounts.insert(accounts.begin(), {true, named->gr_name, id});
+    return accounts;
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,32 @@
+// Examines directories, and the packages and accounts behind them. All functions block.
+#pragma once
+
+#include "clusterd/programs/clusterctl/protect/facts.hpp"
+
+namespace clusterd::tool::protect {
+
+// The path without links, or an empty text if it is missing. `is_trusted` becomes false if one of the links is not root's.
+std::string real_path_of(std::string const& path, bool& is_trusted);
+
+struct TreeContents {
+    Names files = {};  // The first few thousand, except links and compiled Python.
+    Names aliases = {};  // The links within the tree.
+    Names links = {};  // The targets outside the tree.
+};
+
+// Fills in what the tree itself tells. It follows no link and enters no other filesystem. `users` are the application's.
+TreeContents examine_tree(std::string const& path, std::set<std::uint32_t> const& users, PathFacts& facts);
+
+// The directories of these users in the places where servers keep their state.
+Names directories_of_users(std::set<std::uint32_t> const& users);
+
+// The files of the package whose contents have been changed.
+Names changed_files_of(std::string const& package);
+
+// Empty if no package has the file.
+std::string package_of(std::string const& path);
+
+// The groups, and then the users, without root. An ID that has no name is left out.
+std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t> const& users, std::set<std::uint32_t> groups);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,66 @@
+// The actions of `clusterctl protect`, and what the journals store about it. The duty "data" performs them.
+#pragma once
+
+#include "clusterd/wire/actions/data.hpp"
+
+namespace clusterd::procedures {
+
+struct NeededAccount {
+    bool is_group = false;
+    std::string name = {};
+    std::int64_t id = 0;
+    std::string home = {}, shell = {};
+    Texts groups = {};  // A user's primary group comes first.
+};
+
+struct NeededPackage {
+    std::string name = {}, version = {};
+};
+
+// What an application needs on the other node, besides its files.
+struct Equipment {
+    std::vector<NeededAccount> accounts = {};  // The groups come first.
+    std::vector<NeededPackage> packages = {};
+    Texts directories = {};  // They will hold copied files.
+    Texts units = {};        // They are stopped and disabled.
+    Texts helpers = {};      // These units are enabled and started.
+};
+
+// Changes nothing.
+struct PreviewEquipment {
+    static constexpr char const* name = "preview_equipment";
+    struct Reply {
+        Texts accounts = {};
+        Texts installed = {}, upgraded = {}, removed = {};
+        Texts other_versions = {};  // These packages will not have the wanted version.
+        Texts running = {};
+    };
+    Equipment equipment;
+};
+
+// It has no inverse, and fails if it would remove a package.
+struct Equip {
+    static constexpr char const* name = "equip";
+    using Reply = NoReply;
+    Equipment equipment;
+};
+
+struct ReloadUnitFiles {
+    static constexpr char const* name = "reload_unit_files";
+    using Reply = NoReply;
+};
+
+struct ProtectedUnit {
+    std::string resource = {}, unit = {};
+};
+
+struct ApplicationAddition {
+    std::string command = {};
+    std::string group = {}, source = {};
+    std::vector<HandedData> directories = {};
+    std::vector<ProtectedUnit> units = {};  // They are new in the cluster, in the order of their start.
+    Texts serving = {};                     // The group's resources that were online, and restart.
+    Duration timeout = {};
+};
+
+}  // namespace clusterd::procedures

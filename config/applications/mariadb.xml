@@ -1,0 +1,6 @@
+<application units="mariadb.service mysql.service">
+  <client library="libmariadb.so*"/>
+  <client library="libmysqlclient.so*"/>
+  <client library="mysqli.so"/>
+  <client library="pdo_mysql.so"/>
+</application>

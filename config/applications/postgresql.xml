@@ -1,0 +1,3 @@
+<application units="postgres.service postgresql*.service">
+  <client library="libpq.so*"/>
+</application>

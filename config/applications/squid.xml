@@ -1,0 +1,3 @@
+<application units="squid.service">
+  <local path="/var/spool/squid"/>
+</application>

@@ -1,0 +1,115 @@
+// What `clusterctl protect` decides for the observed facts.
+#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "config/parse.hpp"
+
+#include <gmock/gmock.h>
+
+namespace clusterd::tool::protect {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class ProtectPlan : public testing::Test {
+protected:
+    Plan plan(std::string const& group = "shop") const { return make_plan(facts, wishes, parse_config(xml, "").spec.value(), group); }
+
+    Texts at_risk(std::string const& group = "shop") const {
+        Texts names;
+        for (LeftBehind const& each : plan(group).left) names.push_back(each.name);
+        return names;
+    }
+
+    Texts files() const {
+        Texts paths;
+        for (FilesSpec const& each : plan().files) paths.push_back(each.path);
+        return paths;
+    }
+
+    void apply() {
+        editing::Addition address;
+        address.kind = editing::Addition::Kind::address;
+        address.subject = "10.0.0.100/24";
+        address.group = "shop";
+        auto const founded = with_foundation(xml, plan(), address);
+        ASSERT_TRUE(founded) << founded.error();
+        auto const edit = with_application(*founded, plan(), wishes.address, "copy", {"shop-data"});
+        ASSERT_TRUE(edit) << edit.error();
+        xml = edit->xml;
+    }
+
+    std::string xml = R"(<cluster name="site">
+  <node name="alpha"><link address="10.0.0.11"/></node>
+  <node name="beta"><link address="10.0.0.12"/></node>
+  <quorum disk="/dev/disk/by-id/scsi-1"/>
+</cluster>
+)";
+    Wishes wishes{.address = "10.0.0.100"};
+    Facts facts{.units = {{.name = "shop.service", .listeners = {{"", 8080}}}},
+                .paths = {{"/etc/shop", {.clue = Clue::configured}},
+                          {"/opt/shop", {.clue = Clue::used}},
+                          {"/var/lib/shop", {.clue = Clue::used, .is_writable = true, .has_local_files = false}},
+                          {"/var/log/shop", {.clue = Clue::written}},
+                          {"/usr/bin/python3", {.clue = Clue::used, .is_directory = false, .has_local_files = false}}}};
+};
+
+TEST_F(ProtectPlan, StateIsDataEvenWhileItIsEmpty) {
+    EXPECT_THAT(plan().data, ElementsAre("/var/lib/shop"));
+    EXPECT_THAT(files(), ElementsAre("/etc/shop", "/opt/shop"));
+    EXPECT_THAT(plan().local, ElementsAre("/var/log/shop"));
+    EXPECT_THAT(at_risk(), IsEmpty());
+}
+
+TEST_F(ProtectPlan, StateThatCannotFollowIsNamed) {
+    facts.paths["/srv/common"] = {.clue = Clue::written, .other_user = "other.service"};
+    facts.paths["/srv/disk"] = {.clue = Clue::written, .obstacle = "it is a mount point"};
+    facts.paths["/srv/one.db"] = {.clue = Clue::written, .is_directory = false};
+    facts.paths["/var/lib/docker"] = {.clue = Clue::written};
+    EXPECT_THAT(at_risk(), ElementsAre("/srv/common", "/srv/disk", "/srv/one.db", "/var/lib/docker"));
+    EXPECT_THAT(plan().data, ElementsAre("/var/lib/shop"));
+}
+
+TEST_F(ProtectPlan, DataThatIsLeftOutIsStillAtRisk) {
+    wishes.without = {"/var/lib/shop", "/etc/shop", "/srv/mistake"};
+    EXPECT_THAT(at_risk(), ElementsAre("/var/lib/shop"));
+    EXPECT_THAT(files(), ElementsAre("/opt/shop"));
+    EXPECT_THAT(plan().notes, ElementsAre(HasSubstr("/srv/mistake")));
+}
+
+TEST_F(ProtectPlan, TheUserSettlesADoubt) {
+    facts.paths["/root/.ssh"] = {.clue = Clue::mentioned};
+    facts.paths["/srv/linked"] = {.clue = Clue::suspected, .is_writable = true};
+    EXPECT_THAT(at_risk(), ElementsAre("/root/.ssh", "/srv/linked"));
+    facts.paths["/srv/linked"].is_wanted = true;
+    wishes.without = {"/root/.ssh"};
+    EXPECT_THAT(at_risk(), IsEmpty());
+    EXPECT_THAT(plan().data, ElementsAre("/srv/linked", "/var/lib/shop"));
+}
+
+TEST_F(ProtectPlan, OnlyADatabaseThatIsUsedIsAdopted) {
+    facts.servers = {{"mariadb.service", "mariadb", true}, {"redis-server.service", "redis", false}, {"php-fpm.service", "", true}};
+    EXPECT_THAT(plan().databases, ElementsAre("mariadb.service"));
+    EXPECT_THAT(at_risk(), ElementsAre("redis-server.service", "php-fpm.service"));
+}
+
+TEST_F(ProtectPlan, ASecondRunAddsOnlyWhatIsNew) {
+    facts.jobs = {{.name = "shop.timer", .files = {"/etc/systemd/system/shop.timer"}}, {.name = "/etc/cron.d/shop"}};
+    apply();
+    EXPECT_THAT(xml, HasSubstr(R"(<data name="shop-data-2" path="/var/lib/shop" storage="copy"/>)"));
+    EXPECT_THAT(xml, HasSubstr(R"(<health type="tcp" address="10.0.0.100" port="8080"/>)"));
+    EXPECT_THAT(xml, HasSubstr(R"(unit="shop.timer" depends="shop-server")"));
+    EXPECT_FALSE(plan().changes());
+    EXPECT_THAT(at_risk(), IsEmpty());
+    facts.paths["/srv/uploads"] = {.clue = Clue::written};
+    EXPECT_THAT(plan().data, ElementsAre("/srv/uploads"));
+    EXPECT_THAT(plan().services, IsEmpty());
+}
+
+TEST_F(ProtectPlan, DataOfAnotherGroupDoesNotFollow) {
+    apply();
+    EXPECT_THAT(at_risk("other"), ElementsAre("/var/lib/shop"));
+}
+
+}  // namespace
+}  // namespace clusterd::tool::protect
