@@ -158,7 +158,8 @@ void equip_node(Equip const& action) {
     if (!installation.arguments.empty()) install_packages(installation.arguments, equipment);
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
-        if (unit_property(unit, "UnitFileState") == "enabled") output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
+        bool const has_init_script = unit_property(unit, "SourcePath").starts_with("/etc/init.d/");
+        if (has_init_script || unit_property(unit, "UnitFileState") == "enabled") output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
         if (unit_property(unit, "ActiveState") != "inactive") output_or_stop({"systemctl", "stop", "--", unit});
     }
     for (std::string const& unit : equipment.helpers) output_or_stop({"systemctl", "enable", "--now", "--", unit});

@@ -58,12 +58,21 @@ void activate_application(MachinePair& pair, ApplicationAddition const& plan, Ap
     activate(pair, means.proposed, means.active);
 }
 
-// The units stay in the configuration, and offline, until every directory is an ordinary one again.
+void retire_application_units(MachinePair& pair, ApplicationAddition const& plan) {
+    for (ProtectedUnit const& each : plan.units) {
+        ResourceAddition const addition{.resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
+        for (ProcedureStep const& step : addition_procedure(addition).final_steps) step.run(pair);
+    }
+}
+
+// The units stay in the configuration, and offline, until every directory is an ordinary one again. They are disabled, because the
+// newest data may now be on the other node.
 void withdraw_application(MachinePair& pair, ApplicationAddition const& plan) {
     for (ProtectedUnit const& each : plan.units)
         if (is_configured(pair, each.resource)) pair.give({.verb = Verb::offline, .target = each.resource});
     for (HandedData const& each : plan.directories)
         for (ProcedureStep const& step : adoption_of_directory(plan, each).way_back) step.run(pair);
+    retire_application_units(pair, plan);
     std::string const active = pair.nodes[0]->configuration();
     std::string xml = active;
     for (ProtectedUnit const& each : plan.units)
@@ -84,13 +93,6 @@ void restart_withdrawn_application(MachinePair& pair, ApplicationAddition const&
     for (ProtectedUnit const& each : plan.units)
         if (std::string const why = pair.obstacle_to([&] { holder.perform(StartReleasedUnit{each.unit}); }); !why.empty())
             pair.warn(fmt::format("{0} was not started: {1}. Run 'systemctl start {0}' on {2}.", each.unit, why, holder.name));
-}
-
-void retire_application_units(MachinePair& pair, ApplicationAddition const& plan) {
-    for (ProtectedUnit const& each : plan.units) {
-        ResourceAddition const addition{.resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
-        for (ProcedureStep const& step : addition_procedure(addition).final_steps) step.run(pair);
-    }
 }
 
 }  // namespace

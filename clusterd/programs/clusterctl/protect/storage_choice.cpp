@@ -51,6 +51,10 @@ std::int64_t check_directories(DaemonPair& pair, bool is_copy, Facts const& fact
         procedures::DataPlace const place{path, data_home_on("", path)};
         auto const own = pair.nodes[0]->perform(procedures::LookAtData{place});
         auto const peers = pair.nodes[1]->perform(procedures::LookAtData{place});
+        if (own.contents != procedures::DataContents::filled && peers.contents == procedures::DataContents::filled)
+            throw data_refusal(fmt::format("{0} is empty here, but has files on {1}. Run the command there, rename the directory "
+                                           "there, or add '--without {0}'",
+                                           path, pair.nodes[1]->name));
         if (peers.contents == procedures::DataContents::filled)
             plan.notes.push_back(fmt::format("{} has files of its own in {}. They are kept, but not used.", pair.nodes[1]->name, path));
         if (std::string const earlier = own.covered_by.empty() ? peers.covered_by : own.covered_by; !earlier.empty())
