@@ -16,7 +16,8 @@ public:
         settle_addition(*this, false);
         if (has("<service")) return;
         owner_ = hosts_[1].runs ? 1 : 0;
-        ApplicationAddition const plan{"protect", "app", box(owner_).name, {data_}, {{"server", "app.service"}}, {}, std::chrono::seconds(20)};
+        ApplicationAddition const plan{
+            "protect", "app", box(owner_).name, {data_}, {{"server", "app.service"}}, {}, std::chrono::seconds(20)};
         std::string const proposed =
             configuration_with("<service name='server' unit='app.service'/>\n<data name='data' path='/srv/app' storage='copy'/>\n");
         auto const stop = [this](MachinePair&) { hosts_[owner_].runs = false; };
@@ -55,7 +56,8 @@ public:
         GroupStatus group{.name = "app", .owner = owner_ == 0 ? NodeIndex::a : NodeIndex::b};
         group.resources.emplace_back(ResourceStatus{.name = "data"}).report.state = is_mounted_ ? online : offline;
         ResourceState const started = fails_on_the_mount_ ? failed : online;
-        group.resources.emplace_back(ResourceStatus{.name = "server"}).report.state = is_mounted_ && !holds_server_ ? started : offline;
+        group.resources.emplace_back(ResourceStatus{.name = "server"}).report.state =
+            is_mounted_ && !holds_server_ ? started : offline;
         status.groups = {group};
         return status;
     }
@@ -74,7 +76,8 @@ public:
 
     void check() override {
         for (std::size_t index = 0; index < 2; ++index) {
-            bool const is_started = index == owner_ && box(index).on && has("<service") && !holds_server_ && (is_mounted_ || !has("<data"));
+            bool const is_started =
+                index == owner_ && box(index).on && has("<service") && !holds_server_ && (is_mounted_ || !has("<data"));
             if (!is_started && !hosts_[index].runs) continue;
             int& directory = index == owner_ && is_mounted_ ? *home_ : hosts_[index].directory;
             EXPECT_EQ(directory, writes_) << "The unit has lost a write.";
@@ -82,7 +85,9 @@ public:
         }
     }
 
-    std::string state() const override { return has("<service") ? "managed" : hosts_[0].runs != hosts_[1].runs ? "running" : "broken"; }
+    std::string state() const override {
+        return has("<service") ? "managed" : hosts_[0].runs != hosts_[1].runs ? "running" : "broken";
+    }
     bool is_complete() const override { return has("<service") && is_mounted_ && !hosts_[0].enabled && !hosts_[1].enabled; }
 
 protected:

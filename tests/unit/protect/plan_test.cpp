@@ -13,7 +13,9 @@ using testing::IsEmpty;
 
 class ProtectPlan : public testing::Test {
 protected:
-    Plan plan(std::string const& group = "shop") const { return make_plan(facts, wishes, parse_config(xml, "").spec.value(), group); }
+    Plan plan(std::string const& group = "shop") const {
+        return make_plan(facts, wishes, parse_config(xml, "").spec.value(), group);
+    }
 
     Texts at_risk(std::string const& group = "shop") const {
         Texts names;

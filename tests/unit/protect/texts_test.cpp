@@ -33,7 +33,8 @@ TEST(CronGuard, PrecedesEachCommandOnce) {
     std::string const guarded =
         "A=b\n# 1 2 3 4 5 x y\n*/5 * * * *\twww /bin/systemctl -q is-active 'a.service' || exit 0; b; c\n"
         "@daily root /bin/systemctl -q is-active 'a.service' || exit 0; d\n";
-    EXPECT_EQ(with_cron_guard("A=b\n# 1 2 3 4 5 x y\n*/5 * * * *\twww b; c\n@daily root d", CronFormat::system_table, "a.service"), guarded);
+    EXPECT_EQ(with_cron_guard("A=b\n# 1 2 3 4 5 x y\n*/5 * * * *\twww b; c\n@daily root d", CronFormat::system_table, "a.service"),
+              guarded);
     EXPECT_EQ(with_cron_guard(guarded, CronFormat::system_table, "other.service"), guarded);
     EXPECT_EQ(with_cron_guard("1 2 3 4 5 b c\n", CronFormat::user_table, "a.service"),
               "1 2 3 4 5 /bin/systemctl -q is-active 'a.service' || exit 0; b c\n");
@@ -54,7 +55,8 @@ TEST(Places, ASharedDirectoryBelongsToNoApplication) {
 }
 
 TEST(Places, AConfigurationNamesPathsOutsideItsComments) {
-    EXPECT_THAT(paths_in("# /srv/old\nmail = mbox:/var/mail/%u\nfile \"/srv/a/\";\nroot /\n"), testing::ElementsAre("/srv/a", "/var/mail"));
+    EXPECT_THAT(paths_in("# /srv/old\nmail = mbox:/var/mail/%u\nfile \"/srv/a/\";\nroot /\n"),
+                testing::ElementsAre("/srv/a", "/var/mail"));
 }
 
 }  // namespace

@@ -46,8 +46,9 @@ void create_account(NeededAccount const& account) {
     if (account.is_group ? ::getgrgid(id) == nullptr : ::getpwuid(id) == nullptr)
         command.push_back(fmt::format("--{}id={}", account.is_group ? 'g' : 'u', id));
     if (!account.is_group)
-        command = followed_by(command, {"--no-create-home", "--home-dir=" + account.home, "--shell=" + account.shell,
-                                        "--gid=" + account.groups.at(0), fmt::format("--groups={}", fmt::join(account.groups, ","))});
+        command =
+            followed_by(command, {"--no-create-home", "--home-dir=" + account.home, "--shell=" + account.shell,
+                                  "--gid=" + account.groups.at(0), fmt::format("--groups={}", fmt::join(account.groups, ","))});
     output_or_stop(followed_by(command, {"--", account.name}));
 }
 
@@ -70,8 +71,8 @@ void read_simulation(std::string const& listing, std::map<std::string, std::stri
 
 Installation simulate_installation(std::vector<NeededPackage> const& packages) {
     std::map<std::string, std::string> versions;
-    for (std::string const& line : machine::words_between(
-             output_or_stop({"dpkg-query", "-W", "-f", "${db:Status-Status} ${Package} ${Version}\n"}), "\n"))
+    for (std::string const& line :
+         machine::words_between(output_or_stop({"dpkg-query", "-W", "-f", "${db:Status-Status} ${Package} ${Version}\n"}), "\n"))
         if (Texts const words = machine::words_between(line, " "); words.size() == 3 && words[0] == "installed")
             versions[words[1]] = words[2];
     Installation installation;
@@ -83,8 +84,8 @@ Installation simulate_installation(std::vector<NeededPackage> const& packages) {
     }
     std::string listing;
     auto const simulate = [&] {
-        listing = output_or_stop(
-            followed_by({"env", "LC_ALL=C", "apt-get", "--simulate", "--no-install-recommends", "install", "--"}, installation.arguments));
+        listing = output_or_stop(followed_by(
+            {"env", "LC_ALL=C", "apt-get", "--simulate", "--no-install-recommends", "install", "--"}, installation.arguments));
     };
     if (!names.empty() && failure_from(simulate)) {
         installation.arguments = names;
@@ -105,7 +106,8 @@ std::string unit_property(std::string const& unit, std::string const& property) 
 PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
     PreviewEquipment::Reply preview = simulate_installation(action.equipment.packages).preview;
     for (NeededAccount const& account : action.equipment.accounts)
-        if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0) preview.accounts.push_back(account.name);
+        if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0)
+            preview.accounts.push_back(account.name);
     for (std::string const& unit : action.equipment.units)
         if (unit_property(unit, "ActiveState") == "active") preview.running.push_back(unit);
     return preview;
@@ -159,7 +161,8 @@ void equip_node(Equip const& action) {
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
         bool const has_init_script = unit_property(unit, "SourcePath").starts_with("/etc/init.d/");
-        if (has_init_script || unit_property(unit, "UnitFileState") == "enabled") output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
+        if (has_init_script || unit_property(unit, "UnitFileState") == "enabled")
+            output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
         if (unit_property(unit, "ActiveState") != "inactive") output_or_stop({"systemctl", "stop", "--", unit});
     }
     for (std::string const& unit : equipment.helpers) output_or_stop({"systemctl", "enable", "--now", "--", unit});

@@ -60,7 +60,8 @@ void activate_application(MachinePair& pair, ApplicationAddition const& plan, Ap
 
 void retire_application_units(MachinePair& pair, ApplicationAddition const& plan) {
     for (ProtectedUnit const& each : plan.units) {
-        ResourceAddition const addition{.resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
+        ResourceAddition const addition{
+            .resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
         for (ProcedureStep const& step : addition_procedure(addition).final_steps) step.run(pair);
     }
 }
@@ -76,15 +77,16 @@ void withdraw_application(MachinePair& pair, ApplicationAddition const& plan) {
     std::string const active = pair.nodes[0]->configuration();
     std::string xml = active;
     for (ProtectedUnit const& each : plan.units)
-        if (is_configured(pair, each.resource)) xml = value_or_stop(editing::with_removal(xml, each.resource, editing::Dependents::keep)).xml;
+        if (is_configured(pair, each.resource))
+            xml = value_or_stop(editing::with_removal(xml, each.resource, editing::Dependents::keep)).xml;
     if (xml != active) activate(pair, xml, active);
 }
 
 // The other node is prepared only if the group had moved there, and the newest data was handed back there.
 void restart_withdrawn_application(MachinePair& pair, ApplicationAddition const& plan) {
     Machine& peer = *pair.nodes[pair.nodes[0]->name == plan.source ? 1 : 0];
-    bool const has_moved =
-        std::ranges::any_of(plan.directories, [&peer](HandedData const& each) { return peer.perform(LookAtData{each.place}).prepared; });
+    bool const has_moved = std::ranges::any_of(
+        plan.directories, [&peer](HandedData const& each) { return peer.perform(LookAtData{each.place}).prepared; });
     Machine& holder = has_moved ? peer : pair.node(plan.source);
     if (has_moved) pair.warn(fmt::format("The group has moved, so the application and its newest data are on {}.", holder.name));
     for (std::string const& resource : plan.serving)
@@ -108,16 +110,20 @@ Procedure application_procedure(ApplicationAddition const& plan, ApplicationMean
             procedure.steps.push_back(step);
         }
     procedure.steps.push_back({"stop the application", "", "Restarting the application in the cluster", means.stop});
-    procedure.steps.push_back({"apply the configuration", "", "", [=](MachinePair& pair) { activate_application(pair, plan, means); }});
+    procedure.steps.push_back(
+        {"apply the configuration", "", "", [=](MachinePair& pair) { activate_application(pair, plan, means); }});
     procedure.steps.push_back({"start the application", "", "", [=](MachinePair& pair) { await_application(pair, plan); }});
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
         bool has_failed = false;
         return obstacle_to_application(pair, plan, has_failed).empty();
     };
-    procedure.final_steps.push_back({"disable the units", "", "", [=](MachinePair& pair) { retire_application_units(pair, plan); }});
-    procedure.way_back.push_back({"hand the application back", "", "", [=](MachinePair& pair) { withdraw_application(pair, plan); }});
-    procedure.way_back.push_back({"start the application", "", "", [=](MachinePair& pair) { restart_withdrawn_application(pair, plan); }});
+    procedure.final_steps.push_back(
+        {"disable the units", "", "", [=](MachinePair& pair) { retire_application_units(pair, plan); }});
+    procedure.way_back.push_back(
+        {"hand the application back", "", "", [=](MachinePair& pair) { withdraw_application(pair, plan); }});
+    procedure.way_back.push_back(
+        {"start the application", "", "", [=](MachinePair& pair) { restart_withdrawn_application(pair, plan); }});
     return procedure;
 }
 

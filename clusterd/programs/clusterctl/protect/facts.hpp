@@ -33,12 +33,12 @@ struct PathFacts {
     bool is_wanted = false;  // The user has named it.
     bool is_local = false;   // A profile leaves it out.
     bool is_directory = true;
-    bool is_writable = false;       // The application's accounts can change something in it.
+    bool is_writable = false;     // The application's accounts can change something in it.
     bool has_local_files = true;  // Its packages alone would not restore it.
     std::int64_t entries = 1, bytes = 0;
-    std::string other_user = {};  // Another service that writes there.
-    std::string obstacle = {};    // To a <data>.
-    FilesSpec files = {};         // How `add service` would copy it.
+    std::string other_user = {};                      // Another service that writes there.
+    std::string obstacle = {};                        // To a <data>.
+    FilesSpec files = {};                             // How `add service` would copy it.
     std::set<std::uint32_t> users = {}, groups = {};  // The owners of its files.
 };
 

@@ -43,7 +43,8 @@ void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobF
     auto service = properties_of(timer["Unit"]);
     JobFacts job{.name = unit, .service = timer["Unit"], .package = package_of(timer["FragmentPath"])};
     Names paths = with_paths_of_scripts(paths_of_commands(service));
-    if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) && !(job.package.empty() && names_marked_path(marks, paths)))
+    if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) &&
+        !(job.package.empty() && names_marked_path(marks, paths)))
         return;
     if (timer["Transient"] == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
     job.files = own_unit_files(timer);
@@ -106,7 +107,8 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
     std::vector<JobFacts> jobs;
     auto const timers = machine::output_of({"systemctl", "list-units", "--type=timer", "--state=active", "--plain", "--no-legend"});
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
-    for (std::string const& line : machine::words_between(*timers, "\n")) find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
+    for (std::string const& line : machine::words_between(*timers, "\n"))
+        find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
     for (char const* const pattern : {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"})
         for (std::string const& path : machine::paths_matching(pattern))
             if (!machine::program_path("cron").empty()) find_cron_file(marks, path, jobs, named);

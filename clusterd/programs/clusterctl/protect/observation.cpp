@@ -36,8 +36,9 @@ constexpr std::uint32_t nobody_id = 65534;
 
 // Every machine runs its own.
 bool is_shared_server(std::string const& unit) {
-    return matches_any({"systemd-*", "dbus*", "rsyslog.*", "syslog*", "ssh.*", "sshd.*", "cron.*", "nscd.*", "sssd*", "clusterd*", "user@*"},
-                       unit);
+    return matches_any(
+        {"systemd-*", "dbus*", "rsyslog.*", "syslog*", "ssh.*", "sshd.*", "cron.*", "nscd.*", "sssd*", "clusterd*", "user@*"},
+        unit);
 }
 
 std::string file_name_of(std::string const& path) {
@@ -148,13 +149,15 @@ private:
 
     void observe_declarations(std::string const& name, UnitFacts& unit) {
         auto properties = properties_of(name);
-        if (properties["Transient"] == "yes") throw Stop{procedures::exit_refused, "refused: " + name + " has no unit file. Give it one"};
+        if (properties["Transient"] == "yes")
+            throw Stop{procedures::exit_refused, "refused: " + name + " has no unit file. Give it one"};
         for (std::string const& path : own_unit_files(properties)) add_exactly(path, Clue::configured);
         for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]})
             if (std::string const package = path.empty() ? "" : package_of(path); !package.empty()) own_packages_.insert(package);
         for (std::string const& path : paths_of_commands(properties)) add_command_path(path);
         for (std::string const& each : words_between(properties["StateDirectory"], " ")) add("/var/lib/" + each, Clue::written);
-        for (std::string const& each : words_between(properties["ConfigurationDirectory"], " ")) add("/etc/" + each, Clue::configured);
+        for (std::string const& each : words_between(properties["ConfigurationDirectory"], " "))
+            add("/etc/" + each, Clue::configured);
         for (std::string const& trigger : words_between(properties["TriggeredBy"], " ")) {
             auto socket = properties_of(trigger);
             if (!trigger.ends_with(".socket") || socket["ActiveState"] != "active") continue;
@@ -166,13 +169,15 @@ private:
     // A command may name any file in /etc, such as a list of certificates, so its whole directory is not taken.
     void add_command_path(std::string const& path) {
         if (zone_of(path) != Zone::settings) return add(path, Clue::used);
-        if (!application_root(path).empty() && !objection_to_path(path) && !machine::comes_from_a_package(path)) add_exactly(path, Clue::used);
+        if (!application_root(path).empty() && !objection_to_path(path) && !machine::comes_from_a_package(path))
+            add_exactly(path, Clue::used);
     }
 
     void observe_unit(std::string const& name) {
         Activity const& activity = activities_[name];
         UnitFacts unit{.name = name, .has_processes = !activity.processes.empty()};
-        for (UnitListener const& each : machine::listeners_of(activity.processes)) unit.listeners.emplace_back(each.address, each.port);
+        for (UnitListener const& each : machine::listeners_of(activity.processes))
+            unit.listeners.emplace_back(each.address, each.port);
         observe_declarations(name, unit);
         for (std::string const& path : activity.written) add(path, Clue::written);
         for (std::string const& path : activity.arguments) add_command_path(path);
@@ -267,7 +272,9 @@ private:
 
     bool has_local_files(Names const& files) const {
         auto const packages = machine::packages_of_files(files);
-        return !packages || std::ranges::any_of(files, [&](std::string const& each) { return !packages->contains(each) || changed_.contains(each); });
+        return !packages || std::ranges::any_of(files, [&](std::string const& each) {
+            return !packages->contains(each) || changed_.contains(each);
+        });
     }
 
     void read_configuration(Names const& files) {
@@ -283,19 +290,23 @@ private:
 
     void examine(std::string const& path, PathFacts& found) {
         Zone const zone = zone_of(path);
-        if (!found.is_wanted && (found.is_local || zone == Zone::log || (zone == Zone::cache && found.clue != Clue::written))) return;
+        if (!found.is_wanted && (found.is_local || zone == Zone::log || (zone == Zone::cache && found.clue != Clue::written)))
+            return;
         TreeContents const contents = examine_tree(path, facts_.users, found);
         // A root process with unprivileged workers only reads a tree of root's files.
         bool const is_roots_code = found.users == std::set<std::uint32_t>{0} && !contents.files.empty();
         if (runs_as_root_ || (own_.users.contains(0) && !is_roots_code)) found.is_writable = true;
-        if (std::string const package = zone == Zone::software ? package_of(path) : ""; !package.empty()) facts_.packages.insert(package);
+        if (std::string const package = zone == Zone::software ? package_of(path) : ""; !package.empty())
+            facts_.packages.insert(package);
         found.has_local_files = has_local_files(contents.files);
         if (found.clue == Clue::suspected) return;
         if (zone == Zone::settings && found.clue >= Clue::used)
             for (Names const* const files : {&contents.files, &contents.aliases}) read_configuration(*files);
         // An application in /opt has its settings beside its code.
         Names settings = contents.files;
-        std::erase_if(settings, [](std::string const& file) { return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file); });
+        std::erase_if(settings, [](std::string const& file) {
+            return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file);
+        });
         if (zone == Zone::state && found.clue >= Clue::used && !found.is_writable) read_configuration(settings);
         for (std::string const& target : contents.links)
             if (zone_of(target) == Zone::state) add(target, Clue::suspected);
@@ -323,7 +334,8 @@ private:
             if (found.is_directory && zone != Zone::log && found.clue != Clue::suspected) marks.paths.insert(path);
             // A package that renews the copied certificates has a job for that.
             if (zone != Zone::settings || found.clue != Clue::configured || path != application_root(path)) continue;
-            if (std::string const package = package_of(path); !package.empty() && found.is_directory) marks.packages.insert(package);
+            if (std::string const package = package_of(path); !package.empty() && found.is_directory)
+                marks.packages.insert(package);
         }
         Names named;
         facts_.jobs = find_jobs(marks, named);
@@ -334,8 +346,9 @@ private:
 
     bool has_client_of(std::string const& server) const {
         return std::ranges::any_of(profiles_, [&](Profile const& profile) {
-            return matches_any(profile.units, server) &&
-                   std::ranges::any_of(own_.programs, [&](std::string const& path) { return matches_any(profile.clients, file_name_of(path)); });
+            return matches_any(profile.units, server) && std::ranges::any_of(own_.programs, [&](std::string const& path) {
+                       return matches_any(profile.clients, file_name_of(path));
+                   });
         });
     }
 
@@ -359,13 +372,15 @@ private:
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& each : group.resources)
                 if (each.traits.replicated)
-                    facts_.servers.push_back({each.type + ".service", each.type, has_client_of(each.type + ".service"), group.name});
+                    facts_.servers.push_back(
+                        {each.type + ".service", each.type, has_client_of(each.type + ".service"), group.name});
     }
 
     std::string other_user_of(std::string const& path) const {
         for (auto const& [unit, activity] : activities_) {
             if (unit.empty() || units_.contains(unit) || job_services_.contains(unit) || is_shared_server(unit)) continue;
-            if (std::ranges::any_of(activity.written, [&path](std::string const& file) { return lies_within(file, path); })) return unit;
+            if (std::ranges::any_of(activity.written, [&path](std::string const& file) { return lies_within(file, path); }))
+                return unit;
         }
         return {};
     }
@@ -395,10 +410,13 @@ Texts running_units(Texts const& names, Texts& wrappers) {
         if (properties["LoadState"] != "loaded" || !unit.ends_with(".service"))
             throw Stop{procedures::exit_refused, fmt::format("refused: this machine has no service {}. Check the name", unit)};
         Texts parts = words_between(properties["SubState"] == "running" ? "" : properties["ConsistsOf"], " ");
-        std::erase_if(parts, [](std::string const& part) { return !part.ends_with(".service") || properties_of(part)["ActiveState"] != "active"; });
+        std::erase_if(parts, [](std::string const& part) {
+            return !part.ends_with(".service") || properties_of(part)["ActiveState"] != "active";
+        });
         if (parts.empty() && properties["ActiveState"] != "active")
-            throw Stop{procedures::exit_refused,
-                       fmt::format("refused: {} is not running here. Run the command where the application runs, or start it", unit)};
+            throw Stop{
+                procedures::exit_refused,
+                fmt::format("refused: {} is not running here. Run the command where the application runs, or start it", unit)};
         (parts.empty() ? parts : wrappers).push_back(unit);
         for (std::string const& part : parts)
             if (std::ranges::count(units, part) == 0) units.push_back(part);
@@ -426,7 +444,8 @@ std::string other_writer_in(Texts const& directories, Names const& units) {
     look_at_processes(activities);
     for (auto const& [unit, activity] : activities)
         for (std::string const& file : activity.written)
-            if (!units.contains(unit) && std::ranges::any_of(directories, [&file](std::string const& each) { return lies_within(file, each); }))
+            if (!units.contains(unit) &&
+                std::ranges::any_of(directories, [&file](std::string const& each) { return lies_within(file, each); }))
                 return fmt::format("{} is writing to {}", unit.empty() ? "a program" : unit, file);
     return {};
 }

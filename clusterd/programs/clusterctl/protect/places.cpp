@@ -10,22 +10,61 @@
 namespace clusterd::tool::protect {
 namespace {
 
-constexpr auto machine_places = std::to_array<std::string_view>(
-    {"/proc", "/sys", "/dev", "/run", "/tmp", "/boot", "/var/run", "/var/lock", "/var/tmp", "/var/backups", "/var/spool/cron",
-     "/var/lib/systemd", "/var/lib/dpkg", "/var/lib/apt", "/var/lib/dbus", "/var/lib/ucf", "/var/lib/sss", "/var/lib/clusterd",
-     "/var/lib/clusterd-data", "/var/lib/clusterd-procedures", "/etc/clusterd"});
+constexpr auto machine_places = std::to_array<std::string_view>({"/proc",
+                                                                 "/sys",
+                                                                 "/dev",
+                                                                 "/run",
+                                                                 "/tmp",
+                                                                 "/boot",
+                                                                 "/var/run",
+                                                                 "/var/lock",
+                                                                 "/var/tmp",
+                                                                 "/var/backups",
+                                                                 "/var/spool/cron",
+                                                                 "/var/lib/systemd",
+                                                                 "/var/lib/dpkg",
+                                                                 "/var/lib/apt",
+                                                                 "/var/lib/dbus",
+                                                                 "/var/lib/ucf",
+                                                                 "/var/lib/sss",
+                                                                 "/var/lib/clusterd",
+                                                                 "/var/lib/clusterd-data",
+                                                                 "/var/lib/clusterd-procedures",
+                                                                 "/etc/clusterd"});
 
 // Each entry of these directories has its own owner.
-constexpr auto shared_places = std::to_array<std::string_view>(
-    {"/etc", "/etc/default", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/usr", "/usr/share", "/usr/local",
-     "/usr/local/bin", "/usr/local/sbin", "/usr/local/etc", "/usr/local/lib", "/usr/local/share", "/usr/local/var", "/var",
-     "/var/cache", "/var/cache/private", "/var/lib", "/var/lib/private", "/var/local", "/var/log", "/var/log/private", "/var/opt",
-     "/var/spool"});
+constexpr auto shared_places = std::to_array<std::string_view>({"/etc",
+                                                                "/etc/default",
+                                                                "/home",
+                                                                "/media",
+                                                                "/mnt",
+                                                                "/opt",
+                                                                "/root",
+                                                                "/srv",
+                                                                "/usr",
+                                                                "/usr/share",
+                                                                "/usr/local",
+                                                                "/usr/local/bin",
+                                                                "/usr/local/sbin",
+                                                                "/usr/local/etc",
+                                                                "/usr/local/lib",
+                                                                "/usr/local/share",
+                                                                "/usr/local/var",
+                                                                "/var",
+                                                                "/var/cache",
+                                                                "/var/cache/private",
+                                                                "/var/lib",
+                                                                "/var/lib/private",
+                                                                "/var/local",
+                                                                "/var/log",
+                                                                "/var/log/private",
+                                                                "/var/opt",
+                                                                "/var/spool"});
 
 // Packages mix their files in these.
-constexpr auto mixed_places = std::to_array<std::string_view>(
-    {"/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/etc/systemd",
-     "/etc/init.d", "/etc/ssl"});
+constexpr auto mixed_places =
+    std::to_array<std::string_view>({"/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64",
+                                     "/usr/libexec", "/etc/systemd", "/etc/init.d", "/etc/ssl"});
 
 bool lies_in_any(std::string const& path, auto const& places) {
     return std::ranges::any_of(places, [&path](std::string_view place) { return lies_within(path, place); });

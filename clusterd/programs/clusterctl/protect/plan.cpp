@@ -144,7 +144,8 @@ private:
         if (treatment == Treatment::none || is_planned(path)) return;
         if (treatment == Treatment::local) return plan_.local.push_back(path);
         if (is_taken(path, treatment)) return;
-        if (treatment == Treatment::doubt) return doubt(path, fmt::format("it may hold state. To protect it, add '--with {}'", path));
+        if (treatment == Treatment::doubt)
+            return doubt(path, fmt::format("it may hold state. To protect it, add '--with {}'", path));
         if (is_left_out(path)) {
             if (treatment == Treatment::data) return leave(path, "you have left this data out");
             return plan_.local.push_back(path);

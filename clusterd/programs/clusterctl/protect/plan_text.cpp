@@ -36,7 +36,8 @@ Texts jobs_of(Plan const& plan) {
 std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings) {
     std::vector<std::pair<std::string, std::string>> rows;
     std::string last;
-    auto const add = [&](std::string const& label, std::string const& before, std::string const& names, std::string const& after = {}) {
+    auto const add = [&](std::string const& label, std::string const& before, std::string const& names,
+                         std::string const& after = {}) {
         if (names.empty()) return;
         rows.emplace_back(label == last ? "" : label, before + names + after);
         last = label;

@@ -100,7 +100,9 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
     taken.insert(marked.begin(), marked.end());
     for (std::string const& path : plan.data) {
         edit.data[path] = take_name(taken, path, "-data");
-        edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, {{"name", edit.data[path]}, {"path", path}, {"storage", storage}})).xml;
+        edit.xml = value_or_stop(
+                       editing::with_data(edit.xml, plan.group, {{"name", edit.data[path]}, {"path", path}, {"storage", storage}}))
+                       .xml;
     }
     spec_or_stop(edit.xml);
     return edit;

@@ -77,7 +77,8 @@ Names tcp_servers_of(Activity const& client) {
     auto const port = [](std::string const& end) { return end.substr(end.find(':') + 1); };
     Names ports, inodes;
     for (Texts const& row : rows)
-        if (client.sockets.contains(row[9]) && (host(row[1]) == host(row[2]) || host(row[2]).ends_with("007F"))) ports.insert(port(row[2]));
+        if (client.sockets.contains(row[9]) && (host(row[1]) == host(row[2]) || host(row[2]).ends_with("007F")))
+            ports.insert(port(row[2]));
     for (Texts const& row : rows)
         if (row[3] == "0A" && ports.contains(port(row[1]))) inodes.insert(row[9]);
     return inodes;

@@ -15,9 +15,12 @@ namespace {
 // The result says what is wrong with the element.
 std::string add_to_profile(Profile& profile, tinyxml2::XMLElement const& element) {
     std::map<std::string, std::pair<std::string, std::vector<std::string>*>> const lists{
-        {"data", {"path", &profile.data}},          {"files", {"path", &profile.files}},
-        {"local", {"path", &profile.local}},        {"unprotected", {"path", &profile.unprotected}},
-        {"client", {"library", &profile.clients}},  {"advice", {"text", &profile.advice}},
+        {"data", {"path", &profile.data}},
+        {"files", {"path", &profile.files}},
+        {"local", {"path", &profile.local}},
+        {"unprotected", {"path", &profile.unprotected}},
+        {"client", {"library", &profile.clients}},
+        {"advice", {"text", &profile.advice}},
         {"health", {"port", nullptr}}};
     auto const known = lists.find(element.Name());
     if (known == lists.end()) return "unknown element; use data, files, local, unprotected, client, advice or health";
@@ -45,14 +48,16 @@ Result<Profile> parse_profile(std::string_view xml) {
     if (root == nullptr || std::string_view(root->Name()) != "application" || root->Attribute("units") == nullptr)
         return Error{"a profile begins with <application units=\"...\">"};
     Profile profile{.units = machine::words_between(root->Attribute("units"), " ,")};
-    for (tinyxml2::XMLElement const* element = root->FirstChildElement(); element != nullptr; element = element->NextSiblingElement())
+    for (tinyxml2::XMLElement const* element = root->FirstChildElement(); element != nullptr;
+         element = element->NextSiblingElement())
         if (std::string const wrong = add_to_profile(profile, *element); !wrong.empty())
             return Error{fmt::format("line {}: {}", element->GetLineNum(), wrong)};
     return profile;
 }
 
 bool matches_any(std::vector<std::string> const& patterns, std::string const& name) {
-    return std::ranges::any_of(patterns, [&name](std::string const& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0; });
+    return std::ranges::any_of(patterns,
+                               [&name](std::string const& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0; });
 }
 
 }  // namespace clusterd::tool::protect

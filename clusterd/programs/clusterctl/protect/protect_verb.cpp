@@ -79,7 +79,8 @@ private:
     void in_stage(char const* state, std::function<void()> const& work) {
         auto failure = procedures::failure_from(work);
         if (!failure) return;
-        failure->message = fmt::format("{}.\n{} Repeat 'clusterctl {}' to go on.", trim_end(failure->message, ". \n"), state, command());
+        failure->message =
+            fmt::format("{}.\n{} Repeat 'clusterctl {}' to go on.", trim_end(failure->message, ". \n"), state, command());
         throw Stop{*failure};
     }
 
@@ -95,8 +96,8 @@ private:
     void require_group_here() const {
         Status const status = here().status();
         if (settled_group(*pair_, status, group_).owner != status.self)
-            throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'", group_,
-                                           peer().name, here().name));
+            throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'",
+                                           group_, peer().name, here().name));
     }
 
     // The group's other services are observed too, because a test would move them.
@@ -113,14 +114,16 @@ private:
         group_ = address_.group;
         if (auto const edit = editing::with_addition(active_.xml, active_.spec, address_); !edit) throw data_refusal(edit.error());
         Status const status = here().status();
-        if (status.confirm_until != 0) throw data_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
+        if (status.confirm_until != 0)
+            throw data_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
         if (status.nodes[at(status.self)].paused) throw data_refusal("this node is paused. First run 'clusterctl resume'");
         Texts names = wishes_.units;
         std::erase_if(names, [this](std::string const& name) { return has_replicated(database_type_of(name)); });
         if (GroupSpec const* const group = find_group(active_.spec, group_)) {
             require_group_here();
             for (ResourceSpec const& each : group->resources)
-                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service")) names.push_back(unit);
+                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service"))
+                    names.push_back(unit);
         }
         units_ = running_units(names, wrappers_);
         for (std::string const& unit : units_)
@@ -160,14 +163,17 @@ private:
         for (FilesSpec& files : plan_.files) {
             machine::ProposalOrder const order{.type = "service", .sets = {{.path = files.path, .excluded = files.exclude}}};
             machine::Proposal const own = machine::propose_files(order);
-            auto const peers = value_or_stop(machine::from_json<machine::Proposal>(ask_duty(daemon, "compare/propose", to_json(order), peer().name)));
+            auto const peers = value_or_stop(
+                machine::from_json<machine::Proposal>(ask_duty(daemon, "compare/propose", to_json(order), peer().name)));
             machine::FirstCopy const copy = machine::plan_first_copy(own, peers, {});
             if (!copy.sets.empty()) files.exclude = copy.sets.front().exclude;
-            for (Texts const& paths : {copy.replaced, copy.removed}) std::ranges::copy(paths, std::back_inserter(surroundings_.replaced));
+            for (Texts const& paths : {copy.replaced, copy.removed})
+                std::ranges::copy(paths, std::back_inserter(surroundings_.replaced));
             if (own.sets.empty() || peers.sets.empty()) surroundings_.replaced.push_back("what differs in " + files.path);
             for (machine::ListedFile const& file : own.files)
                 if (file.has_own_address)
-                    plan_.notes.push_back(fmt::format("{} contains an address of this node. Check that it suits {}.", file.path, peer().name));
+                    plan_.notes.push_back(
+                        fmt::format("{} contains an address of this node. Check that it suits {}.", file.path, peer().name));
         }
     }
 
@@ -179,11 +185,13 @@ private:
         for (std::string const& unit : plan_.databases) {
             auto const found = survey_databases(adoption_wish(unit, "", ""), {here().name, peer().name}, ask);
             std::string obstacle = found ? found->server.obstacle : "it is not a packaged server";
-            if (found && (found->primary != here().name || found->sets_data_aside())) obstacle = peer().name + " has data of its own";
+            if (found && (found->primary != here().name || found->sets_data_aside()))
+                obstacle = peer().name + " has data of its own";
             if (!obstacle.empty())
-                throw data_refusal(fmt::format("{0} cannot be adopted: {1}. First run 'clusterctl add database {0} --group {2}', or "
-                                               "add '--without {0}'",
-                                               unit, obstacle, group_));
+                throw data_refusal(
+                    fmt::format("{0} cannot be adopted: {1}. First run 'clusterctl add database {0} --group {2}', or "
+                                "add '--without {0}'",
+                                unit, obstacle, group_));
             std::ranges::copy(found->server.warnings, std::back_inserter(plan_.notes));
         }
     }
@@ -205,28 +213,31 @@ private:
         if (!plan_.cron_files.empty()) plan_.packages.insert({"cron", "dbus"});
         equipment_ = equipment_for(facts_, plan_.packages, paths);
         equipment_.units = new_units();
-        if (!plan_.services.empty()) std::ranges::copy_if(wrappers_, std::back_inserter(equipment_.units), [](std::string const& unit) {
-            return database_type_of(unit).empty();
-        });
+        if (!plan_.services.empty())
+            std::ranges::copy_if(wrappers_, std::back_inserter(equipment_.units),
+                                 [](std::string const& unit) { return database_type_of(unit).empty(); });
         if (!plan_.cron_files.empty()) equipment_.helpers = {"cron.service"};
         for (std::string const& path : paths) equipment_.directories.push_back(std::filesystem::path(path).parent_path());
-        if (auto const failure = pair_->attempt([this] { surroundings_.equipment = peer().perform(procedures::PreviewEquipment{equipment_}); }))
+        if (auto const failure =
+                pair_->attempt([this] { surroundings_.equipment = peer().perform(procedures::PreviewEquipment{equipment_}); }))
             throw data_refusal(failure->message);
         if (Texts const& removed = surroundings_.equipment.removed; !removed.empty())
-            throw data_refusal(fmt::format("on {}, apt would remove {}. Install the application's packages there yourself", peer().name,
-                                           listed(removed)));
+            throw data_refusal(fmt::format("on {}, apt would remove {}. Install the application's packages there yourself",
+                                           peer().name, listed(removed)));
     }
 
     void show_rows() const {
         pair_->dialog.print("\n");
-        for (auto const& [label, text] : plan_rows(plan_, facts_, surroundings_)) pair_->dialog.say(text, fmt::format("{:<9} ", label));
+        for (auto const& [label, text] : plan_rows(plan_, facts_, surroundings_))
+            pair_->dialog.say(text, fmt::format("{:<9} ", label));
         pair_->dialog.print("\n");
     }
 
     void show_plan() {
         show_rows();
         bool const tests = plan_.left.empty() && !wishes_.no_test;
-        pair_->say(fmt::format("The group {} will have the address {}. The application will be down for {}.", group_, wishes_.address,
+        pair_->say(fmt::format("The group {} will have the address {}. The application will be down for {}.", group_,
+                               wishes_.address,
                                tests ? "one restart, and for two test moves" : "one restart. No test move will be made"));
     }
 
@@ -234,8 +245,8 @@ private:
     bool is_confirmed() {
         if (wishes_.yes) return true;
         if (!pair_->dialog.asks()) throw data_refusal("without a terminal, this command needs --yes");
-        std::string const answer = pair_->dialog.ask("Continue? Answer yes or no, +PATH to add a path, or -PATH to leave one out", "no",
-                                                     [](std::string const&) { return std::optional<Error>(); });
+        std::string const answer = pair_->dialog.ask("Continue? Answer yes or no, +PATH to add a path, or -PATH to leave one out",
+                                                     "no", [](std::string const&) { return std::optional<Error>(); });
         if (answer == "yes" || answer == "y") return true;
         if (answer.size() < 2 || (answer[0] != '+' && answer[0] != '-')) throw Stop{exit_failed, "the command was cancelled"};
         std::string const name = answer[1] == '/' ? plain_path(answer.substr(1)) : answer.substr(1);
@@ -264,8 +275,12 @@ private:
         // A configuration's test may need the other sets.
         std::stable_partition(sets.begin(), sets.end(), [](FilesSpec const& files) { return files.validate.empty(); });
         for (FilesSpec const& files : sets)
-            pair_->await(std::chrono::seconds(20), [&] { return pair_->obstacle_to([&] { here().perform(procedures::PushFiles{files.name, here().name}); }); },
-                         exit_failed);
+            pair_->await(
+                std::chrono::seconds(20),
+                [&] { return pair_->obstacle_to([&] {
+                          here().perform(procedures::PushFiles{files.name, here().name});
+                      }); },
+                exit_failed);
         peer().perform(procedures::ReloadUnitFiles{});
     }
 
@@ -302,7 +317,8 @@ private:
         Names managed;
         for (std::string const& unit : units_)
             if (group_of_unit(active_.spec, unit) != nullptr) managed.insert(unit);
-        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(
+            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {
@@ -322,7 +338,8 @@ private:
             users.merge(with_dependents(*find_group(proposed, group_), name));
         }
         addition.serving = online_among(settled_group(*pair_, status, group_), users);
-        run_procedure(*pair_, application_procedure(addition, {active, edit.xml, [this](procedures::MachinePair&) { stop_application(); }}));
+        run_procedure(
+            *pair_, application_procedure(addition, {active, edit.xml, [this](procedures::MachinePair&) { stop_application(); }}));
     }
 
     std::string obstacle_to_test() const {
@@ -361,8 +378,10 @@ private:
             }
         });
         if (failure)
-            throw Stop{failure->code, fmt::format("the application is in the group {0}, but its test did not pass: {1}.\nSee 'clusterctl why {0}'.",
-                                                  group_, trim_end(failure->message, ". \n"))};
+            throw Stop{
+                failure->code,
+                fmt::format("the application is in the group {0}, but its test did not pass: {1}.\nSee 'clusterctl why {0}'.",
+                            group_, trim_end(failure->message, ". \n"))};
         was_tested_ = true;
         return fmt::format("It has moved to {} and back.", peer().name);
     }
@@ -418,11 +437,14 @@ void add_protect(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--address", wishes->address, "The virtual IP address that clients use. It is added unless it exists")
         .required()
         .type_name("ADDRESS");
-    verb.add_option("--group", wishes->group, "The group (default: that of the address, or the first unit's name)").type_name("NAME");
-    verb.add_option("--storage", wishes->storage, "mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror)")
+    verb.add_option("--group", wishes->group, "The group (default: that of the address, or the first unit's name)")
+        .type_name("NAME");
+    verb.add_option("--storage", wishes->storage,
+                    "mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror)")
         .type_name("STORAGE");
     verb.add_option("--with", wishes->with, "Also protect this path, cron file or timer; can be repeated").type_name("PATH");
-    verb.add_option("--without", wishes->without, "Leave out this path, job or server of the plan; can be repeated").type_name("PATH");
+    verb.add_option("--without", wishes->without, "Leave out this path, job or server of the plan; can be repeated")
+        .type_name("PATH");
     verb.add_flag("--yes", wishes->yes, "Do not ask for confirmation");
     verb.add_flag("--dry-run", wishes->dry_run, "Show the plan without changing anything");
     verb.add_flag("--no-test", wishes->no_test, "Do not move the group to the other node and back");

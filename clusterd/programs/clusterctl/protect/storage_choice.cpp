@@ -45,18 +45,22 @@ std::int64_t check_directories(DaemonPair& pair, bool is_copy, Facts const& fact
     for (std::string const& path : plan.data) {
         PathFacts const& found = facts.paths.at(path);
         bytes += found.bytes;
-        if (is_copy && (found.entries > static_cast<std::int64_t>(most_copied_entries) || found.bytes > static_cast<std::int64_t>(most_copied_bytes)))
-            throw data_refusal(fmt::format("{} is too large for copies, which are limited to {} files and {}. Use a mirror or a shared disk",
-                                           path, most_copied_entries, disk_size_text(static_cast<std::int64_t>(most_copied_bytes))));
+        if (is_copy && (found.entries > static_cast<std::int64_t>(most_copied_entries) ||
+                        found.bytes > static_cast<std::int64_t>(most_copied_bytes)))
+            throw data_refusal(
+                fmt::format("{} is too large for copies, which are limited to {} files and {}. Use a mirror or a shared disk", path,
+                            most_copied_entries, disk_size_text(static_cast<std::int64_t>(most_copied_bytes))));
         procedures::DataPlace const place{path, data_home_on("", path)};
         auto const own = pair.nodes[0]->perform(procedures::LookAtData{place});
         auto const peers = pair.nodes[1]->perform(procedures::LookAtData{place});
         if (own.contents != procedures::DataContents::filled && peers.contents == procedures::DataContents::filled)
-            throw data_refusal(fmt::format("{0} is empty here, but has files on {1}. Run the command there, rename the directory "
-                                           "there, or add '--without {0}'",
-                                           path, pair.nodes[1]->name));
+            throw data_refusal(
+                fmt::format("{0} is empty here, but has files on {1}. Run the command there, rename the directory "
+                            "there, or add '--without {0}'",
+                            path, pair.nodes[1]->name));
         if (peers.contents == procedures::DataContents::filled)
-            plan.notes.push_back(fmt::format("{} has files of its own in {}. They are kept, but not used.", pair.nodes[1]->name, path));
+            plan.notes.push_back(
+                fmt::format("{} has files of its own in {}. They are kept, but not used.", pair.nodes[1]->name, path));
         if (std::string const earlier = own.covered_by.empty() ? peers.covered_by : own.covered_by; !earlier.empty())
             plan.notes.push_back(fmt::format("{} may have newer data than {}. It is kept, but not used.", earlier, path));
     }
@@ -83,9 +87,10 @@ StorageChoice choose_storage(DaemonPair& pair, Spec const& spec, std::string con
     } else if (choice.name.empty() || choice.name == "mirror") {
         // The weaker promise is never chosen silently.
         if (std::string const obstacle = obstacle_to_volume(pair); !obstacle.empty())
-            throw data_refusal(fmt::format("no mirror can be created: {}.\n'--storage copy' works on any machine. A failover then "
-                                           "normally loses at most 5 s",
-                                           trim_end(obstacle, ". ")));
+            throw data_refusal(
+                fmt::format("no mirror can be created: {}.\n'--storage copy' works on any machine. A failover then "
+                            "normally loses at most 5 s",
+                            trim_end(obstacle, ". ")));
         choice.new_mirror_bytes = volume_size_for(bytes);
         plan_volume(pair, {plan.group, choice.new_mirror_bytes});
         choice.promise = fmt::format("On a new mirror of {}, whose traffic is not encrypted. No flushed write is lost.",
@@ -94,8 +99,8 @@ StorageChoice choose_storage(DaemonPair& pair, Spec const& spec, std::string con
     } else {
         Found const found = find_by_name(spec, choice.name);
         if (found.resource == nullptr || found.resource->type != "filesystem" || found.group->name != plan.group)
-            throw data_refusal(fmt::format("the group {} has no filesystem '{}'. Use '--storage mirror' or '--storage copy'", plan.group,
-                                           choice.name));
+            throw data_refusal(fmt::format("the group {} has no filesystem '{}'. Use '--storage mirror' or '--storage copy'",
+                                           plan.group, choice.name));
         choice.mount = found.resource->attributes.at("mount");
         choice.promise = fmt::format("On the filesystem {}. No flushed write is lost.", choice.name);
     }
@@ -109,9 +114,10 @@ void require_mappable_accounts(DaemonPair& pair, StorageChoice const& choice, Pl
         procedures::DataAccounts const own = pair.nodes[0]->perform(procedures::MeasureData{path}).accounts;
         auto const found = pair.nodes[1]->perform(procedures::InspectDataTarget{path, directory_of(choice), own});
         if (found.accounts != own && !found.mapping_obstacle.empty())
-            throw data_refusal(fmt::format("the owners of {} have other IDs on {}, and ID-mapped mounts do not work: {}. Give them the "
-                                           "same IDs, or use '--storage copy'",
-                                           path, pair.nodes[1]->name, found.mapping_obstacle));
+            throw data_refusal(
+                fmt::format("the owners of {} have other IDs on {}, and ID-mapped mounts do not work: {}. Give them the "
+                            "same IDs, or use '--storage copy'",
+                            path, pair.nodes[1]->name, found.mapping_obstacle));
     }
 }
 

@@ -43,7 +43,8 @@ struct TreeWalk {
         ++facts.entries;
         facts.users.insert(status.st_uid);
         facts.groups.insert(status.st_gid);
-        if (is_dynamic_id(status.st_uid)) facts.obstacle = "it belongs to a temporary account of DynamicUser=. Give the unit a User=";
+        if (is_dynamic_id(status.st_uid))
+            facts.obstacle = "it belongs to a temporary account of DynamicUser=. Give the unit a User=";
         if (S_ISLNK(status.st_mode)) {
             std::error_code error;
             std::string const target = std::filesystem::canonical(path, error);
@@ -101,7 +102,8 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
         for (char const* const pattern : {"/*", "/*/*"})
             for (std::string const& path : machine::paths_matching(place + pattern)) {
                 struct stat status {};
-                if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid)) found.insert(path);
+                if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid))
+                    found.insert(path);
             }
     return found;
 }
@@ -109,7 +111,8 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
 // A line is "??5?????? c PATH", where 5 stands for another checksum.
 Names changed_files_of(std::string const& package) {
     Names changed;
-    for (std::string const& line : machine::words_between(machine::output_of({"dpkg", "--verify", "--", package}, 1).value_or(""), "\n"))
+    for (std::string const& line :
+         machine::words_between(machine::output_of({"dpkg", "--verify", "--", package}, 1).value_or(""), "\n"))
         if (line.size() > 12 && line[2] == '5') changed.insert(line.substr(12));
     return changed;
 }

@@ -9,9 +9,9 @@ namespace clusterd::tool::protect {
 std::string real_path_of(std::string const& path, bool& is_trusted);
 
 struct TreeContents {
-    Names files = {};  // The first few thousand, except links and compiled Python.
+    Names files = {};    // The first few thousand, except links and compiled Python.
     Names aliases = {};  // The links within the tree.
-    Names links = {};  // The targets outside the tree.
+    Names links = {};    // The targets outside the tree.
 };
 
 // Fills in what the tree itself tells. It follows no link and enters no other filesystem. `users` are the application's.
