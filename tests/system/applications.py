@@ -152,11 +152,12 @@ class Mail(Application):
 
 
 WORDPRESS_PAGE = """<?php require '/usr/share/wordpress/wp-load.php';
+$uploads = wp_upload_dir()['path'];
 if (isset($_POST['word'])) {
     wp_insert_post(['post_title' => $_POST['word'], 'post_status' => 'publish']);
     wp_upload_bits($_POST['word'] . '.txt', null, $_POST['word']);
 }
-foreach (get_posts(['numberposts' => -1]) as $post) echo @file_get_contents(wp_upload_dir()['path'] . "/$post->post_title.txt"), ' ';
+foreach (get_posts(['numberposts' => -1]) as $post) echo @file_get_contents("$uploads/$post->post_title.txt"), ' ';
 """
 
 

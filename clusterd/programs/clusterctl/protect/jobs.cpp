@@ -119,7 +119,7 @@ void guard_cron_file(std::string const& path, std::string const& unit) {
     using namespace procedures;
     std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
     auto const guarded = with_cron_guard(text, cron_format_of(path), unit);
-    struct stat status {};
+    struct stat status{};
     if (!guarded || ::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
     auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
     if (*guarded != text) value_or_stop(os::replace_file(path, *guarded, {.mode = status.st_mode & 0777U, .sync = keep_owner}));

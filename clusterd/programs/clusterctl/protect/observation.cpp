@@ -304,9 +304,8 @@ private:
             for (Names const* const files : {&contents.files, &contents.aliases}) read_configuration(*files);
         // An application in /opt has its settings beside its code.
         Names settings = contents.files;
-        std::erase_if(settings, [](std::string const& file) {
-            return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file);
-        });
+        std::erase_if(settings,
+                      [](std::string const& file) { return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file); });
         if (zone == Zone::state && found.clue >= Clue::used && !found.is_writable) read_configuration(settings);
         for (std::string const& target : contents.links)
             if (zone_of(target) == Zone::state) add(target, Clue::suspected);

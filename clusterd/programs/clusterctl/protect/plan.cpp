@@ -19,21 +19,27 @@ constexpr std::int64_t most_bytes_as_files = 256 << 20;
 
 enum class Treatment : std::uint8_t { none, local, doubt, files, data };
 
+// The path is the application's, and is neither a log nor a cache.
+Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
+    using enum Treatment;
+    bool const is_large = facts.entries > most_entries_as_files || facts.bytes > most_bytes_as_files;
+    Treatment const as_code = is_large && facts.is_directory ? data : files;
+    if (facts.clue == Clue::configured) return as_code;
+    if (facts.clue == Clue::written && zone != Zone::settings) return data;
+    if (zone == Zone::state && facts.is_directory && facts.is_writable) return data;
+    return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
+}
+
 Treatment treatment_of(std::string const& path, PathFacts const& facts) {
     using enum Treatment;
     Zone const zone = zone_of(path);
-    bool const is_large = facts.entries > most_entries_as_files || facts.bytes > most_bytes_as_files;
-    Treatment const as_code = is_large && facts.is_directory ? data : files;
     if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
     if (zone == Zone::machine) return none;
     if (facts.is_local || zone == Zone::log || (zone == Zone::cache && facts.clue < Clue::configured))
         return facts.clue >= Clue::used ? local : none;
     bool const is_personal = lies_within(path, "/root") || lies_within(path, "/home");
     if (facts.clue == Clue::suspected || (facts.clue == Clue::mentioned && is_personal)) return zone == Zone::state ? doubt : none;
-    if (facts.clue == Clue::configured) return as_code;
-    if (facts.clue == Clue::written && zone != Zone::settings) return data;
-    if (zone == Zone::state && facts.is_directory && facts.is_writable) return data;
-    return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
+    return treatment_of_own(zone, facts);
 }
 
 class Planner {

@@ -277,9 +277,7 @@ private:
         for (FilesSpec const& files : sets)
             pair_->await(
                 std::chrono::seconds(20),
-                [&] { return pair_->obstacle_to([&] {
-                          here().perform(procedures::PushFiles{files.name, here().name});
-                      }); },
+                [&] { return pair_->obstacle_to([&] { here().perform(procedures::PushFiles{files.name, here().name}); }); },
                 exit_failed);
         peer().perform(procedures::ReloadUnitFiles{});
     }
@@ -317,8 +315,7 @@ private:
         Names managed;
         for (std::string const& unit : units_)
             if (group_of_unit(active_.spec, unit) != nullptr) managed.insert(unit);
-        pair_->await(
-            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {

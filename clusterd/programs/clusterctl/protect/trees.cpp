@@ -60,7 +60,7 @@ struct TreeWalk {
     }
 
     void enter(std::filesystem::path const& path, int depth) {
-        struct stat status {};
+        struct stat status{};
         if (facts.entries > most_examined_entries || ::lstat(path.c_str(), &status) != 0) return;
         if (depth == 0) {
             facts.is_directory = S_ISDIR(status.st_mode);
@@ -79,7 +79,7 @@ struct TreeWalk {
 std::string real_path_of(std::string const& path, bool& is_trusted) {
     std::filesystem::path walked;
     for (auto const& part : std::filesystem::path(path)) {
-        struct stat status {};
+        struct stat status{};
         if (::lstat((walked /= part).c_str(), &status) != 0) return {};
         if (S_ISLNK(status.st_mode) && status.st_uid != 0) is_trusted = false;
     }
@@ -101,7 +101,7 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
     for (std::string const place : {"/var", "/var/lib", "/var/spool", "/var/cache", "/var/log", "/var/www", "/srv", "/opt"})
         for (char const* const pattern : {"/*", "/*/*"})
             for (std::string const& path : machine::paths_matching(place + pattern)) {
-                struct stat status {};
+                struct stat status{};
                 if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid))
                     found.insert(path);
             }
