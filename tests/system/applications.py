@@ -6,7 +6,7 @@ import urllib.request
 
 from package import ADDRESSES
 from probe import expect
-from tools import run
+from tools import run, wait_for
 
 
 def shell(node, script):
@@ -86,7 +86,7 @@ class OwnUnit(Application):
         return fetch(self.address + ":8080", "/")
 
     def check_jobs(self, owner, standby):
-        expect("job-on-" + owner.name in self.read(), "the job on the owner", "none")
+        wait_for("the job", lambda: "job-on-" + owner.name in self.read(), limit=60, every=1)
         expect(standby.systemctl("is-active", "report.timer", check=False).returncode != 0, "no timer on the standby", "a timer")
 
 
@@ -188,8 +188,11 @@ class WordPress(Application):
         return fetch(self.address, "/tools/words.php")
 
     def check_jobs(self, owner, standby):
-        owner.run(["test", "-e", "/var/lib/wordpress/wp-content/job-on-" + owner.name])
-        expect("job-on-beta" not in shell(standby, "ls /var/lib/wordpress/wp-content"), "no job on the standby", "its file")
+        folder = "/var/lib/wordpress/wp-content"
+        for node in (standby, owner):
+            shell(node, f"rm -f {folder}/job-on-*")
+        wait_for("the job", lambda: "job-on-" in shell(owner, "ls " + folder), limit=90, every=2)
+        expect("job-on-" not in shell(standby, "ls " + folder), "no job on the standby", "its file")
 
 
 class Samba(Application):
