@@ -13,8 +13,8 @@
 namespace clusterd::procedures {
 namespace {
 
-Procedure adoption_of_directory(ApplicationAddition const& plan, HandedData const& directory) {
-    return data_addition_procedure({plan.command, directory, plan.group, plan.source, {}, plan.timeout});
+DataAddition addition_of_directory(ApplicationAddition const& plan, HandedData const& directory) {
+    return {plan.command, directory, plan.group, plan.source, {}, plan.timeout};
 }
 
 GroupStatus application_group(Status const& status, ApplicationAddition const& plan) {
@@ -71,8 +71,12 @@ void retire_application_units(MachinePair& pair, ApplicationAddition const& plan
 void withdraw_application(MachinePair& pair, ApplicationAddition const& plan) {
     for (ProtectedUnit const& each : plan.units)
         if (is_configured(pair, each.resource)) pair.give({.verb = Verb::offline, .target = each.resource});
-    for (HandedData const& each : plan.directories)
-        for (ProcedureStep const& step : adoption_of_directory(plan, each).way_back) step.run(pair);
+    for (HandedData const& each : plan.directories) {
+        withdraw_data(pair, addition_of_directory(plan, each));
+        auto const marks = pair.nodes[0]->status().old_copies;
+        if (auto const old = marks.find(each.resource); old != marks.end())
+            pair.give({.verb = Verb::outdate, .target = each.resource, .to = old->second.mark, .on = false});
+    }
     retire_application_units(pair, plan);
     std::string const active = pair.nodes[0]->configuration();
     std::string xml = active;
@@ -105,7 +109,7 @@ Procedure application_procedure(ApplicationAddition const& plan, ApplicationMean
                         .plan = pack(plan),
                         .undone = "The new units and directories were taken out of the cluster again, with all their data."};
     for (HandedData const& each : plan.directories)
-        for (ProcedureStep const& step : adoption_of_directory(plan, each).steps) {
+        for (ProcedureStep const& step : data_addition_procedure(addition_of_directory(plan, each)).steps) {
             if (step.name == "apply the configuration") break;
             procedure.steps.push_back(step);
         }

@@ -146,6 +146,10 @@ void release_data_users(MachinePair& pair, DataHandBack const& plan) {
 
 }  // namespace
 
+void withdraw_data(MachinePair& pair, DataAddition const& plan) {
+    if (is_configured(pair, plan.data.resource)) take_data_out(pair, plan);
+}
+
 Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& means) {
     std::string const& path = plan.data.place.path;
     Procedure procedure{.kind = "add data",

@@ -15,4 +15,7 @@ struct DataMeans {
 Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& means = {});
 Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& means = {});
 
+// Makes an added directory an ordinary one again. The node that has its newest data stays marked as prepared.
+void withdraw_data(MachinePair& pair, DataAddition const& plan);
+
 }  // namespace clusterd::procedures
