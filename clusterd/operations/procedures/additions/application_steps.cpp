@@ -96,9 +96,7 @@ void restart_withdrawn_application(MachinePair& pair, ApplicationAddition const&
     for (std::string const& resource : plan.serving)
         if (std::string const why = pair.obstacle_to([&] { pair.give({.verb = Verb::online, .target = resource}); }); !why.empty())
             pair.warn(why);
-    for (ProtectedUnit const& each : plan.units)
-        if (std::string const why = pair.obstacle_to([&] { holder.perform(StartReleasedUnit{each.unit}); }); !why.empty())
-            pair.warn(fmt::format("{0} was not started: {1}. Run 'systemctl start {0}' on {2}.", each.unit, why, holder.name));
+    for (ProtectedUnit const& each : plan.units) holder.perform(StartReleasedUnit{each.unit});
 }
 
 }  // namespace

@@ -44,7 +44,10 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     };
     add("Services", "", listed(each_of(plan.services, &UnitFacts::name)));
     add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
-    for (std::string const& path : plan.data) add("Data", path + ", ", disk_size_text(facts.paths.at(path).bytes));
+    for (std::string const& path : plan.data) {
+        std::int64_t const bytes = facts.paths.at(path).bytes;
+        add("Data", path + ", ", bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(bytes));
+    }
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     add("Jobs", "", listed(plan.timers), ": on the owner only");

@@ -101,6 +101,8 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
     for (std::string const place : {"/var", "/var/lib", "/var/spool", "/var/cache", "/var/log", "/var/www", "/srv", "/opt"})
         for (char const* const pattern : {"/*", "/*/*"})
             for (std::string const& path : machine::paths_matching(place + pattern)) {
+                // A hand-back sets the old directory aside under such a name.
+                if (path.find(".before-clusterd-") != std::string::npos) continue;
                 struct stat status{};
                 if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid))
                     found.insert(path);
