@@ -138,6 +138,8 @@ class Mail(Application):
                          "passdb {\n  driver = passwd-file\n  args = /etc/dovecot/users\n}\nuserdb {\n  driver = passwd\n}\n")
         shell(self.alpha, "useradd --home-dir /var/mail/homes/ann ann; install -d -o ann /var/mail/homes/ann\n"
               "postconf mydestination=site.test myhostname=mail.site.test smtpd_peername_lookup=no inet_protocols=ipv4\n"
+              "cd /etc/dovecot/private; rm -f dovecot.*\n"
+              "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail -keyout dovecot.key -out dovecot.pem\n"
               "systemctl restart postfix dovecot")
 
     def write(self, word):
