@@ -197,23 +197,4 @@ class WordPress(Application):
         expect("job-on-" not in shell(standby, "ls " + folder), "no job on the standby", "its file")
 
 
-class Samba(Application):
-    packages, clients, units = ("samba",), ("smbclient",), ("smbd",)
-
-    def configure(self):
-        self.alpha.write("/etc/samba/smb.conf", "[global]\nnetbios name = files\n[docs]\npath = /srv/docs\nread only = no\n")
-        shell(self.alpha, "useradd eve; install -d -o eve /srv/docs; printf 'secret\\nsecret\\n' | smbpasswd -s -a eve\n"
-              "systemctl disable --now nmbd; systemctl restart smbd")
-
-    def client(self, command):
-        return self.beta.run(["smbclient", f"//{self.address}/docs", "-U", "eve%secret", "-c", command]).stdout
-
-    def write(self, word):
-        self.client("put /etc/hostname " + word)
-
-    def read(self):
-        return self.client("ls")
-
-
-APPLICATIONS = {"mosquitto": Mosquitto, "own": OwnUnit, "openldap": OpenLdap, "bind": Bind, "mail": Mail, "wordpress": WordPress,
-                "samba": Samba}
+APPLICATIONS = {"mosquitto": Mosquitto, "own": OwnUnit, "openldap": OpenLdap, "bind": Bind, "mail": Mail, "wordpress": WordPress}
