@@ -117,7 +117,7 @@ class InstallDeps(unittest.TestCase):
     def test_runtime_libraries_follow_the_development_packages(self):
         libraries = {"libboost-json1.83.0", "libcurl4t64", "libssl3t64", "libtinyxml2-11", "libfmt10", "libsodium23", "libmnl0",
                      "libnl-route-3-200", "libsystemd0", "libsgutils2-1.48", "libprometheus-cpp-core1.0", "libpq5", "libmount1",
-                     "libblkid1", "libpam0g"}
+                     "libblkid1", "libpam0g", "libxxhash0"}
         (self.root / "dependencies").write_text("libfmt-dev\n  Depends: libfmt10\nlibc6-dev\n" + "\n".join(libraries))
         self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"diffutils", "iproute2", "nftables", "procps"})
         (self.root / "dependencies").write_text("\n".join(libraries - {"libfmt10"}))
