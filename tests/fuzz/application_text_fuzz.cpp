@@ -1,12 +1,13 @@
 // Any bytes as a profile, a cron file and a server's configuration. A guard keeps the jobs, and is added only once.
-#include "clusterd/programs/clusterctl/protect/cron_text.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
-#include "clusterd/programs/clusterctl/protect/profile.hpp"
+#include "clusterd/adapters/applications/cron_text.hpp"
+#include "clusterd/adapters/applications/places.hpp"
+#include "config/profiles/profile.hpp"
 
 #include <cstdlib>
 
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
-    using namespace clusterd::tool::protect;
+    using namespace clusterd;
+    using namespace clusterd::applications;
     std::string const text(reinterpret_cast<char const*>(data), size);
     if (auto const profile = parse_profile(text); profile && (profile->port < 0 || profile->port > 65535)) std::abort();
     for (CronFormat const format : {CronFormat::system_table, CronFormat::user_table, CronFormat::script}) {

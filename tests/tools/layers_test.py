@@ -22,7 +22,7 @@ LAYERS = [
     ["clusterd/platform/machine"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["clusterd/adapters/files", "agents"],
-    ["resources", "clusterd/adapters/actions", "clusterd/adapters/copies"],
+    ["resources", "clusterd/adapters/actions", "clusterd/adapters/applications", "clusterd/adapters/copies"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name
      for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "witness", "worker")],

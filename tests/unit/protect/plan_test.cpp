@@ -1,5 +1,5 @@
 // What `clusterctl protect` decides for the observed facts.
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>

@@ -1,13 +1,13 @@
 // Profiles, cron files, and the paths in a configuration.
+#include "clusterd/adapters/applications/cron_text.hpp"
+#include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/platform/machine/system.hpp"
-#include "clusterd/programs/clusterctl/protect/cron_text.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
-#include "clusterd/programs/clusterctl/protect/profile.hpp"
+#include "config/profiles/profile.hpp"
 #include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 TEST(ApplicationProfile, EveryShippedOneIsValid) {
@@ -60,4 +60,4 @@ TEST(Places, AConfigurationNamesPathsOutsideItsComments) {
 }
 
 }  // namespace
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

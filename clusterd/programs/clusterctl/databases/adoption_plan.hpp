@@ -5,15 +5,13 @@
 #include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "config/edit/edits.hpp"
+#include "config/profiles/database_type.hpp"
 
 #include <array>
 #include <map>
 #include <optional>
 
 namespace clusterd::tool {
-
-// "postgres", "mariadb" or "redis" for the name of a server or of its packaged unit. Otherwise the text is empty.
-std::string database_type_of(std::string_view name);
 
 struct AdoptionWish {
     std::string type = {};

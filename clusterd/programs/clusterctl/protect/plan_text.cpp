@@ -1,6 +1,6 @@
 // A plan as a screen and as JSON.
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/text/sizes.hpp"
 

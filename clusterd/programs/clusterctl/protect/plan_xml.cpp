@@ -1,6 +1,6 @@
 // Writes a plan into the configuration, with the edits of `add`.
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/parse.hpp"
 

@@ -2,6 +2,8 @@
 #include "clusterd/programs/clusterctl/protect/protect_verb.hpp"
 
 #include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/application_steps.hpp"
@@ -17,9 +19,7 @@
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/mirrors/group_volume.hpp"
-#include "clusterd/programs/clusterctl/protect/jobs.hpp"
-#include "clusterd/programs/clusterctl/protect/observation.hpp"
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/programs/clusterctl/protect/storage_choice.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
@@ -277,7 +277,9 @@ private:
         for (FilesSpec const& files : sets)
             pair_->await(
                 std::chrono::seconds(20),
-                [&] { return pair_->obstacle_to([&] { here().perform(procedures::PushFiles{files.name, here().name}); }); },
+                [&] { return pair_->obstacle_to([&] {
+                          here().perform(procedures::PushFiles{files.name, here().name});
+                      }); },
                 exit_failed);
         peer().perform(procedures::ReloadUnitFiles{});
     }
@@ -315,7 +317,8 @@ private:
         Names managed;
         for (std::string const& unit : units_)
             if (group_of_unit(active_.spec, unit) != nullptr) managed.insert(unit);
-        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(
+            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {

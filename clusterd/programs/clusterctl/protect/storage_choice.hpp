@@ -2,7 +2,7 @@
 #pragma once
 
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 
 namespace clusterd::tool::protect {
 

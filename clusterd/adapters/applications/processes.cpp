@@ -1,16 +1,16 @@
-#include "clusterd/programs/clusterctl/protect/processes.hpp"
+#include "clusterd/adapters/applications/processes.hpp"
 
+#include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 using machine::words_between;
@@ -29,7 +29,7 @@ std::string target_of(std::string const& link) {
 void look_at_descriptors(std::string const& folder, Activity& activity) {
     for (auto const& entry : unit_files::entries_of_directory(folder + "/fd")) {
         std::string const target = target_of(entry);
-        struct stat link{};
+        struct stat link {};
         if (target.starts_with("socket:[")) activity.sockets.insert(target.substr(8, target.size() - 9));
         if (!target.starts_with('/') || target.ends_with(" (deleted)") || ::lstat(entry.c_str(), &link) != 0) continue;
         ((link.st_mode & S_IWUSR) != 0 ? activity.written : activity.read).insert(target);
@@ -130,4 +130,4 @@ std::map<std::string, std::string> properties_of(std::string const& unit) {
     return properties;
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 enum class Zone : std::uint8_t {
     machine,  // Temporary files, and what each node needs for itself.
@@ -26,4 +26,4 @@ std::string application_root(std::string const& path);
 // The absolute paths in a command, or in a configuration file outside its comment lines. Each ends before a variable or wildcard.
 std::set<std::string> paths_in(std::string_view text);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

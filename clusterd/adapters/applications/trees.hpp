@@ -1,9 +1,9 @@
 // Examines directories, and the packages and accounts behind them. All functions block.
 #pragma once
 
-#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "clusterd/adapters/applications/facts.hpp"
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 // The path without links, or an empty text if it is missing. `is_trusted` becomes false if one of the links is not root's.
 std::string real_path_of(std::string const& path, bool& is_trusted);
@@ -29,4 +29,4 @@ std::string package_of(std::string const& path);
 // The groups, and then the users, without root. An ID that has no name is left out.
 std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t> const& users, std::set<std::uint32_t> groups);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

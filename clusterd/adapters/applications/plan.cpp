@@ -1,8 +1,9 @@
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
+#include "clusterd/adapters/applications/plan.hpp"
 
+#include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -10,7 +11,7 @@
 
 #include <algorithm>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 // A larger tree of code is kept as data.
@@ -197,4 +198,4 @@ Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::
     return Planner(facts, wishes, spec, group).run();
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -1,4 +1,4 @@
-#include "clusterd/programs/clusterctl/protect/places.hpp"
+#include "clusterd/adapters/applications/places.hpp"
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 constexpr auto machine_places = std::to_array<std::string_view>({"/proc",
@@ -103,4 +103,4 @@ std::set<std::string> paths_in(std::string_view text) {
     return paths;
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -1,21 +1,23 @@
-#include "clusterd/programs/clusterctl/protect/observation.hpp"
+#include "clusterd/adapters/applications/observation.hpp"
 
+#include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/adapters/applications/plan.hpp"
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/survey.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
-#include "clusterd/programs/clusterctl/protect/jobs.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
-#include "clusterd/programs/clusterctl/protect/plan.hpp"
-#include "clusterd/programs/clusterctl/protect/processes.hpp"
-#include "clusterd/programs/clusterctl/protect/profile.hpp"
-#include "clusterd/programs/clusterctl/protect/trees.hpp"
+#include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
+#include "config/profiles/database_type.hpp"
+#include "config/profiles/profile.hpp"
 
 #include <fmt/format.h>
 
@@ -24,7 +26,7 @@
 #include <filesystem>
 #include <thread>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 using machine::words_between;
@@ -47,20 +49,6 @@ std::string file_name_of(std::string const& path) {
 
 std::string stem_of_unit(std::string const& unit) {
     return unit.substr(0, std::min(unit.find('@'), unit.rfind('.')));
-}
-
-// A file of the administrator replaces the packaged one of the same name.
-std::vector<Profile> installed_profiles() {
-    std::map<std::string, std::string> paths;
-    for (std::string const directory : {"/usr/share/clusterd", "/usr/local/share/clusterd", "/etc/clusterd"})
-        for (std::string const& path : machine::paths_matching(directory + "/applications/*.xml")) paths[file_name_of(path)] = path;
-    std::vector<Profile> profiles;
-    for (auto const& [name, path] : paths) {
-        auto profile = parse_profile(procedures::value_or_stop(os::read_file(path, longest_profile)));
-        if (!profile) throw Stop{procedures::exit_failed, fmt::format("{}: {}. Correct or remove the file", path, profile.error())};
-        profiles.push_back(std::move(*profile));
-    }
-    return profiles;
 }
 
 class Observer {
@@ -304,8 +292,9 @@ private:
             for (Names const* const files : {&contents.files, &contents.aliases}) read_configuration(*files);
         // An application in /opt has its settings beside its code.
         Names settings = contents.files;
-        std::erase_if(settings,
-                      [](std::string const& file) { return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file); });
+        std::erase_if(settings, [](std::string const& file) {
+            return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file);
+        });
         if (zone == Zone::state && found.clue >= Clue::used && !found.is_writable) read_configuration(settings);
         for (std::string const& target : contents.links)
             if (zone_of(target) == Zone::state) add(target, Clue::suspected);
@@ -386,7 +375,7 @@ private:
 
     Wishes const& wishes_;
     Spec const& spec_;
-    std::vector<Profile> const profiles_ = installed_profiles();
+    std::vector<Profile> const profiles_ = procedures::value_or_stop(machine::installed_profiles());
     std::map<std::string, machine::Package> installed_ = machine::installed_packages();
     Activities activities_;
     Activity own_;  // Of all the application's units.
@@ -449,4 +438,4 @@ std::string other_writer_in(Texts const& directories, Names const& units) {
     return {};
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

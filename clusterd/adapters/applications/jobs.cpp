@@ -1,13 +1,13 @@
-#include "clusterd/programs/clusterctl/protect/jobs.hpp"
+#include "clusterd/adapters/applications/jobs.hpp"
 
+#include "clusterd/adapters/applications/cron_text.hpp"
+#include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/protect/cron_text.hpp"
-#include "clusterd/programs/clusterctl/protect/places.hpp"
-#include "clusterd/programs/clusterctl/protect/processes.hpp"
-#include "clusterd/programs/clusterctl/protect/trees.hpp"
 #include "config/file_sets.hpp"
 
 #include <sys/stat.h>
@@ -15,7 +15,7 @@
 #include <algorithm>
 #include <filesystem>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 // The paths, and those in the administrator's scripts among them.
@@ -119,10 +119,10 @@ void guard_cron_file(std::string const& path, std::string const& unit) {
     using namespace procedures;
     std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
     auto const guarded = with_cron_guard(text, cron_format_of(path), unit);
-    struct stat status{};
+    struct stat status {};
     if (!guarded || ::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
     auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
     if (*guarded != text) value_or_stop(os::replace_file(path, *guarded, {.mode = status.st_mode & 0777U, .sync = keep_owner}));
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

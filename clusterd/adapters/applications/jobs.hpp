@@ -1,9 +1,9 @@
 // Finds an application's timers and cron jobs. All functions block.
 #pragma once
 
-#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "clusterd/adapters/applications/facts.hpp"
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 // A job is the application's if it has one of these.
 struct JobMarks {
@@ -25,4 +25,4 @@ Texts own_unit_files(std::map<std::string, std::string>& properties);
 // The paths in a unit's commands and environment.
 Names paths_of_commands(std::map<std::string, std::string> const& properties);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

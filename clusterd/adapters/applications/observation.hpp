@@ -1,9 +1,9 @@
 // Watches running units on this machine, and finds the rest of their application. It changes nothing, blocks, and throws Stop.
 #pragma once
 
-#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "clusterd/adapters/applications/facts.hpp"
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 // The real names of the running units. A unit that only starts others is replaced by them, and added to `wrappers`.
 Texts running_units(Texts const& names, Texts& wrappers);
@@ -17,4 +17,4 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
 // A program outside `units` that has a file open for writing in one of the directories, as a clause. Otherwise it is empty.
 std::string other_writer_in(Texts const& directories, Names const& units);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -1,4 +1,4 @@
-#include "clusterd/programs/clusterctl/protect/trees.hpp"
+#include "clusterd/adapters/applications/trees.hpp"
 
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <algorithm>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 constexpr std::int64_t most_examined_entries = 200'000;
@@ -60,7 +60,7 @@ struct TreeWalk {
     }
 
     void enter(std::filesystem::path const& path, int depth) {
-        struct stat status{};
+        struct stat status {};
         if (facts.entries > most_examined_entries || ::lstat(path.c_str(), &status) != 0) return;
         if (depth == 0) {
             facts.is_directory = S_ISDIR(status.st_mode);
@@ -79,7 +79,7 @@ struct TreeWalk {
 std::string real_path_of(std::string const& path, bool& is_trusted) {
     std::filesystem::path walked;
     for (auto const& part : std::filesystem::path(path)) {
-        struct stat status{};
+        struct stat status {};
         if (::lstat((walked /= part).c_str(), &status) != 0) return {};
         if (S_ISLNK(status.st_mode) && status.st_uid != 0) is_trusted = false;
     }
@@ -103,7 +103,7 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
             for (std::string const& path : machine::paths_matching(place + pattern)) {
                 // A hand-back sets the old directory aside under such a name.
                 if (path.find(".before-clusterd-") != std::string::npos) continue;
-                struct stat status{};
+                struct stat status {};
                 if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid))
                     found.insert(path);
             }
@@ -142,4 +142,4 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
     return accounts;
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

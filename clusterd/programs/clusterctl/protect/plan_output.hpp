@@ -1,37 +1,12 @@
-// Decides what follows an application's group, and writes it as text and as configuration. Pure.
+// Writes a plan as text and as configuration. Pure.
 #pragma once
 
-#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "clusterd/adapters/applications/plan.hpp"
 #include "config/edit/edits.hpp"
 
 namespace clusterd::tool::protect {
 
-struct LeftBehind {
-    std::string name, reason;
-};
-
-// It has only what is new.
-struct Plan {
-    std::string group = {};
-    std::vector<UnitFacts> services = {};
-    Texts timers = {}, cron_files = {};
-    Texts databases = {};  // Their units.
-    Texts data = {};
-    std::vector<FilesSpec> files = {};
-    Names packages = {};
-    Texts local = {};                   // Logs and caches.
-    std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
-    Texts notes = {};
-
-    bool restarts() const { return !services.empty() || !timers.empty() || !data.empty(); }
-    bool changes() const { return restarts() || !databases.empty() || !files.empty(); }
-};
-
-// `group` need not exist yet.
-Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
-
-// The group that has the unit, or null.
-GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);
+using namespace applications;
 
 // The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address.
 Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address);

@@ -1,9 +1,9 @@
 // What the running services of this machine have open. All functions block, and need root.
 #pragma once
 
-#include "clusterd/programs/clusterctl/protect/facts.hpp"
+#include "clusterd/adapters/applications/facts.hpp"
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 struct Activity {
     Texts processes = {};
@@ -27,4 +27,4 @@ Names servers_of(Activities const& activities, Activity const& client, Names con
 // The unit's properties, from `systemctl show`. Repeated ones are joined.
 std::map<std::string, std::string> properties_of(std::string const& unit);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace clusterd::tool::protect {
+namespace clusterd {
 
 inline constexpr std::size_t longest_profile = 16U << 10U;
 
@@ -20,10 +20,11 @@ struct Profile {
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
     int port = 0;
+    bool is_stateless = false;  // Only what it is seen to write is state, and not everything that its account owns.
 };
 
 Result<Profile> parse_profile(std::string_view xml);
 
 bool matches_any(std::vector<std::string> const& patterns, std::string const& name);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd

@@ -1,6 +1,6 @@
-#include "clusterd/programs/clusterctl/protect/profile.hpp"
+#include "config/profiles/profile.hpp"
 
-#include "clusterd/platform/machine/texts.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 #include <tinyxml2.h>
@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <map>
 
-namespace clusterd::tool::protect {
+namespace clusterd {
 namespace {
 
 // The result says what is wrong with the element.
@@ -47,7 +47,8 @@ Result<Profile> parse_profile(std::string_view xml) {
     tinyxml2::XMLElement const* const root = document.RootElement();
     if (root == nullptr || std::string_view(root->Name()) != "application" || root->Attribute("units") == nullptr)
         return Error{"a profile begins with <application units=\"...\">"};
-    Profile profile{.units = machine::words_between(root->Attribute("units"), " ,")};
+    Profile profile{.units = split_blanks(root->Attribute("units")),
+                    .is_stateless = root->Attribute("stateless", "yes") != nullptr};
     for (tinyxml2::XMLElement const* element = root->FirstChildElement(); element != nullptr;
          element = element->NextSiblingElement())
         if (std::string const wrong = add_to_profile(profile, *element); !wrong.empty())
@@ -60,4 +61,4 @@ bool matches_any(std::vector<std::string> const& patterns, std::string const& na
                                [&name](std::string const& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0; });
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd

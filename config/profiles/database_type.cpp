@@ -1,7 +1,6 @@
-// The names under which administrators know the database servers.
-#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+#include "config/profiles/database_type.hpp"
 
-namespace clusterd::tool {
+namespace clusterd {
 
 std::string database_type_of(std::string_view name) {
     if (name.ends_with(".service")) name.remove_suffix(8);
@@ -11,4 +10,4 @@ std::string database_type_of(std::string_view name) {
     return name == "redis" || name == "redis-server" || name == "valkey" || name == "valkey-server" ? "redis" : "";
 }
 
-}  // namespace clusterd::tool
+}  // namespace clusterd

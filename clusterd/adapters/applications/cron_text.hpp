@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 enum class CronFormat : std::uint8_t { system_table, user_table, script };
 
@@ -24,4 +24,4 @@ std::vector<CronJob> cron_jobs_in(std::string_view text, CronFormat format);
 // A job that already has a guard keeps it. There is no result for a script that is not a shell's.
 std::optional<std::string> with_cron_guard(std::string_view text, CronFormat format, std::string const& unit);
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

@@ -1,10 +1,10 @@
-#include "clusterd/programs/clusterctl/protect/cron_text.hpp"
+#include "clusterd/adapters/applications/cron_text.hpp"
 
 #include "clusterd/core/model/text.hpp"
 
 #include <algorithm>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 namespace {
 
 // systemd answers this also without the cluster, so the jobs go on after a hand-back.
@@ -65,4 +65,4 @@ std::optional<std::string> with_cron_guard(std::string_view text, CronFormat for
     return result;
 }
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

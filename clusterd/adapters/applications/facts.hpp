@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-namespace clusterd::tool::protect {
+namespace clusterd::applications {
 
 using procedures::Texts;
 using Names = std::set<std::string>;
@@ -78,4 +78,4 @@ struct Facts {
     Texts advice = {};
 };
 
-}  // namespace clusterd::tool::protect
+}  // namespace clusterd::applications

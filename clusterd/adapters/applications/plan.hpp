@@ -1,0 +1,35 @@
+// Decides what follows an application's group. Pure.
+#pragma once
+
+#include "clusterd/adapters/applications/facts.hpp"
+
+namespace clusterd::applications {
+
+struct LeftBehind {
+    std::string name, reason;
+};
+
+// It has only what is new.
+struct Plan {
+    std::string group = {};
+    std::vector<UnitFacts> services = {};
+    Texts timers = {}, cron_files = {};
+    Texts databases = {};  // Their units.
+    Texts data = {};
+    std::vector<FilesSpec> files = {};
+    Names packages = {};
+    Texts local = {};                   // Logs and caches.
+    std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
+    Texts notes = {};
+
+    bool restarts() const { return !services.empty() || !timers.empty() || !data.empty(); }
+    bool changes() const { return restarts() || !databases.empty() || !files.empty(); }
+};
+
+// `group` need not exist yet.
+Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+
+// The group that has the unit, or null.
+GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);
+
+}  // namespace clusterd::applications

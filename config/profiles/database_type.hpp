@@ -1,0 +1,12 @@
+// The names under which administrators know the database servers.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace clusterd {
+
+// "postgres", "mariadb" or "redis" for the name of a server or of its packaged unit. Otherwise the text is empty.
+std::string database_type_of(std::string_view name);
+
+}  // namespace clusterd
