@@ -1,0 +1,14 @@
+"""The applications that tests/system/protect runs. Each is installed as an administrator would, and has a real client."""
+from . import directory, mail, messaging, network, own_unit, web
+from .base import shell
+
+__all__ = ["APPLICATIONS", "shell"]
+
+APPLICATIONS = {
+    "mosquitto": messaging.Mosquitto,
+    "own": own_unit.OwnUnit,
+    "openldap": directory.OpenLdap,
+    "bind": network.Bind,
+    "mail": mail.Mail,
+    "wordpress": web.WordPress,
+}

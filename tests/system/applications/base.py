@@ -1,0 +1,28 @@
+"""What every application of the test has."""
+import urllib.parse
+import urllib.request
+
+from package import ADDRESSES
+
+
+def shell(node, script):
+    return node.run(["sh", "-ec", script], timeout=900).stdout
+
+
+def fetch(address, path, form=None):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    data = urllib.parse.urlencode(form).encode() if form else None
+    with opener.open(urllib.request.Request(f"http://{address}{path}", data), timeout=60) as response:
+        return response.read().decode()
+
+
+class Application:
+    """`write` stores a word, and `read` returns a text with every stored word. Command-line clients run on beta."""
+    packages, clients, units = (), (), ()
+
+    def __init__(self, world, address):
+        self.alpha, self.beta, self.service_address = world["alpha"], world["beta"], address
+        self.address, self.words, self.group = ADDRESSES["alpha"], [], self.units[0]
+
+    def check_jobs(self, owner, standby):
+        """Only some have jobs."""

@@ -1,0 +1,48 @@
+"""An administrator's own unit in /opt, with SQLite and a timer."""
+from probe import expect
+from tools import wait_for
+
+from .base import Application, fetch, shell
+
+SHOP = """#!/usr/bin/python3
+import http.server, os, socket, socketserver, sqlite3, sys
+def query(*statement):
+    with sqlite3.connect(os.environ["STATE_DIRECTORY"] + "/shop.db") as db:
+        db.execute("create table if not exists words (word)")
+        return db.execute(*statement).fetchall()
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if self.path != "/":
+            query("insert into words values (?)", [self.path])
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(repr(query("select * from words")).encode())
+if sys.argv[1:]:
+    query("insert into words values (?)", ["job-on-" + socket.gethostname()])
+else:
+    socketserver.TCPServer.allow_reuse_address = True
+    socketserver.TCPServer(("", 8080), Handler).serve_forever()
+"""
+
+
+class OwnUnit(Application):
+    units = ("shop",)
+
+    def configure(self):
+        unit = "[Service]\nUser=shop\nStateDirectory=shop\nExecStart=/opt/shop/server"
+        self.alpha.write("/opt/shop/server", SHOP, 0o755)
+        self.alpha.write("/etc/systemd/system/shop.service", unit + "\n[Install]\nWantedBy=multi-user.target\n")
+        self.alpha.write("/etc/systemd/system/report.service", unit + " report\nType=oneshot\n")
+        self.alpha.write("/etc/systemd/system/report.timer",
+                         "[Timer]\nOnCalendar=*:*:0/15\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
+        shell(self.alpha, "useradd --system shop; systemctl daemon-reload; systemctl enable --now shop report.timer")
+
+    def write(self, word):
+        fetch(self.address + ":8080", "/" + word)
+
+    def read(self):
+        return fetch(self.address + ":8080", "/")
+
+    def check_jobs(self, owner, standby):
+        wait_for("the job", lambda: "job-on-" + owner.name in self.read(), limit=60, every=1)
+        expect(standby.systemctl("is-active", "report.timer", check=False).returncode != 0, "no timer on the standby", "a timer")
