@@ -65,4 +65,13 @@ std::optional<std::string> with_cron_guard(std::string_view text, CronFormat for
     return result;
 }
 
+std::string without_cron_guard(std::string text, std::string const& unit) {
+    for (char const* const end : {"; ", "\n"}) {
+        std::string const guard = std::string(cron_guard_start) + "'" + unit + "' || exit 0" + end;
+        for (std::size_t found = text.find(guard); found != std::string::npos; found = text.find(guard, found))
+            text.erase(found, guard.size());
+    }
+    return text;
+}
+
 }  // namespace clusterd::applications

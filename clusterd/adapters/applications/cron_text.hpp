@@ -24,4 +24,7 @@ std::vector<CronJob> cron_jobs_in(std::string_view text, CronFormat format);
 // A job that already has a guard keeps it. There is no result for a script that is not a shell's.
 std::optional<std::string> with_cron_guard(std::string_view text, CronFormat format, std::string const& unit);
 
+// The opposite. The guards that name other units stay.
+std::string without_cron_guard(std::string text, std::string const& unit);
+
 }  // namespace clusterd::applications

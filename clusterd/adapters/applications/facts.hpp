@@ -17,6 +17,8 @@ struct Wishes {
     std::string address = {}, group = {}, storage = {};
     Texts with = {}, without = {};  // Paths and units.
     bool yes = false, dry_run = false, no_test = false;
+    Names remembered = {};    // These entries of `without` come from the configuration.
+    Names unreplicated = {};  // These databases count as ordinary units.
 };
 
 // Why a path is thought to be the application's, from the weakest reason to the strongest.

@@ -13,10 +13,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
+#include <array>
 #include <filesystem>
 
 namespace clusterd::applications {
 namespace {
+
+constexpr std::array cron_file_patterns{"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"};
+
+void rewrite_cron_file(std::string const& path, std::string const& text) {
+    using namespace procedures;
+    struct stat status {};
+    if (::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
+    auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
+    value_or_stop(os::replace_file(path, text, {.mode = status.st_mode & 0777U, .sync = keep_owner}));
+}
 
 // The paths, and those in the administrator's scripts among them.
 Names with_paths_of_scripts(Names paths) {
@@ -109,20 +120,25 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
     for (std::string const& line : machine::words_between(*timers, "\n"))
         find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
-    for (char const* const pattern : {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"})
+    for (char const* const pattern : cron_file_patterns)
         for (std::string const& path : machine::paths_matching(pattern))
             if (!machine::program_path("cron").empty()) find_cron_file(marks, path, jobs, named);
     return jobs;
 }
 
 void guard_cron_file(std::string const& path, std::string const& unit) {
-    using namespace procedures;
-    std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
+    std::string const text = procedures::value_or_stop(os::read_file(path, machine::longest_text));
     auto const guarded = with_cron_guard(text, cron_format_of(path), unit);
-    struct stat status {};
-    if (!guarded || ::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
-    auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
-    if (*guarded != text) value_or_stop(os::replace_file(path, *guarded, {.mode = status.st_mode & 0777U, .sync = keep_owner}));
+    if (!guarded) throw procedures::Stop{procedures::exit_failed, path + " has just changed. Repeat the command"};
+    if (*guarded != text) rewrite_cron_file(path, *guarded);
+}
+
+void release_cron_jobs(std::string const& unit) {
+    for (char const* const pattern : cron_file_patterns)
+        for (std::string const& path : machine::paths_matching(pattern))
+            if (auto const text = os::read_file(path, machine::longest_text); text && !std::filesystem::is_symlink(path))
+                if (std::string const released = without_cron_guard(*text, unit); released != *text)
+                    rewrite_cron_file(path, released);
 }
 
 }  // namespace clusterd::applications

@@ -18,6 +18,8 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named);
 
 // Makes the jobs of a cron file run only where the unit is active. Throws Stop.
 void guard_cron_file(std::string const& path, std::string const& unit);
+// Takes the guard that names the unit out of every cron file. Throws Stop.
+void release_cron_jobs(std::string const& unit);
 
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.
 Texts own_unit_files(std::map<std::string, std::string>& properties);

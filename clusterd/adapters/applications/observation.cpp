@@ -60,8 +60,8 @@ public:
             if (look > 0) std::this_thread::sleep_for(between_looks);
             look_at_processes(activities_);
         }
-        for (std::string const& unit : units) (database_type_of(unit).empty() ? units_ : used_servers_).insert(unit);
-        if (units_.empty()) throw Stop{procedures::exit_refused, "refused: for a database alone, use 'clusterctl add database'"};
+        for (std::string const& unit : units)
+            (database_type_of(unit).empty() || wishes_.unreplicated.contains(unit) ? units_ : used_servers_).insert(unit);
         for (std::string const& unit : units)
             if (units_.contains(unit)) observe_unit(unit);
         observe_accounts();

@@ -59,7 +59,7 @@ public:
                 if (each.type == "process" || each.type == "script" || each.type == "ocf")
                     leave(each.name, "this resource of the group is not a unit, so its state is not known");
         for (std::string const& name : wishes_.without)
-            if (!matched_.contains(name))
+            if (!matched_.contains(name) && !wishes_.remembered.contains(name))
                 plan_.notes.push_back(fmt::format("--without {} has no effect. Name a whole entry of this plan.", name));
         return plan_;
     }
