@@ -17,12 +17,14 @@ def fetch(address, path, form=None):
 
 
 class Application:
-    """`write` stores a word, and `read` returns a text with every stored word. Command-line clients run on beta."""
+    """`write` stores a word, and `read` returns a text with every stored word. The workstation gets the `clients`."""
     packages, clients, units = (), (), ()
+    options = ()  # Further arguments of `protect`.
 
     def __init__(self, world, address):
         self.alpha, self.beta, self.service_address = world["alpha"], world["beta"], address
         self.address, self.words, self.group = ADDRESSES["alpha"], [], self.units[0]
+        self.workstation = world.workstation
 
     def check_jobs(self, owner, standby):
         """Only some have jobs."""

@@ -10,7 +10,7 @@ class Mosquitto(Application):
         self.alpha.systemctl("restart", "mosquitto")
 
     def write(self, word):
-        self.beta.run(["mosquitto_pub", "-h", self.address, "-q", "1", "-r", "-t", word, "-m", word])
+        self.workstation.run(["mosquitto_pub", "-h", self.address, "-q", "1", "-r", "-t", word, "-m", word])
 
     def read(self):
-        return self.beta.run(["mosquitto_sub", "-h", self.address, "-t", "#", "-C", len(self.words), "-W", "3"]).stdout
+        return self.workstation.run(["mosquitto_sub", "-h", self.address, "-t", "#", "-C", len(self.words), "-W", "3"]).stdout

@@ -26,7 +26,7 @@ else:
 
 
 class OwnUnit(Application):
-    units = ("shop",)
+    packages, units = ("python3",), ("shop",)
 
     def configure(self):
         unit = "[Service]\nUser=shop\nStateDirectory=shop\nExecStart=/opt/shop/server"

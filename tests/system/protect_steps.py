@@ -1,0 +1,235 @@
+"""What tests/system/protect does to the applications and to their machines. An application that fails leaves the run."""
+import contextlib
+import imaplib
+import json
+import os
+import time
+import traceback
+
+from applications import shell
+from package import ADDRESSES
+from probe import expect
+from setup_world import show
+from tools import LabError, wait_for
+
+INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
+BUSY_MACHINE = ("quorum-slow", "cpu-starved")  # These count as "all well".
+STARTED = time.monotonic()
+
+
+def clock():
+    return "{:2}:{:02}".format(*divmod(round(time.monotonic() - STARTED), 60))
+
+
+def announce(title):
+    print(f"== {clock()} {title}", flush=True)
+
+
+def patiently(what, attempt):
+    def once():
+        try:
+            return attempt()
+        except (OSError, imaplib.IMAP4.error) as error:
+            raise LabError(str(error)) from error
+    return wait_for(what, once, limit=120, every=1)
+
+
+def clusterctl(node, *arguments, code=0):
+    print(f"   {clock()} {node.name}# clusterctl {' '.join(arguments)}", flush=True)
+    done = node.run(["clusterctl", *arguments], check=False, timeout=1200)
+    show(done.stdout + done.stderr)
+    expect(done.returncode == code, f"exit code {code}", done.returncode)
+    return done.stdout if "--json" in arguments else done.stdout + done.stderr
+
+
+def protect(app, *options, code=0):
+    return clusterctl(app.alpha, "protect", *app.units, "--address", app.service_address, *app.options, *options, code=code)
+
+
+def audit(app):
+    def has_all():
+        text = app.read()
+        expect(all(word in text for word in app.words), app.words, text[:500])
+        return True
+    patiently(f"{app.group} to have its state", has_all)
+
+
+def store(app, word):
+    patiently(f"{app.group} to store {word}", lambda: app.write(word) or True)
+    app.words.append(word)
+    audit(app)
+
+
+def settle(node):
+    def is_ready():
+        node.run(["clusterctl", "check-standby"], timeout=120)
+        return all(group["state"] == "online" for group in node.status()["groups"])
+    wait_for("the standby to be ready", is_ready, limit=240, every=2)
+
+
+def complaints(node):
+    status = node.status()
+    if not status:
+        return {f"{node.name} gives no status"}
+    diagnosis = status["diagnosis"]
+    found = {f"{each['code']}: {each['message']}" for each in diagnosis["findings"]
+             if each["severity"] != "info" and each["code"] not in BUSY_MACHINE}
+    return found or (set() if diagnosis["code"] in ("ok", *BUSY_MACHINE) else {diagnosis["code"]})
+
+
+def install(app):
+    app.alpha.run(["debconf-set-selections"], input=getattr(app, "answers", ""))
+    if app.clients and not app.workstation.on():
+        app.workstation.boot()
+        shell(app.workstation, "apt-get update")
+    for node, packages in ((app.alpha, app.packages), (app.workstation, app.clients)):
+        if packages:
+            shell(node, INSTALL + " ".join(packages))
+    app.configure()
+    store(app, "before-the-cluster")
+
+
+def failed_start(app):
+    """The unit writes to the mount and then fails. It returns to systemd with that write."""
+    drop_in = "/run/systemd/system/shop.service.d/fail.conf"
+    app.alpha.write("/opt/shop/fail", "#!/bin/sh\n! mountpoint -q /var/lib/shop || [ ! -e /run/clusterd/units/shop-server ] "
+                    "|| ! touch /var/lib/shop/late\n", 0o755)
+    shell(app.alpha, f"mkdir {os.path.dirname(drop_in)}; printf '[Service]\\nExecStartPre=/opt/shop/fail\\n' > {drop_in}\n"
+          "systemctl daemon-reload")
+    expect("taken out of the cluster" in protect(app, "--yes", code=1), "an undo", "none")
+    shell(app.alpha, f"if mountpoint /var/lib/shop; then exit 1; fi; rm /var/lib/shop/late {drop_in}; systemctl daemon-reload\n"
+          "systemctl is-active report.timer")
+    store(app, "after-the-undo")
+
+
+def later_state(app):
+    """A link leads to state that is not in the plan. That skips the test, until a further run adds it."""
+    shell(app.alpha, "mkdir /srv/extra /srv/more; echo kept > /srv/extra/file; ln -s /srv/extra /var/lib/shop/extra")
+    result = json.loads(protect(app, "--yes", "--json", "--with", "/srv/more"))
+    expect(not result["tested"] and [each["name"] for each in result["at_risk"]] == ["/srv/extra"], "no test", result)
+    expect(json.loads(protect(app, "--yes", "--json", "--with", "/srv/extra"))["tested"], "a test", "none")
+
+
+def adopt(app, is_short):
+    if app.group == "shop" and not is_short:
+        protect(app, "--dry-run")
+        expect("needs --yes" in protect(app, code=5), "a refusal", "none")
+        failed_start(app)
+    expect("and back" in protect(app, "--yes"), "a test", "none")
+    app.address = app.service_address
+    if app.group == "postfix":
+        app.alpha.systemctl("disable", "postfix.service")  # It only starts postfix@-.service, and status asks for this.
+    expect("Nothing new" in protect(app, "--yes"), "no change", "a change")
+    if app.group == "shop" and not is_short:
+        later_state(app)
+
+
+def move_twice(app):
+    for owner, standby in ((app.beta, app.alpha), (app.alpha, app.beta)):
+        store(app, "before-the-move-to-" + owner.name)
+        settle(app.alpha)
+        clusterctl(app.alpha, "move", app.group, owner.name)
+        audit(app)
+        clusterctl(owner, "is-owner", app.group)
+        clusterctl(standby, "is-owner", app.group, code=1)
+        if owner is app.beta:
+            app.check_jobs(owner, standby)
+    getattr(app, "check_protected", lambda: None)()
+
+
+def hand_back(app):
+    owner = next(node for node in (app.alpha, app.beta) if node.run(["clusterctl", "is-owner", app.group], check=False).returncode == 0)
+    clusterctl(owner, "remove", app.group, "--hand-back")
+    app.address = ADDRESSES[owner.name]
+    audit(app)
+
+
+class Trial:
+    """`failures` has the error of each application that has left. `warnings` has what status should not have said, and when."""
+
+    def __init__(self, world, apps, on_failure, calm_limit):
+        self.world, self.apps, self.on_failure, self.calm_limit = world, dict(apps), on_failure, calm_limit
+        self.failures, self.warnings = {}, {}
+
+    @contextlib.contextmanager
+    def judging(self, name, step):
+        try:
+            yield
+        except Exception as error:
+            if not isinstance(error, LabError):
+                traceback.print_exc()
+            announce(f"{name} FAILED in the step {step}: {error}")
+            self.failures[name] = f"{step}: {str(error).splitlines()[0][:200]}"
+            self.on_failure(name)
+            self.dismiss(self.apps.pop(name))
+
+    def dismiss(self, app):
+        getattr(app, "close", lambda: None)()
+        for node in [node for node in self.world.nodes.values() if node.on()][:1]:
+            show(node.run(["clusterctl", "status"], check=False).stdout)
+            node.run(["clusterctl", "remove", app.group, "--yes"], check=False, timeout=300)
+            node.systemctl("disable", "--now", *app.units, check=False, timeout=300)
+
+    def for_each(self, step, action):
+        for name, app in list(self.apps.items()):
+            with self.judging(name, step):
+                action(app)
+
+    def await_all_well(self, step):
+        """A warning is reported once, and is not waited for again."""
+        found = set()
+
+        def is_calm():
+            found.clear()
+            found.update(*(complaints(node) - self.warnings.keys() for node in self.world.nodes.values()))
+            return not found
+        try:
+            wait_for("all to be well", is_calm, limit=self.calm_limit, every=2)
+        except LabError:
+            announce(f"WARNING: status is not all well after {step}")
+            show(self.world["alpha"].run(["clusterctl", "status"], check=False).stdout)
+            self.warnings |= dict.fromkeys(found, step)
+
+    def protect_all(self, is_short):
+        for name, app in list(self.apps.items()):
+            with self.judging(name, "protect"):
+                announce(f"{name}: installation")
+                install(app)
+                self.world.prepare_storage(app)
+                announce(f"{name}: protect")
+                adopt(app, is_short)
+                self.await_all_well(f"protecting {name}")
+                move_twice(app)
+        self.await_all_well("the moves")
+
+    def power_cut(self):
+        alpha = self.world["alpha"]
+        settle(alpha)
+        self.for_each("power_cut", lambda app: store(app, "before-the-power-cut"))
+        written = time.monotonic()
+
+        def is_copied():
+            ages = [data["standby_age_ms"] for group in alpha.status()["groups"] for data in group.get("data", [])
+                    if data["storage"] == "copy"]
+            # Mosquitto saves once a second.
+            return all(age is not None and 0 <= age < 1000 * (time.monotonic() - written - 5) for age in ages)
+        wait_for("the copies to have the words", is_copied, limit=120, every=1)
+        alpha.power_cut()
+        self.for_each("power_cut", lambda app: (audit(app), store(app, "after-the-power-cut")))
+        alpha.boot()
+        settle(self.world["beta"])
+        self.await_all_well("the power cut")
+
+    def reboots(self):
+        for node in self.world.nodes.values():
+            node.power_off()
+        for node in self.world.nodes.values():
+            node.boot()
+        self.for_each("reboots", lambda app: (audit(app), store(app, "after-the-reboots")))
+        settle(self.world["alpha"])
+        self.await_all_well("the reboots")
+        clusterctl(self.world["alpha"], "status")
+
+    def hand_back(self):
+        self.for_each("hand_back", lambda app: app.group in ("mosquitto", "shop") and hand_back(app))
+        self.await_all_well("the hand-back")
