@@ -22,6 +22,7 @@ include(packaging/cmake/quick.cmake)
 include(packaging/cmake/unity.cmake)
 include(packaging/cmake/revision.cmake)
 include(packaging/cmake/console.cmake)
+include(packaging/cmake/profiles.cmake)
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
@@ -64,6 +65,7 @@ endfunction()
 room(core clusterd/core)                                 # PURE: standard library only
 room(simulation clusterd/simulation core)                # PURE: two cores and the world around them, in virtual time
 room(config config core PkgConfig::TINYXML2 fmt::fmt)
+add_shipped_profiles(config)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 room(diagnosis clusterd/diagnosis wire)                  # PURE: the status document, and what it means
 room(operations clusterd/operations diagnosis config)    # PURE: the steps of updates, restarts and drills

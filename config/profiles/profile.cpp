@@ -1,64 +1,59 @@
 #include "config/profiles/profile.hpp"
 
-#include "config/text/values.hpp"
-
-#include <fmt/format.h>
-#include <tinyxml2.h>
-
 #include <fnmatch.h>
 #include <algorithm>
-#include <map>
 
 namespace clusterd {
 namespace {
 
-// The result says what is wrong with the element.
-std::string add_to_profile(Profile& profile, tinyxml2::XMLElement const& element) {
-    std::map<std::string, std::pair<std::string, std::vector<std::string>*>> const lists{
-        {"data", {"path", &profile.data}},
-        {"files", {"path", &profile.files}},
-        {"local", {"path", &profile.local}},
-        {"unprotected", {"path", &profile.unprotected}},
-        {"client", {"library", &profile.clients}},
-        {"advice", {"text", &profile.advice}},
-        {"health", {"port", nullptr}}};
-    auto const known = lists.find(element.Name());
-    if (known == lists.end()) return "unknown element; use data, files, local, unprotected, client, advice or health";
-    auto const& [attribute, list] = known->second;
-    tinyxml2::XMLAttribute const* const given = element.FirstAttribute();
-    if (given == nullptr || given->Name() != attribute || given->Next() != nullptr || !element.NoChildren())
-        return fmt::format("<{}> takes only the attribute '{}'", known->first, attribute);
-    if (attribute == "path" && given->Value()[0] != '/') return "the path must be absolute";
-    if (list != nullptr) {
-        list->emplace_back(given->Value());
-        return {};
+void merge_profile(Profile& all, Profile const& later) {
+    for (auto const list : {&Profile::units, &Profile::data, &Profile::files, &Profile::local, &Profile::unprotected,
+                            &Profile::clients, &Profile::advice, &Profile::programs, &Profile::configuration, &Profile::logs})
+        for (std::string const& entry : later.*list)
+            if (std::ranges::count(all.*list, entry) == 0) (all.*list).push_back(entry);
+    for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})
+        if (!(later.*text).empty()) all.*text = later.*text;
+    all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
+    all.is_stateless = all.is_stateless || later.is_stateless;
+    all.starts_instances = all.starts_instances || later.starts_instances;
+    if (later.check) {
+        all.check = later.check;
+        all.port = later.port;
     }
-    bool const is_port = given->QueryIntValue(&profile.port) == tinyxml2::XML_SUCCESS && profile.port > 0 && profile.port < 65536;
-    return is_port ? "" : "the port must be a number from 1 to 65535";
+    if (later.site) all.site = later.site;
+    if (later.reload) all.reload = later.reload;
+    if (later.may_run_warm) all.may_run_warm = later.may_run_warm;
+    if (later.safe_for_trial) all.safe_for_trial = later.safe_for_trial;
+}
+
+std::string name_of_program(std::string const& path) {
+    return path.substr(path.rfind('/') + 1);
 }
 
 }  // namespace
 
-Result<Profile> parse_profile(std::string_view xml) {
-    if (xml.size() > longest_profile) return Error{"a profile has at most 16 KiB"};
-    tinyxml2::XMLDocument document;
-    if (document.Parse(xml.data(), xml.size()) != tinyxml2::XML_SUCCESS)
-        return Error{fmt::format("line {}: this is not well-formed XML", document.ErrorLineNum())};
-    tinyxml2::XMLElement const* const root = document.RootElement();
-    if (root == nullptr || std::string_view(root->Name()) != "application" || root->Attribute("units") == nullptr)
-        return Error{"a profile begins with <application units=\"...\">"};
-    Profile profile{.units = split_blanks(root->Attribute("units")),
-                    .is_stateless = root->Attribute("stateless", "yes") != nullptr};
-    for (tinyxml2::XMLElement const* element = root->FirstChildElement(); element != nullptr;
-         element = element->NextSiblingElement())
-        if (std::string const wrong = add_to_profile(profile, *element); !wrong.empty())
-            return Error{fmt::format("line {}: {}", element->GetLineNum(), wrong)};
-    return profile;
+bool matches_any(std::vector<std::string> const& patterns, std::string const& name) {
+    // The name of a unit may contain a backslash.
+    return std::ranges::any_of(
+        patterns, [&name](std::string const& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), FNM_NOESCAPE) == 0; });
 }
 
-bool matches_any(std::vector<std::string> const& patterns, std::string const& name) {
-    return std::ranges::any_of(patterns,
-                               [&name](std::string const& pattern) { return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0; });
+Profile profile_of_unit(Profiles const& profiles, std::string const& unit) {
+    Profile all;
+    for (Profile const& profile : profiles)
+        if (!unit.empty() && matches_any(profile.units, unit)) merge_profile(all, profile);
+    return all;
+}
+
+Profile profile_of_program(Profiles const& profiles, std::string const& program) {
+    Profile all;
+    for (Profile const& profile : profiles)
+        if (std::ranges::count(profile.programs, name_of_program(program), name_of_program) != 0) merge_profile(all, profile);
+    return all;
+}
+
+int port_to_check(Profile const& profile, std::vector<int> const& listening) {
+    return listening.empty() || std::ranges::count(listening, profile.port) != 0 ? profile.port : 0;
 }
 
 }  // namespace clusterd

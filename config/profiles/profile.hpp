@@ -1,15 +1,46 @@
-// A profile says what cannot be observed about an application (docs/protect.md). Pure.
+// A profile holds what clusterd knows about one application (docs/profiles.md). Pure.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace clusterd {
 
 inline constexpr std::size_t longest_profile = 16U << 10U;
+
+// In the attributes of a health check, this stands for the address of the service's group.
+inline constexpr std::string_view address_placeholder = "{address}";
+
+struct ProfileCheck {
+    std::vector<std::pair<std::string, std::string>> attributes = {};  // Those of a <health> element.
+    int port = 0;                                                      // The TCP port that it connects to, if any.
+    bool selects_port = true;  // Otherwise it only replaces the plain check of that port.
+    std::string note = {};     // A comment for the configuration.
+};
+
+// The test starts nothing, and fails if the configuration is invalid.
+struct ProfileTest {
+    std::string command = {};      // It reads the default configuration.
+    std::string file_option = {};  // With this option, both the server and the test read another file.
+    std::string option = {};       // It turns the server's own command line into a test.
+    bool needs_root = true;
+};
+
+struct ProfileSite {
+    std::string directive = {};           // It names a document root.
+    std::vector<std::string> files = {};  // Those that define the enabled sites.
+    std::string placeholder = {};         // The name of the package's own index page.
+};
+
+struct ProfileReload {
+    bool closes_connections = false;  // It ends keep-alive connections between two requests.
+    bool by_hangup = false;           // SIGHUP reloads the program, whatever its options.
+};
 
 // Units and paths are shell patterns.
 struct Profile {
@@ -19,12 +50,33 @@ struct Profile {
     std::vector<std::string> unprotected = {};  // State that only the user can choose to protect.
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
-    int port = 0;
+    int port = 0;               // That of a check that selects its port.
     bool is_stateless = false;  // Only what it is seen to write is state, and not everything that its account owns.
+
+    std::vector<std::string> programs = {};
+    std::vector<std::string> configuration = {};  // A machine may have only some of these paths.
+    std::vector<std::string> logs = {};
+    std::vector<ProfileTest> tests = {};  // The first one whose program is installed applies.
+    std::optional<ProfileCheck> check = {};
+    std::optional<ProfileSite> site = {};
+    std::optional<ProfileReload> reload = {};
+    std::optional<bool> may_run_warm = {}, safe_for_trial = {};
+    std::string start_timeout = {}, stop_timeout = {}, stop_signal = {};
+    bool starts_instances = false;  // A generator attaches all instances of NAME@.service to NAME.service.
 };
 
+using Profiles = std::vector<Profile>;
+
+// An error begins with the number of its line.
 Result<Profile> parse_profile(std::string_view xml);
 
 bool matches_any(std::vector<std::string> const& patterns, std::string const& name);
+
+// These combine all profiles that match, and a later setting replaces an earlier one. Without a match, the result is empty.
+Profile profile_of_unit(Profiles const& profiles, std::string const& unit);
+Profile profile_of_program(Profiles const& profiles, std::string const& program);
+
+// The port of the profile's check, or 0 if it has none, or if the service listens only on other ports.
+int port_to_check(Profile const& profile, std::vector<int> const& listening);
 
 }  // namespace clusterd

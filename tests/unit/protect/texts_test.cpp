@@ -1,33 +1,11 @@
-// Profiles, cron files, and the paths in a configuration.
+// Cron files, and the paths in a configuration.
 #include "clusterd/adapters/applications/cron_text.hpp"
 #include "clusterd/adapters/applications/places.hpp"
-#include "clusterd/platform/machine/system.hpp"
-#include "config/profiles/profile.hpp"
-#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 
 namespace clusterd::applications {
 namespace {
-
-TEST(ApplicationProfile, EveryShippedOneIsValid) {
-    auto const paths = machine::paths_matching(source_dir() + "/config/applications/*.xml");
-    ASSERT_FALSE(paths.empty());
-    for (std::string const& path : paths) EXPECT_TRUE(parse_profile(machine::text_of_file(path))) << path;
-}
-
-TEST(ApplicationProfile, AMistakeIsNamedWithItsLine) {
-    auto const error = [](std::string const& element) {
-        auto const profile = parse_profile("<application units='a.service'>\n" + element + "</application>");
-        return profile ? "" : profile.error();
-    };
-    EXPECT_EQ(error("<data path='/srv/a'/>"), "");
-    EXPECT_EQ(error("<data path='srv'/>"), "line 2: the path must be absolute");
-    EXPECT_EQ(error("<data path='/srv/a' size='1'/>"), "line 2: <data> takes only the attribute 'path'");
-    EXPECT_THAT(error("<date path='/srv/a'/>"), testing::StartsWith("line 2: unknown element"));
-    EXPECT_THAT(error("<health port='0'/>"), testing::HasSubstr("from 1 to 65535"));
-    EXPECT_THAT(error(std::string(longest_profile, ' ')), testing::HasSubstr("16 KiB"));
-}
 
 TEST(CronGuard, PrecedesEachCommandOnce) {
     std::string const guarded =

@@ -1,0 +1,18 @@
+<application units="apache2.service httpd.service" warm="yes" trial="yes">
+  <program path="/usr/sbin/apache2"/>
+  <program path="/usr/sbin/httpd"/>
+  <configuration path="/etc/apache2"/>
+  <configuration path="/etc/httpd"/>
+  <test command="/usr/sbin/apache2ctl -t" file-option="-f" option="-t"/>
+  <test command="/usr/sbin/httpd -t" file-option="-f" option="-t"/>
+  <health type="http" url="http://{address}/" status="200-599" selects-port="no"
+          note="Any response counts as healthy. To be stricter, change the URL and the status."/>
+  <reload closes-connections="yes"/>
+  <log path="/var/log/apache2/*error*log"/>
+  <log path="/var/log/httpd/*error*log"/>
+  <site directive="DocumentRoot" files="/etc/apache2/sites-enabled/* /etc/apache2/conf.d/* /etc/httpd/sites-enabled/* /etc/httpd/conf.d/*"/>
+  <!-- a2enmod and a2ensite keep their records here. -->
+  <files path="/var/lib/apache2"/>
+  <local path="/var/cache/apache2"/>
+  <local path="/var/cache/httpd"/>
+</application>

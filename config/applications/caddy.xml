@@ -1,0 +1,1 @@
+<application units="caddy.service" warm="yes"/>

@@ -1,0 +1,6 @@
+<application units="dnsmasq.service" trial="yes">
+  <program path="/usr/sbin/dnsmasq"/>
+  <configuration path="/etc/dnsmasq.conf"/>
+  <configuration path="/etc/dnsmasq.d"/>
+  <test command="/usr/sbin/dnsmasq --test -7 /etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new" file-option="-C" option="--test"/>
+</application>

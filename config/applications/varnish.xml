@@ -1,0 +1,3 @@
+<application units="varnish.service" stateless="yes" warm="yes">
+  <local path="/var/lib/varnish"/>
+</application>
