@@ -1,6 +1,7 @@
 // The descriptor of the resource type <process>.
 #include "config/common_attributes.hpp"
 #include "config/resource_types/trial_attribute.hpp"
+#include "config/resource_types/udp_ports.hpp"
 #include "config/types.hpp"
 
 namespace clusterd {
@@ -37,6 +38,7 @@ TypeInfo process_type() {
         warm_attribute(),
         runs_attribute(),
         trial_attribute(),
+        udp_ports_attribute(),
     };
     return {
         .name = "process",
@@ -51,6 +53,7 @@ TypeInfo process_type() {
         .stop_is_verifiable = [](ResourceSpec const&) { return true; },
         .server_units = workload_manager_units(),
         .may_repeat_stop = [](ResourceSpec const& process) { return !process.attributes.contains("stop-command"); },
+        .validate = validate_udp_ports,
     };
 }
 

@@ -1,6 +1,7 @@
 // The descriptor of the resource type <service>.
 #include "config/common_attributes.hpp"
 #include "config/resource_types/trial_attribute.hpp"
+#include "config/resource_types/udp_ports.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 
@@ -10,6 +11,7 @@ namespace {
 void validate_service(ElementValidation const& element) {
     std::string const unit = element.given.text("unit");
     if (!unit.empty()) element.require_unique("unit", "unit " + unit, "attribute 'unit': " + unit);
+    validate_udp_ports(element);
 }
 
 }  // namespace
@@ -28,6 +30,7 @@ TypeInfo service_type() {
         warm_attribute(),
         runs_attribute(),
         trial_attribute(),
+        udp_ports_attribute(),
     };
     return {
         .name = "service",
