@@ -7,6 +7,8 @@ install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json D
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd-update.timer DESTINATION lib/systemd/system)
 install(PROGRAMS update-node DESTINATION libexec/clusterd)
+install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
+install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
 install(FILES firewall/clusterd.xml firewall/clusterd-witness.xml firewall/clusterd-remote.xml DESTINATION lib/firewalld/services)
 install(FILES clusterd.catalog DESTINATION lib/systemd/catalog)
 install(FILES clusterd.sysusers DESTINATION lib/sysusers.d RENAME clusterd.conf)

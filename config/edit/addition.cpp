@@ -57,6 +57,8 @@ std::string name_from(std::string_view text, char const* otherwise) {
 std::vector<std::string> health_lines(ServiceElement const& service) {
     constexpr std::string_view web_servers[] = {"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
     if (!service.health_url.empty()) return {start_tag("health", {{"type", "http"}, {"url", service.health_url}}, true)};
+    // systemd keeps the unit of an init script active after its daemon has died.
+    if (service.port == 0 && service.has_processes) return {start_tag("health", {{"type", "process"}}, true)};
     if (service.port == 0) return {};
     std::string const address = format_address(service.address);
     if (service.port != 80 || std::ranges::count(web_servers, service.unit) == 0)
@@ -337,7 +339,8 @@ private:
                                      depends,
                                      wanted_.health_url,
                                      address.value_or(*parse_address("127.0.0.1")),
-                                     wanted_.port.value_or(address ? lowest_port_at(*address) : 0)};
+                                     wanted_.port.value_or(address ? lowest_port_at(*address) : 0),
+                                     wanted_.has_processes};
         std::ranges::copy(service_lines(service), std::back_inserter(lines_));
     }
 

@@ -38,6 +38,7 @@ struct Addition {
     std::string preferred = {};           // The node on which a new group starts.
     std::optional<int> port = {};         // A service's health check uses it. 0 means no check.
     std::vector<std::pair<std::string, int>> listeners = {};  // The service's addresses (empty for all) and ports, for a default.
+    bool has_processes = false;                               // A service without a port then gets a check of its processes.
 };
 
 struct ServiceElement {
@@ -48,6 +49,7 @@ struct ServiceElement {
     std::string health_url = {};
     IpAddress address = {};  // Without a URL, the health check connects to this address, unless the port is 0.
     int port = 0;
+    bool has_processes = false;
 };
 
 // The <service> element of `setup` and of `add`. A tab at the start of a line is one level of indentation.

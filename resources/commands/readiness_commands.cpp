@@ -1,6 +1,7 @@
 // The readiness checks of <service> and <ocf>.
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
+#include "resources/commands/readiness_jobs.hpp"
 #include "resources/commands/unit_problems.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
@@ -47,6 +48,7 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
 }  // namespace
 
 void check_service_readiness(ReadinessCheck& check) {
+    if (!check.request.runs_here) check_job_programs(check);
     auto manager = SystemdManager::connect(boot_now() + readiness_query_timeout);
     if (!manager) return check.doubt("systemd does not respond: " + manager.error(), "systemctl status");
     (*manager)->deadline(boot_now() + readiness_query_timeout);

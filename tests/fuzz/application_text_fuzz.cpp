@@ -1,6 +1,6 @@
 // Any bytes as a profile, a cron file and a server's configuration. A guard keeps the jobs, and is added only once.
-#include "clusterd/adapters/applications/cron_text.hpp"
 #include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <cstdlib>
@@ -8,13 +8,15 @@
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
     using namespace clusterd;
     using namespace clusterd::applications;
+    using namespace clusterd::machine;
     std::string const text(reinterpret_cast<char const*>(data), size);
     if (auto const profile = parse_profile(text); profile && (profile->port < 0 || profile->port > 65535)) std::abort();
     for (CronFormat const format : {CronFormat::system_table, CronFormat::user_table, CronFormat::script}) {
-        auto const guarded = with_cron_guard(text, format, "shop.service");
+        auto const guarded = with_cron_guard(text, format, "shop");
         if (!guarded) continue;
         if (cron_jobs_in(*guarded, format).size() != cron_jobs_in(text, format).size()) std::abort();
-        if (with_cron_guard(*guarded, format, "shop.service") != guarded) std::abort();
+        if (has_unguarded_cron_job(*guarded, format) || group_of_cron_guard(*guarded, format) != "shop") std::abort();
+        if (with_cron_guard(*guarded, format, "shop") != guarded) std::abort();
     }
     for (std::string const& path : paths_in(text))
         if (application_root(path).size() > path.size()) std::abort();

@@ -50,6 +50,7 @@ struct UnitFacts {
     int port = 0;                                             // From its profile.
     bool has_processes = true;
     Texts sockets = {};
+    std::vector<int> udp_ports = {};  // Those on all addresses.
 };
 
 struct JobFacts {
@@ -58,6 +59,8 @@ struct JobFacts {
     Texts files = {};           // Its unit files and scripts that no package has.
     std::string service = {};   // What a timer starts.
     std::string package = {};
+    Names plugins = {};        // Further packages that extend that one.
+    bool lacks_guard = false;  // A job of the cron file would run on any node.
 };
 
 // Another service of this machine.

@@ -1,10 +1,10 @@
 #include "clusterd/adapters/applications/jobs.hpp"
 
-#include "clusterd/adapters/applications/cron_text.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
@@ -18,6 +18,9 @@
 
 namespace clusterd::applications {
 namespace {
+
+using machine::CronFormat;
+using machine::CronJob;
 
 constexpr std::array cron_file_patterns{"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"};
 
@@ -41,6 +44,22 @@ bool names_marked_path(JobMarks const& marks, Names const& paths) {
     return std::ranges::any_of(paths, [&marks](std::string const& path) { return marks.paths.contains(application_root(path)); });
 }
 
+// Most programs have the name of their package, such as certbot.
+bool runs_marked_package(JobMarks const& marks, std::string const& command) {
+    return std::ranges::any_of(machine::words_between(command, ";&|(\n"), [&marks](std::string const& part) {
+        Texts const words = machine::words_between(part, " \t");
+        return !words.empty() && marks.packages.contains(std::filesystem::path(words.front()).filename());
+    });
+}
+
+// Such as python3-certbot-nginx for certbot.
+Names plugins_of_package(std::string const& package) {
+    Names plugins;
+    for (auto const& [name, other] : machine::installed_packages())
+        if (name.find(package + "-") != std::string::npos && std::ranges::count(other.depends, package) > 0) plugins.insert(name);
+    return plugins;
+}
+
 // Another package's job belongs to that package, whatever it is called and whatever it reads.
 bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
     std::string const name = std::filesystem::path(job.name).stem();
@@ -58,6 +77,7 @@ void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobF
         !(job.package.empty() && names_marked_path(marks, paths)))
         return;
     if (timer["Transient"] == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
+    if (!job.package.empty()) job.plugins = plugins_of_package(job.package);
     job.files = own_unit_files(timer);
     std::ranges::copy(own_unit_files(service), std::back_inserter(job.files));
     for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.insert("/var/lib/" + name);
@@ -68,27 +88,30 @@ void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobF
 void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<JobFacts>& jobs, Names& named) {
     std::string const text = machine::text_of_file(path);
     std::string const name = std::filesystem::path(path).filename();
-    CronFormat const format = cron_format_of(path);
+    CronFormat const format = machine::cron_format_of(path);
     JobFacts job{.name = path, .package = path == "/etc/crontab" ? "" : package_of(path)};
     // cron ignores a name with a dot. A package's job that asks for systemd leaves the work to a timer.
     bool const is_idle = (format != CronFormat::user_table && name.find('.') != std::string::npos) ||
                          (!job.package.empty() && text.find("/run/systemd/system") != std::string::npos);
     if (is_idle) return;
     bool const is_whole = is_marked_whole(marks, job) || (format == CronFormat::user_table && marks.users.contains(name));
-    std::vector<CronJob> const all = cron_jobs_in(text, format);
+    std::vector<CronJob> const all = machine::cron_jobs_in(text, format);
     std::size_t own = 0;
     Names paths;
     for (CronJob const& each : all) {
         Names its = with_paths_of_scripts(paths_in(each.command));
-        if (!is_whole && !marks.users.contains(each.user) && !(job.package.empty() && names_marked_path(marks, its))) continue;
+        bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command));
+        if (!is_whole && !marks.users.contains(each.user) && !is_named) continue;
         ++own;
         paths.merge(its);
     }
     if (own == 0) return;
-    if (!with_cron_guard(text, format, "") || std::filesystem::is_symlink(path))
+    if (!machine::group_of_cron_guard(text, format).empty()) own = all.size();
+    job.lacks_guard = machine::has_unguarded_cron_job(text, format);
+    if (!machine::with_cron_guard(text, format, "") || std::filesystem::is_symlink(path))
         job.obstacle = "this job is a link or not a shell script, so it runs only on this node";
-    // Without the bus, only root can ask systemd.
-    if (::access("/run/dbus/system_bus_socket", F_OK) != 0) job.obstacle = "this job needs the package dbus to follow the group";
+    if (std::ranges::any_of(all, &CronJob::is_at_boot))
+        job.obstacle = "it has a job for @reboot, which cannot follow a group. Make that job a unit";
     if (own < all.size() || path == "/etc/crontab" || path == "/var/spool/cron/crontabs/root")
         job.obstacle = "it has a job of the application, which runs only on this node. Give that job its own file in /etc/cron.d";
     if (job.package.empty() && job.obstacle.empty()) named.merge(paths);
@@ -126,19 +149,26 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
     return jobs;
 }
 
-void guard_cron_file(std::string const& path, std::string const& unit) {
-    std::string const text = procedures::value_or_stop(os::read_file(path, machine::longest_text));
-    auto const guarded = with_cron_guard(text, cron_format_of(path), unit);
-    if (!guarded) throw procedures::Stop{procedures::exit_failed, path + " has just changed. Repeat the command"};
-    if (*guarded != text) rewrite_cron_file(path, *guarded);
+void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit) {
+    using namespace procedures;
+    if (starts_unit && !machine::output_of({"systemctl", "enable", "--now", "--", cron_unit_of(group)}))
+        throw Stop{exit_failed, cron_unit_of(group) + " does not start. See 'systemctl status " + cron_unit_of(group) + "'"};
+    for (std::string const& path : paths) {
+        std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
+        auto const guarded = machine::with_cron_guard(text, machine::cron_format_of(path), group);
+        if (!guarded) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
+        if (*guarded != text) rewrite_cron_file(path, *guarded);
+    }
 }
 
 void release_cron_jobs(std::string const& unit) {
     for (char const* const pattern : cron_file_patterns)
-        for (std::string const& path : machine::paths_matching(pattern))
-            if (auto const text = os::read_file(path, machine::longest_text); text && !std::filesystem::is_symlink(path))
-                if (std::string const released = without_cron_guard(*text, unit); released != *text)
-                    rewrite_cron_file(path, released);
+        for (std::string const& path : machine::paths_matching(pattern)) {
+            std::string const text = std::filesystem::is_symlink(path) ? "" : machine::text_of_file(path);
+            CronFormat const format = machine::cron_format_of(path);
+            if (cron_unit_of(machine::group_of_cron_guard(text, format)) == unit)
+                rewrite_cron_file(path, machine::without_cron_guard(text, format));
+        }
 }
 
 }  // namespace clusterd::applications

@@ -16,9 +16,17 @@ struct JobMarks {
 // Adds the paths that the jobs name to `named`.
 std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named);
 
-// Makes the jobs of a cron file run only where the unit is active. Throws Stop.
-void guard_cron_file(std::string const& path, std::string const& unit);
-// Takes the guard that names the unit out of every cron file. Throws Stop.
+// The cron jobs of a group run only where this unit is active. It is a resource of the group, and no part of the application.
+inline std::string cron_unit_of(std::string const& group) {
+    return "clusterd-cron@" + group + ".service";
+}
+inline bool is_cron_unit(std::string const& unit) {
+    return unit.starts_with("clusterd-cron@");
+}
+
+// `starts_unit` keeps the jobs running on this node until the cluster has their unit. Throws Stop.
+void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit);
+// Takes the guard out of this node's cron files that depend on the unit, if there are any. Throws Stop.
 void release_cron_jobs(std::string const& unit);
 
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/applications/observation.hpp"
 
 #include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/named_accounts.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/plan.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
@@ -423,7 +424,7 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users};
     for (std::string const& path : paths) examine_tree(path, {}, owners);
-    equipment.accounts = accounts_with_ids(owners.users, owners.groups);
+    equipment.accounts = accounts_of_application(owners, paths, facts.users);
     return equipment;
 }
 

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/plan.hpp"
 
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "config/attributes.hpp"
@@ -54,6 +55,8 @@ public:
         // A directory comes before what is in it.
         for (auto const& [path, found] : facts_.paths) plan_path(path, found);
         for (JobFacts const& job : facts_.jobs) plan_job(job);
+        if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
+            plan_.timers.push_back(cron_unit_of(plan_.group));
         if (GroupSpec const* const group = find_group(spec_, plan_.group))
             for (ResourceSpec const& each : group->resources)
                 if (each.type == "process" || each.type == "script" || each.type == "ocf")
@@ -88,8 +91,8 @@ private:
         auto const is_reached = [&address](auto const& listener) {
             return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
         };
-        if (unit.port == 0 && std::ranges::none_of(unit.listeners, is_reached))
-            plan_.notes.push_back(fmt::format("{} has no TCP port on {} now, so it gets no health check. Check where it listens.",
+        if (unit.port == 0 && unit.udp_ports.empty() && std::ranges::none_of(unit.listeners, is_reached))
+            plan_.notes.push_back(fmt::format("{} has no TCP port on {} now, so only its processes are checked. Check where it listens.",
                                               unit.name, address));
     }
 
@@ -171,11 +174,12 @@ private:
         bool const is_cron = job.name.starts_with('/');
         Texts paths = job.files;
         if (is_cron) paths.push_back(job.name);
-        if (is_cron && is_taken(job.name, Treatment::files)) return;
+        if (is_cron && is_taken(job.name, Treatment::files) && !job.lacks_guard) return;
         for (std::string const& path : paths)
             if (!is_planned(path) && !is_taken(path, Treatment::files)) plan_files(path, {});
         (is_cron ? plan_.cron_files : plan_.timers).push_back(job.name);
         if (!job.package.empty()) plan_.packages.insert(job.package);
+        plan_.packages.insert(job.plugins.begin(), job.plugins.end());
     }
 
     Facts const& facts_;

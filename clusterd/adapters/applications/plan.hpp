@@ -13,7 +13,8 @@ struct LeftBehind {
 struct Plan {
     std::string group = {};
     std::vector<UnitFacts> services = {};
-    Texts timers = {}, cron_files = {};
+    Texts timers = {};  // And the unit of the cron files.
+    Texts cron_files = {};
     Texts databases = {};  // Their units.
     Texts data = {};
     std::vector<FilesSpec> files = {};
@@ -23,7 +24,7 @@ struct Plan {
     Texts notes = {};
 
     bool restarts() const { return !services.empty() || !timers.empty() || !data.empty(); }
-    bool changes() const { return restarts() || !databases.empty() || !files.empty(); }
+    bool changes() const { return restarts() || !databases.empty() || !files.empty() || !cron_files.empty(); }
 };
 
 // `group` need not exist yet.

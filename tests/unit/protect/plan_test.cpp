@@ -100,7 +100,8 @@ TEST_F(ProtectPlan, ASecondRunAddsOnlyWhatIsNew) {
     apply();
     EXPECT_THAT(xml, HasSubstr(R"(<data name="shop-data-2" path="/var/lib/shop" storage="copy"/>)"));
     EXPECT_THAT(xml, HasSubstr(R"(<health type="tcp" address="10.0.0.100" port="8080"/>)"));
-    EXPECT_THAT(xml, HasSubstr(R"(unit="shop.timer" depends="shop-server")"));
+    EXPECT_THAT(xml, HasSubstr(R"(unit="shop.timer" affects-group="no" depends="shop-server")"));
+    EXPECT_THAT(xml, HasSubstr(R"(unit="clusterd-cron@shop.service" affects-group="no" depends="shop-ip")"));
     EXPECT_FALSE(plan().changes());
     EXPECT_THAT(at_risk(), IsEmpty());
     facts.paths["/srv/uploads"] = {.clue = Clue::written};

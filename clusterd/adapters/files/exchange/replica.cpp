@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/files/disk/tree_writer.hpp"
 #include "clusterd/adapters/files/model/pem.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/adapters/files/model/ties.hpp"
 #include "config/file_sets.hpp"
 
@@ -178,7 +179,7 @@ Rejection Replica::answer(ValidateCall const& call) {
     Rejection rejection = hooks_.validate ? hooks_.validate() : Rejection{};
     for (auto const& [path, entry] : changes_between(ledger_.common, ledger_.current))
         if (rejection.why.empty() && !ledger_.is_original(path))
-            rejection = damaged_pem(path, entry_at(ledger_.common, path), entry);
+            rejection = harmful_change(path, entry_at(ledger_.common, path), entry);
     // The second scan also keeps the first part of an `rm -r` from being copied.
     if (hooks_.validate || call.deletes || !rejection.why.empty()) check_unchanged(call.version);
     return rejection;
@@ -189,11 +190,13 @@ std::string Replica::small_content(Entry const& entry) const {
     return is_readable ? archive_.read(entry.content, 0, entry.size) : "";
 }
 
-Rejection Replica::damaged_pem(std::string const& path, Entry const& before, Entry const& after) const {
+Rejection Replica::harmful_change(std::string const& path, Entry const& before, Entry const& after) const {
     std::string const shown = joined(files_.path, path), content = small_content(after);
-    if (!after.is_file() || content.size() != after.size || !damages_pem(shown, small_content(before), content) ||
-        is_by_product(shown))
-        return {};
+    if (!after.is_file() || content.size() != after.size) return {};
+    std::string const earlier = small_content(before);
+    if (machine::loses_cron_guard(shown, earlier, content))
+        return {"a job in " + shown + " has lost its guard, and would run on both nodes (run 'clusterctl protect' again)"};
+    if (!damages_pem(shown, earlier, content) || is_by_product(shown)) return {};
     return {"the certificate or key in " + shown + " is incomplete"};
 }
 
@@ -283,7 +286,7 @@ Rejection Replica::admit(Changes const& writes, std::string const& origin) {
     for (auto const& [path, entry] : writes) {
         contents.insert(entry.content);
         if (!ledger_.current.contains(path)) continue;
-        if (Rejection damage = damaged_pem(path, ledger_.current.at(path), entry); !damage.why.empty()) return damage;
+        if (Rejection damage = harmful_change(path, ledger_.current.at(path), entry); !damage.why.empty()) return damage;
     }
     if (!hooks_.test) return {};
     bool const is_new = arrived_ != contents;

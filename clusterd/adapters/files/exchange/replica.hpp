@@ -66,7 +66,7 @@ private:
     void check_unchanged(std::uint64_t version);
     void check_link() const;
     std::string small_content(Entry const& entry) const;
-    Rejection damaged_pem(std::string const& path, Entry const& before, Entry const& after) const;
+    Rejection harmful_change(std::string const& path, Entry const& before, Entry const& after) const;
     void check_agreement(Agreement const& agreement) const;
     Changes checked_writes(CommitCall const& call);
     void set_common(Manifest common);

@@ -1,4 +1,5 @@
 // Writes a plan into the configuration, with the edits of `add`.
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "config/edit/files_element.hpp"
@@ -44,10 +45,21 @@ std::string add_unit_to(ApplicationEdit& edit, editing::Addition addition, std::
     Spec const spec = spec_or_stop(edit.xml);
     Names taken = names_in_use(spec);
     if (!unit.ends_with(".service")) addition.name = take_name(taken, unit, "");
+    if (is_cron_unit(unit)) addition.name = take_name(taken, addition.group, "-cron");
     editing::Edit const added = value_or_stop(editing::with_addition(edit.xml, spec, addition));
     edit.xml = added.xml;
     edit.units.push_back({added.resource, unit});
     return added.resource;
+}
+
+// The kernel assigns its ports for outgoing requests, and others after the next start.
+std::string fixed_udp_ports(UnitFacts const& unit) {
+    constexpr int first_assigned = 32768, last_assigned = 60999;
+    constexpr std::size_t most = 64;
+    std::set<int> ports;
+    for (int const port : unit.udp_ports)
+        if ((port < first_assigned || port > last_assigned) && ports.size() < most) ports.insert(port);
+    return fmt::format("{}", fmt::join(ports, " "));
 }
 
 void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& address) {
@@ -66,9 +78,14 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
         editing::Addition checked = plain;
         checked.listeners = unit.listeners;
         if (unit.port != 0) checked.listeners = {{"", unit.port}};
+        checked.has_processes = unit.has_processes;
+        if (std::string const ports = fixed_udp_ports(unit); !ports.empty()) checked.attributes.emplace_back("udp-ports", ports);
         services.push_back(add_unit_to(edit, checked, unit.name, needed));
     }
-    for (std::string const& timer : plan.timers) add_unit_to(edit, plain, timer, services.empty() ? base : services);
+    // A node that lacks a job's program must still serve. A restart of a service does not end the cron jobs.
+    plain.attributes.emplace_back("affects-group", "no");
+    for (std::string const& timer : plan.timers)
+        add_unit_to(edit, plain, timer, services.empty() || is_cron_unit(timer) ? base : services);
 }
 
 }  // namespace

@@ -122,7 +122,7 @@ private:
         if (GroupSpec const* const group = find_group(active_.spec, group_)) {
             require_group_here();
             for (ResourceSpec const& each : group->resources)
-                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service"))
+                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service") && !is_cron_unit(unit))
                     names.push_back(unit);
         }
         units_ = running_units(names, wrappers_);
@@ -210,7 +210,7 @@ private:
     void preview_equipment() {
         Texts paths = plan_.data;
         for (FilesSpec const& files : plan_.files) paths.push_back(files.path);
-        if (!plan_.cron_files.empty()) plan_.packages.insert({"cron", "dbus"});
+        if (!plan_.cron_files.empty()) plan_.packages.insert("cron");
         equipment_ = equipment_for(facts_, plan_.packages, paths);
         equipment_.units = new_units();
         if (!plan_.services.empty())
@@ -263,7 +263,7 @@ private:
 
     // An earlier run may have ended before its copy, and the files of a group without services have no other source.
     void lay_foundation() {
-        for (std::string const& path : plan_.cron_files) guard_cron_file(path, facts_.units.front().name);
+        guard_cron_files(plan_.cron_files, group_, std::ranges::any_of(plan_.timers, is_cron_unit));
         procedures::activate(*pair_, foundation_, active_.xml);
         pair_->await(settling_time, [this] { return pair_->obstacle_to([this] { require_group_here(); }); });
         bool const is_first = plan_.services.size() == facts_.units.size();
