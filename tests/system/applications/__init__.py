@@ -1,5 +1,5 @@
 """The applications that tests/system/protect runs. Each is installed as an administrator would, and has a real client."""
-from . import directory, mail, messaging, network, own_unit, web
+from . import dhcp, directory, file_server, jobs, mail, messaging, network, own_unit, proxy, vpn, web
 from .base import shell
 
 __all__ = ["APPLICATIONS", "shell"]
@@ -11,4 +11,10 @@ APPLICATIONS = {
     "bind": network.Bind,
     "mail": mail.Mail,
     "wordpress": web.WordPress,
+    "dhcp": dhcp.Dhcp,
+    "openvpn": vpn.OpenVpn,
+    "samba": file_server.Samba,
+    "squid": proxy.Squid,
+    "freeradius": directory.FreeRadius,
+    "jobs": jobs.SiteWithJobs,
 }

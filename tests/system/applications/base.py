@@ -28,3 +28,6 @@ class Application:
 
     def check_jobs(self, owner, standby):
         """Only some have jobs."""
+
+    def owner(self):
+        return next(node for node in (self.alpha, self.beta) if node.on() and node.has_address(self.address))

@@ -1,5 +1,5 @@
 """Servers of accounts."""
-from .base import Application
+from .base import Application, shell
 
 
 class OpenLdap(Application):
@@ -19,3 +19,21 @@ class OpenLdap(Application):
 
     def read(self):
         return self.client("ldapsearch", "-b", "dc=example,dc=org")
+
+
+class FreeRadius(Application):
+    """Each word is an accounting record. The words are read only if a user can log in."""
+    packages, clients, units = ("freeradius",), ("freeradius-utils",), ("freeradius",)
+
+    def configure(self):
+        shell(self.alpha, "cd /etc/freeradius/3.0; sed -i '1i ann Cleartext-Password := \"secret\"' mods-config/files/authorize\n"
+              "printf 'client office {\\n ipaddr = 10.0.0.0/24\\n secret = shared\\n}\\n' >> clients.conf\n"
+              "systemctl enable freeradius; systemctl restart freeradius")
+
+    def write(self, word):
+        self.workstation.run(["radclient", "-r", "1", self.address, "acct", "shared"],
+                             input=f"User-Name=ann, Acct-Status-Type=Start, Acct-Session-Id={word}\n")
+
+    def read(self):
+        self.workstation.run(["radtest", "ann", "secret", self.address, "0", "shared", "0", self.workstation.address])
+        return shell(self.owner(), "cat /var/log/freeradius/radacct/*/detail-*")
