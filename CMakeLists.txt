@@ -98,7 +98,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(api clusterd/adapters/api diagnosis os Boost::headers)
   room(actions clusterd/adapters/actions operations machine quorum)
   room(applications clusterd/adapters/applications machine)
-  room(resources resources guardclient daemonclient net databases ${SGUTILS})
+  room(resources resources guardclient daemonclient net databases machine ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
   target_link_libraries(resources PUBLIC agents)   # a virtual server checks its real servers

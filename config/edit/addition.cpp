@@ -54,19 +54,29 @@ std::string name_from(std::string_view text, char const* otherwise) {
     return check_name(name) ? otherwise : name;
 }
 
+std::vector<std::string> lines_of_check(ProfileCheck check, IpAddress const& address) {
+    for (auto& [name, value] : check.attributes) {
+        std::string const text = address.v6 && name == "url" ? "[" + format_address(address) + "]" : format_address(address);
+        for (std::size_t place = 0; (place = value.find(address_placeholder, place)) != std::string::npos;)
+            value.replace(place, address_placeholder.size(), text);
+    }
+    std::vector<std::string> lines{start_tag("health", check.attributes, true)};
+    if (!check.note.empty()) lines.insert(lines.begin(), "<!-- " + check.note + " -->");
+    return lines;
+}
+
 std::vector<std::string> health_lines(ServiceElement const& service) {
-    constexpr std::string_view web_servers[] = {"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
     if (!service.health_url.empty()) return {start_tag("health", {{"type", "http"}, {"url", service.health_url}}, true)};
+    std::optional<ProfileCheck> const& check = service.profile.check;
+    if (check && check->port == service.port) return lines_of_check(*check, service.address);
+    std::vector<std::string> lines;
+    if (check && check->port == 0) lines = lines_of_check(*check, service.address);
     // systemd keeps the unit of an init script active after its daemon has died.
-    if (service.port == 0 && service.has_processes) return {start_tag("health", {{"type", "process"}}, true)};
-    if (service.port == 0) return {};
-    std::string const address = format_address(service.address);
-    if (service.port != 80 || std::ranges::count(web_servers, service.unit) == 0)
-        return {start_tag("health", {{"type", "tcp"}, {"address", address}, {"port", std::to_string(service.port)}}, true)};
-    std::string const url = service.address.v6 ? "http://[" + address + "]/" : "http://" + address + "/";
-    // A proxy responds with 502 while its back end is down, and a failover would not help then.
-    return {"<!-- Any response counts as healthy. To be stricter, change the URL and the status. -->",
-            start_tag("health", {{"type", "http"}, {"url", url}, {"status", "200-599"}}, true)};
+    if (service.port == 0 && service.has_processes) lines.push_back(start_tag("health", {{"type", "process"}}, true));
+    if (service.port != 0)
+        lines.push_back(start_tag(
+            "health", {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}}, true));
+    return lines;
 }
 
 class Adder {
@@ -331,16 +341,24 @@ private:
         return ports.empty() ? 0 : *ports.begin();
     }
 
+    int default_port_at(IpAddress const& address) const {
+        int const known = port_to_check(wanted_.profile, wanted_.listeners);
+        return known != 0 ? known : lowest_port_at(address);
+    }
+
     void write_service(std::string const& name, std::string const& depends) {
         auto const address = address_to_check(split_blanks(depends));
-        ServiceElement const service{name,
-                                     unit_name(wanted_.subject),
-                                     wanted_.attributes,
-                                     depends,
-                                     wanted_.health_url,
-                                     address.value_or(*parse_address("127.0.0.1")),
-                                     wanted_.port.value_or(address ? lowest_port_at(*address) : 0),
-                                     wanted_.has_processes};
+        ServiceElement service{name,
+                               unit_name(wanted_.subject),
+                               wanted_.attributes,
+                               depends,
+                               wanted_.health_url,
+                               address.value_or(*parse_address("127.0.0.1")),
+                               wanted_.port.value_or(address ? default_port_at(*address) : 0),
+                               wanted_.has_processes,
+                               wanted_.profile};
+        std::optional<ProfileCheck>& check = service.profile.check;
+        if (check && service.port == 0 && (wanted_.port || (!address && uses_address(*check)))) check.reset();
         std::ranges::copy(service_lines(service), std::back_inserter(lines_));
     }
 
@@ -437,10 +455,11 @@ private:
 
 std::vector<std::string> service_lines(ServiceElement const& service) {
     Attributes attributes{{"name", service.name}, {"unit", service.unit}};
-    // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
-    if (service.unit == "nginx.service" &&
-        std::ranges::count(service.attributes, "stop-signal", &Attributes::value_type::first) == 0)
-        attributes.emplace_back("stop-signal", "TERM");
+    Profile const& profile = service.profile;
+    for (auto const& [name, value] : Attributes{
+             {"stop-signal", profile.stop_signal}, {"online-timeout", profile.start_timeout}, {"offline-timeout", profile.stop_timeout}})
+        if (!value.empty() && std::ranges::count(service.attributes, name, &Attributes::value_type::first) == 0)
+            attributes.emplace_back(name, value);
     std::ranges::copy(service.attributes, std::back_inserter(attributes));
     if (!service.depends.empty()) attributes.emplace_back("depends", service.depends);
     std::vector<std::string> const checks = health_lines(service);

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "config/edit/xml_text.hpp"
+#include "config/profiles/profile.hpp"
 #include "config/text/values.hpp"
 
 #include <cstdint>
@@ -39,6 +40,7 @@ struct Addition {
     std::optional<int> port = {};         // A service's health check uses it. 0 means no check.
     std::vector<std::pair<std::string, int>> listeners = {};  // The service's addresses (empty for all) and ports, for a default.
     bool has_processes = false;                               // A service without a port then gets a check of its processes.
+    Profile profile = {};                                     // The service's.
 };
 
 struct ServiceElement {
@@ -50,6 +52,7 @@ struct ServiceElement {
     IpAddress address = {};  // Without a URL, the health check connects to this address, unless the port is 0.
     int port = 0;
     bool has_processes = false;
+    Profile profile = {};  // Its check replaces the plain check of the same port.
 };
 
 // The <service> element of `setup` and of `add`. A tab at the start of a line is one level of indentation.

@@ -8,7 +8,7 @@ namespace {
 
 void merge_profile(Profile& all, Profile const& later) {
     for (auto const list : {&Profile::units, &Profile::data, &Profile::files, &Profile::local, &Profile::unprotected,
-                            &Profile::clients, &Profile::advice, &Profile::programs, &Profile::configuration, &Profile::logs})
+                            &Profile::clients, &Profile::advice, &Profile::programs, &Profile::configuration, &Profile::logs, &Profile::sources})
         for (std::string const& entry : later.*list)
             if (std::ranges::count(all.*list, entry) == 0) (all.*list).push_back(entry);
     for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})
@@ -52,8 +52,16 @@ Profile profile_of_program(Profiles const& profiles, std::string const& program)
     return all;
 }
 
-int port_to_check(Profile const& profile, std::vector<int> const& listening) {
-    return listening.empty() || std::ranges::count(listening, profile.port) != 0 ? profile.port : 0;
+bool uses_address(ProfileCheck const& check) {
+    return std::ranges::any_of(check.attributes,
+                               [](auto const& each) { return each.second.find(address_placeholder) != std::string::npos; });
+}
+
+int port_to_check(Profile const& profile, std::vector<std::pair<std::string, int>> const& listeners) {
+    auto const serves_clients = [&profile](auto const& listener) {
+        return listener.second == profile.port && !listener.first.starts_with("127.") && listener.first != "::1";
+    };
+    return listeners.empty() || std::ranges::any_of(listeners, serves_clients) ? profile.port : 0;
 }
 
 }  // namespace clusterd

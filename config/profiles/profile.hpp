@@ -18,7 +18,7 @@ inline constexpr std::string_view address_placeholder = "{address}";
 
 struct ProfileCheck {
     std::vector<std::pair<std::string, std::string>> attributes = {};  // Those of a <health> element.
-    int port = 0;                                                      // The TCP port that it connects to, if any.
+    int port = 0;                                                      // Its TCP port at the group's address, if any.
     bool selects_port = true;  // Otherwise it only replaces the plain check of that port.
     std::string note = {};     // A comment for the configuration.
 };
@@ -53,6 +53,7 @@ struct Profile {
     int port = 0;               // That of a check that selects its port.
     bool is_stateless = false;  // Only what it is seen to write is state, and not everything that its account owns.
 
+    std::vector<std::string> sources = {};  // The operator's files that it was read from.
     std::vector<std::string> programs = {};
     std::vector<std::string> configuration = {};  // A machine may have only some of these paths.
     std::vector<std::string> logs = {};
@@ -76,7 +77,10 @@ bool matches_any(std::vector<std::string> const& patterns, std::string const& na
 Profile profile_of_unit(Profiles const& profiles, std::string const& unit);
 Profile profile_of_program(Profiles const& profiles, std::string const& program);
 
-// The port of the profile's check, or 0 if it has none, or if the service listens only on other ports.
-int port_to_check(Profile const& profile, std::vector<int> const& listening);
+// Whether the health check names the address of the group.
+bool uses_address(ProfileCheck const& check);
+
+// The port of the profile's check, or 0 if it has none, or if the service listens only on other ports or on loopback addresses.
+int port_to_check(Profile const& profile, std::vector<std::pair<std::string, int>> const& listeners);
 
 }  // namespace clusterd

@@ -179,7 +179,7 @@ private:
         auto const given = attributes_of(health, std::move(rows));
         Validation validation("the profile", problems_);
         if (type->validate != nullptr) type->validate({given, ResourceSpec{}, given.what(), validation});
-        check.port = port_of_check(type->name, given);
+        check.port = uses_address(check) ? port_of_check(type->name, given) : 0;
         check.selects_port = given.text("selects-port") != "no";
         check.note = given.text("note");
         if (check.note.find("--") != std::string::npos) refuse(health, "the note becomes an XML comment, so it cannot contain --");

@@ -1,6 +1,7 @@
 // See unit_problems.hpp.
 #include "resources/commands/unit_problems.hpp"
 
+#include "clusterd/platform/machine/profiles.hpp"
 #include "resources/commands/triggered_unit.hpp"
 
 #include <fmt/format.h>
@@ -39,19 +40,27 @@ std::vector<Finding> problems_of_trigger(SystemdManager& systemd, std::string co
          .next = "run on both nodes: " + triggered->enabled}};
 }
 
+// A generator may always attach a template's instances to one unit, so that they start at boot only if that unit does.
+std::string wrapper_of_instance(UnitState const& state) {
+    std::size_t const mark = state.id.find('@');
+    if (state.file != "enabled-runtime" || mark == std::string::npos) return {};
+    std::string const wrapper = state.id.substr(0, mark) + ".service";
+    return machine::unit_profile(wrapper).starts_instances ? wrapper : "";
+}
+
 }  // namespace
 
 bool unit_is_enabled(UnitState const& state) {
-    // Debian's generator always attaches Postfix's instances to postfix.service, so they start at boot only if that unit does.
-    if (std::error_code error; state.file == "enabled-runtime" && state.id.starts_with("postfix@"))
-        return std::filesystem::exists("/etc/systemd/system/multi-user.target.wants/postfix.service", error);
+    std::error_code error;
+    if (std::string const wrapper = wrapper_of_instance(state); !wrapper.empty())
+        return std::filesystem::exists("/etc/systemd/system/multi-user.target.wants/" + wrapper, error);
     return state.file == "enabled" || state.file == "enabled-runtime";
 }
 
 std::string how_to_disable_unit(UnitState const& state) {
     if (state.file != "enabled-runtime") return "systemctl disable " + state.id;
     // Debian's generator enables these again at each reload of systemd.
-    if (state.id.starts_with("postfix@")) return "systemctl disable postfix.service";
+    if (std::string const wrapper = wrapper_of_instance(state); !wrapper.empty()) return "systemctl disable " + wrapper;
     if (state.id.starts_with("postgresql@"))
         return "echo manual >/etc/postgresql/VERSION/CLUSTER/start.conf; systemctl daemon-reload";
     return "systemctl disable --runtime " + state.id;

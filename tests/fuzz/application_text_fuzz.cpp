@@ -1,6 +1,7 @@
 // Any bytes as a profile, a cron file and a server's configuration. A guard keeps the jobs, and is added only once.
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
+#include "config/edit/edits.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <cstdlib>
@@ -10,7 +11,11 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     using namespace clusterd::applications;
     using namespace clusterd::machine;
     std::string const text(reinterpret_cast<char const*>(data), size);
-    if (auto const profile = parse_profile(text); profile && (profile->port < 0 || profile->port > 65535)) std::abort();
+    if (auto const profile = parse_profile(text)) {
+        if (text.size() > longest_profile || profile->port < 0 || profile->port > 65535) std::abort();
+        auto const lines = editing::service_lines({.name = "a", .unit = "a.service", .port = profile->port, .profile = *profile});
+        if (profile->port != 0 && lines.size() < 3) std::abort();
+    }
     for (CronFormat const format : {CronFormat::system_table, CronFormat::user_table, CronFormat::script}) {
         auto const guarded = with_cron_guard(text, format, "shop");
         if (!guarded) continue;

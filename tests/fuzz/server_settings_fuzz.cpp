@@ -29,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     namespace machine = clusterd::machine;
     machine::references_in(machine::effective_lines("/postgresql.auto.conf", text));
     machine::included_paths(text);
-    machine::document_roots(text);
+    machine::document_roots(text, {"root", "DocumentRoot"});
     machine::firewall_rules(text);
     machine::configured_routes(text, "default");
     if (machine::without_words(std::string(text), {"alpha", "10.0.0.1"}).size() > size) std::abort();

@@ -1,5 +1,6 @@
 #include "clusterd/platform/machine/configuration_walk.hpp"
 
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -55,7 +56,9 @@ bool is_backup(fs::path const& path) {
 
 class Walker {
 public:
-    Walker(Footprint const& footprint, std::vector<std::string> const& mounts) : footprint_(footprint), mounts_(mounts) {}
+    Walker(Footprint const& footprint, std::vector<std::string> const& mounts) : footprint_(footprint), mounts_(mounts) {
+        for (ProfileSite const& site : known_sites()) root_directives_.push_back(site.directive);
+    }
 
     ConfigurationWalk run() {
         for (std::string const& path : footprint_.configuration) visit(path, Origin::usual, true);
@@ -112,7 +115,7 @@ private:
     void read(std::string const& path) {
         std::string const text = text_of_file(path);
         if (text.find('\0') != std::string::npos) return;
-        for (std::string const& root : document_roots(text))
+        for (std::string const& root : document_roots(text, root_directives_))
             if (!is_left_out(plain_path(root))) found_.document_roots.insert(plain_path(root));
         auto const lines = effective_lines(path, text);
         for (Reference& reference : references_in(lines)) references_.push_back(std::move(reference));
@@ -123,6 +126,7 @@ private:
 
     Footprint const& footprint_;
     std::vector<std::string> const& mounts_;
+    std::vector<std::string> root_directives_;
     std::deque<Reference> references_;
     ConfigurationWalk found_;
 };

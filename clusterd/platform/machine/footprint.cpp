@@ -2,14 +2,13 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
-#include "config/known_servers.hpp"
 #include "config/text/words.hpp"
 
-#include <unistd.h>
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -51,20 +50,24 @@ bool runs_shell_code(std::string const& program) {
 }
 
 // The test has to read the same files as `command`.
-void add_known_server(Footprint& found, KnownServer const& server, Words const& command) {
-    found.is_known = true;
-    for (std::string_view const path : server.paths) found.configuration.emplace(path);
-    for (std::string_view const name : server.local) found.local.insert(std::filesystem::path(server.paths.front()) / name);
-    Words test = words_between(server.test, " ");
+void add_profile(Footprint& found, Profile const& profile, Words const& command) {
+    found.is_known = found.is_known || !profile.configuration.empty();
+    found.profiles.insert(profile.sources.begin(), profile.sources.end());
+    for (std::string& path : expand_paths(profile.configuration)) found.configuration.insert(std::move(path));
+    for (std::string& path : expand_paths(profile.local)) found.local.insert(std::move(path));
+    ProfileTest const known = installed_test(profile);
+    auto parsed = split_words(known.command);
+    if (!parsed || parsed->empty()) return;
+    Words& test = *parsed;
     Words files;
     for (std::size_t index = 1; index + 1 < command.size(); ++index)
-        if (command[index] == server.file_option && !runs_shell_code(command[index - 1]))
+        if (command[index] == known.file_option && !runs_shell_code(command[index - 1]))
             files.insert(files.end(), {command[index], command[index + 1]});
-    if (test.empty() || ::access(test[0].c_str(), X_OK) != 0) return;
     add_program(found, test[0]);
-    if (!files.empty()) test.erase(std::ranges::find(test, server.file_option), test.end());
+    if (!files.empty()) test.erase(std::ranges::find(test, known.file_option), test.end());
     test.insert(test.end(), files.begin(), files.end());
     found.validate = join_words(test);
+    found.validation_needs_root = known.needs_root;
 }
 
 // systemd prints a command as "{ path=/bin/a ; argv[]=/bin/a b ; ... }".
@@ -106,7 +109,7 @@ void add_unit(Footprint& found, std::string const& unit) {
     Words const command = with_variables(command_in(properties["ExecStart"]), assignments);
     if (!command.empty()) add_program(found, command[0]);
     add_arguments(found, command);
-    if (KnownServer const* const server = known_server(unit)) add_known_server(found, *server, command);
+    add_profile(found, unit_profile(unit), command);
 }
 
 // A program such as pgbackrest has a configuration of its own, which the next primary needs too.
@@ -151,7 +154,7 @@ void add_postgres(Footprint& found, Attributes const& attributes) {
 void add_share(Footprint& found, Attributes const& attributes) {
     if (attributes.text("protocol") == "smb") {
         add_program(found, "smbd");
-        add_known_server(found, *known_server("smbd"), {});
+        add_profile(found, program_profile("smbd"), {});
         if (!lies_within(samba_configuration(), "/etc/samba")) found.configuration = {samba_configuration()};
         return;
     }
@@ -166,8 +169,7 @@ void add_commands(Footprint& found, Attributes const& attributes) {
         if (!words || words->empty()) continue;
         add_program(found, words->front());
         add_arguments(found, *words);
-        KnownServer const* const server = known_server(std::filesystem::path(words->front()).filename().string());
-        if (server != nullptr && found.named.empty()) add_known_server(found, *server, *words);
+        if (found.named.empty()) add_profile(found, program_profile(words->front()), *words);
     }
 }
 
@@ -177,7 +179,7 @@ void add_default_configuration(Footprint& found, std::string const& type, Attrib
         found.local = {"/etc/mysql/debian.cnf"};
         found.extensions = "mariadb-plugin-";
     }
-    if (type == "print-queue") add_known_server(found, *known_server("cups"), {});
+    if (type == "print-queue") add_profile(found, program_profile("cupsd"), {});
     if (type != "redis") return;
     for (RedisConfiguration const& each : installed_redis_configurations())
         if (found.named.empty() && each.value("dir") == attributes.text("data")) found.named.insert(each.path);

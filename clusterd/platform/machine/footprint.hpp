@@ -18,7 +18,9 @@ struct Footprint {
     std::set<std::string> configuration;  // The server's usual files and directories.
     std::set<std::string> named;          // The files and directories that the unit or the resource names.
     std::set<std::string> local;          // Files of the configuration that belong to one machine.
+    std::set<std::string> profiles;       // The operator's files that describe the server.
     std::string validate;
+    bool validation_needs_root = true;
     std::string extensions;  // The names of the packages that extend the server start with this text.
     bool reloads = false;
     bool is_known = false;    // The configuration need not be derived from the package.

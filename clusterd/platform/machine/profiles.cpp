@@ -46,6 +46,7 @@ Result<Profile> read_profile(std::string const& path, uid_t trusted) {
     if (!text) return Error{text.error() + ". Correct or remove this profile"};
     auto profile = parse_profile(*text);
     if (!profile) return Error{fmt::format("{}, {}. Correct or remove this profile", path, profile.error())};
+    profile->sources = {path};
     return profile;
 }
 

@@ -1,5 +1,6 @@
 #include "clusterd/platform/machine/site_content.hpp"
 
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -17,12 +18,12 @@ namespace {
 // The worker polls each of these paths. If it did not, the nodes would notice the same deployment at different times.
 constexpr std::size_t most_site_paths = 300;
 
-bool is_site_content(std::filesystem::path const& path) {
-    static std::set<std::string> const transient{
-        "cache", "tmp", "temp", "log", "logs", "sessions", "__pycache__", "lost+found", "index.nginx-debian.html"};
+bool is_site_content(std::filesystem::path const& path, std::vector<ProfileSite> const& known) {
+    static std::set<std::string> const transient{"cache", "tmp", "temp", "log", "logs", "sessions", "__pycache__", "lost+found"};
     std::string const name = path.filename();
     if (name.starts_with('.')) return name == ".htaccess";
-    return !name.ends_with('~') && !name.ends_with(".log") && !transient.contains(name);
+    return !name.ends_with('~') && !name.ends_with(".log") && !transient.contains(name) &&
+           std::ranges::count(known, name, &ProfileSite::placeholder) == 0;
 }
 
 // A large file is represented by its size.
@@ -37,13 +38,14 @@ std::string text_of_site_file(std::filesystem::path const& path) {
 
 SiteContent list_site(std::string const& root, std::vector<std::string> const& own_words,
                       std::function<bool(std::string const&)> const& admits) {
+    std::vector<ProfileSite> const known = known_sites();
     SiteContent site;
     std::size_t count = 0;
     for (std::deque<std::filesystem::path> directories{root}; !directories.empty(); directories.pop_front()) {
         auto entries = unit_files::entries_of_directory(directories.front());
         std::ranges::sort(entries);
         for (std::filesystem::path const& path : entries) {
-            if (!is_site_content(path) || !admits(path)) continue;
+            if (!is_site_content(path, known) || !admits(path)) continue;
             if (++count > most_site_paths) return site;
             std::error_code error;
             if (std::filesystem::is_directory(std::filesystem::symlink_status(path, error))) {

@@ -1,6 +1,7 @@
 #include "clusterd/platform/machine/survey.hpp"
 
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/site_content.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -66,7 +67,7 @@ public:
 
     Survey run() {
         for (char const* const path :
-             {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group", "/etc/systemd/system"})
+             {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group", "/etc/systemd/system", profile_directory})
             watch_path(survey_, path);
         survey_network(spec_, survey_);
         std::vector<Subject> subjects = find_subjects();
@@ -174,6 +175,10 @@ private:
             Need need = is_dormant(path) || is_snakeoil(path) ? Need::nothing : Need::equal;
             if (comes_from_a_package(path)) need = Need::all_words;
             if (!file.is_directory) add_file({.name = path, .need = need, .paired = file.is_root && file.origin != Origin::usual});
+        }
+        for (std::string const& path : subject_->footprint.profiles) {
+            watch_path(survey_, path);
+            add_file({.name = path, .need = Need::nothing});
         }
         for (std::string const& root : walk.document_roots) add_site(root);
         walk.users.insert(subject_->footprint.users.begin(), subject_->footprint.users.end());

@@ -30,8 +30,13 @@ bool is_set_by_clusterd(std::string_view path, std::string_view line) {
     return is_one_of(key, {"replicaof", "slaveof", "masteruser", "masterauth", "min-replicas-to-write", "min-replicas-max-lag"});
 }
 
-bool names_an_essential_file(std::string directive) {
-    for (char& letter : directive) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+std::string in_lower_case(std::string word) {
+    for (char& letter : word) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    return word;
+}
+
+bool names_an_essential_file(std::string const& word) {
+    std::string const directive = in_lower_case(word);
     if (directive.find('/') != std::string::npos || mentions(directive, {"-base", "cache", "log"})) return false;
     return mentions(directive, {"crt", "cert", "key", "ssl", "tls", "include", "ca-file", "cafile", "crl", "user_file", "userfile",
                                 "conf-file", "conf-dir", "hba_file", "ident_file", "aclfile"});
@@ -43,16 +48,15 @@ std::string word_after(std::vector<std::string> const& words, std::string_view k
 }
 
 // The last word of each short statement that begins with one of the directives. Values with variables are left out.
-std::vector<std::string> values_of_directives(std::string_view text, Names directives) {
+std::vector<std::string> values_of_directives(std::string_view text, std::vector<std::string> const& directives) {
     std::vector<std::string> values;
     while (!text.empty()) {
         std::string_view const line = trim(pop_line(text));
         if (line.starts_with(';')) continue;
         for (std::string const& statement : words_between(line.substr(0, line.find('#')), ";{}")) {
             std::string_view rest = trim(statement);
-            std::string directive(rest.substr(0, rest.find_first_of(" \t=:")));
-            for (char& letter : directive) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-            if (!is_one_of(directive, directives) || mentions(rest, {"$", "%"})) continue;
+            std::string const directive = in_lower_case(std::string(rest.substr(0, rest.find_first_of(" \t=:"))));
+            if (std::ranges::count(directives, directive) == 0 || mentions(rest, {"$", "%"})) continue;
             rest = trim(rest.substr(directive.size()), " \t=:");
             auto const words = words_between(rest, mentions(rest, {"\"", "'"}) ? "\"'" : " \t");
             if (words.size() == (directive == "loadmodule" ? 2U : 1U)) values.push_back(words.back());
@@ -120,8 +124,9 @@ std::vector<std::string> included_paths(std::string_view text) {
     return paths;
 }
 
-std::vector<std::string> document_roots(std::string_view text) {
-    auto roots = values_of_directives(text, {"root", "documentroot", "server.document-root"});
+std::vector<std::string> document_roots(std::string_view text, std::vector<std::string> directives) {
+    std::ranges::transform(directives, directives.begin(), in_lower_case);
+    auto roots = values_of_directives(text, directives);
     std::erase_if(roots, [](std::string const& root) { return !root.starts_with('/'); });
     return roots;
 }

@@ -30,8 +30,8 @@ std::vector<Reference> references_in(std::vector<std::string> const& lines);
 // The files that a server's configuration includes or loads as code. A path may be relative, and may contain wildcards.
 std::vector<std::string> included_paths(std::string_view text);
 
-// The directories that nginx, Apache or lighttpd serves.
-std::vector<std::string> document_roots(std::string_view text);
+// The absolute paths after these directives, whose case does not matter.
+std::vector<std::string> document_roots(std::string_view text, std::vector<std::string> directives);
 
 // The rules and policies in the output of `nft -s -t list ruleset` or `iptables-save`, each after the name of its chain. The rules
 // of clusterd, fail2ban and container engines are left out, because they follow the groups and their clients.

@@ -2,6 +2,7 @@
 #include "config/edit/edits.hpp"
 
 #include "config/parse.hpp"
+#include "config/profiles/shipped.hpp"
 
 #include <gmock/gmock.h>
 
@@ -37,7 +38,8 @@ std::string outcome_of(Result<Edit> const& edit) {
     return edit->xml;
 }
 
-std::string added(std::string const& xml, Addition const& addition) {
+std::string added(std::string const& xml, Addition addition) {
+    if (addition.subject == "nginx") addition.profile = shipped_profiles().at("nginx.xml");
     return outcome_of(with_addition(xml, parse_config(xml, "").spec.value(), addition));
 }
 
@@ -60,6 +62,30 @@ TEST(Add, AServiceWithANewAddressGetsItsOwnGroup) {
     </service>
   </group>
 )"));
+}
+
+TEST(Add, AProfileSuppliesTheCheckAndTheStopUnlessTheUserDoes) {
+    std::string const xml = cluster(web_group());
+    Addition shop{.subject = "shop", .listeners = {{"", 22}, {"", 8080}}};
+    shop.profile = *parse_profile(R"(<application units="shop.service"><stop signal="INT" timeout="2min"/>
+        <health type="http" url="http://{address}:8080/up" body="ok"/></application>)");
+    EXPECT_THAT(added(xml, shop), HasSubstr(R"(stop-signal="INT" offline-timeout="2min" depends="web-ip data">
+      <health type="http" url="http://10.0.0.100:8080/up" body="ok"/>
+    </service>)"));
+    shop.address = "fd00::1/64";
+    EXPECT_THAT(added(xml, shop), HasSubstr("http://[fd00::1]:8080/up"));
+    shop.port = 22;
+    shop.attributes = {{"stop-signal", "QUIT"}};
+    EXPECT_THAT(added(xml, shop), testing::AllOf(HasSubstr(R"(port="22")"), Not(HasSubstr("/up")), Not(HasSubstr("INT"))));
+}
+
+TEST(Add, AProfilesCheckWithoutAPortComesInAddition) {
+    std::string const xml = cluster(web_group());
+    Addition names{.subject = "names", .listeners = {{"", 853}}};
+    names.profile = *parse_profile(R"(<application units="names.service"><health type="dns" name="a.test"/></application>)");
+    EXPECT_THAT(added(xml, names), testing::AllOf(HasSubstr(R"(type="dns" address="10.0.0.100")"), HasSubstr(R"(port="853")")));
+    names.port = 0;
+    EXPECT_THAT(added(xml, names), Not(HasSubstr("<health")));
 }
 
 TEST(Add, AmongSeveralGroupsTheAddressOrTheUserChooses) {

@@ -63,6 +63,16 @@ TEST_F(ProtectPlan, StateIsDataEvenWhileItIsEmpty) {
     EXPECT_THAT(at_risk(), IsEmpty());
 }
 
+TEST_F(ProtectPlan, AProfileSetsUpItsServerAndAWarmStartEndsWithTheFirstData) {
+    facts = {.units = {{.name = "nginx.service", .listeners = {{"", 80}}}}, .paths = {{"/etc/nginx", {.clue = Clue::configured}}}};
+    apply();
+    for (char const* const part : {R"(stop-signal="TERM")", R"(warm="yes")", R"(url="http://10.0.0.100/")", R"( reload="nginx)"})
+        EXPECT_THAT(xml, HasSubstr(part));
+    facts.paths["/srv/uploads"] = {.clue = Clue::written};
+    apply();
+    EXPECT_THAT(xml, testing::AllOf(HasSubstr("<data "), testing::Not(HasSubstr("warm"))));
+}
+
 TEST_F(ProtectPlan, StateThatCannotFollowIsNamed) {
     facts.paths["/srv/common"] = {.clue = Clue::written, .other_user = "other.service"};
     facts.paths["/srv/disk"] = {.clue = Clue::written, .obstacle = "it is a mount point"};

@@ -58,9 +58,9 @@ TEST(ApplicationProfile, AMistakeIsNamedWithItsLine) {
 TEST(ApplicationProfile, ACheckSelectsItsPortUnlessTheServiceListensElsewhere) {
     Profile const web = *parse_profile(profile_text("<health type='http' url='http://{address}:8080/up'/>"));
     EXPECT_EQ(port_to_check(web, {}), 8080);
-    EXPECT_EQ(port_to_check(web, {22, 8080}), 8080);
-    EXPECT_EQ(port_to_check(web, {9090}), 0);
-    EXPECT_EQ(port_to_check(shipped_profiles().at("nginx.xml"), {80}), 0);
+    EXPECT_EQ(port_to_check(web, {{"", 22}, {"10.0.0.11", 8080}}), 8080);
+    EXPECT_EQ(port_to_check(web, {{"", 9090}, {"127.0.0.1", 8080}}), 0);
+    EXPECT_EQ(port_to_check(shipped_profiles().at("nginx.xml"), {{"", 80}}), 0);
 }
 
 TEST(ApplicationProfile, AllThatMatchAreCombinedAndTheLaterWins) {

@@ -6,24 +6,29 @@ namespace {
 
 TEST(SetupFinishing, IsProposedForWebServersThatAlreadyRunOnBothMachines) {
     PairFacts facts = sample_machines();
+    Profiles const profiles = sample_profiles();
     Answers answers;
     facts[0].units[0].running = true;
-    EXPECT_EQ(time_to_finish_connections(answers, facts), Duration{0});
+    EXPECT_EQ(time_to_finish_connections(answers, facts, profiles), Duration{0});
     facts[1].units[0].running = true;
     Plan plan = sample_plan(facts);
-    plan.finish_connections = time_to_finish_connections(answers, facts);
+    plan.finish_connections = time_to_finish_connections(answers, facts, profiles);
     EXPECT_EQ(parsed_plan(plan).groups.at(0).finish_connections, std::chrono::seconds(60));
     Answers of_script = answers;
     of_script.yes = true;
-    EXPECT_TRUE(proposes_finishing(of_script, facts));
-    EXPECT_EQ(time_to_finish_connections(of_script, facts), Duration{0});
+    EXPECT_TRUE(proposes_finishing(of_script, facts, profiles));
+    EXPECT_EQ(time_to_finish_connections(of_script, facts, profiles), Duration{0});
     answers.shares_data = "yes";
-    EXPECT_EQ(time_to_finish_connections(answers, facts), Duration{0});
+    EXPECT_EQ(time_to_finish_connections(answers, facts, profiles), Duration{0});
     answers.shares_data = "no";
     facts[0].units[0].real_name = "shop.service";
-    EXPECT_EQ(time_to_finish_connections(answers, facts), Duration{0});
+    EXPECT_EQ(time_to_finish_connections(answers, facts, profiles), Duration{0});
     answers.finish_connections = "5min";
-    EXPECT_EQ(time_to_finish_connections(answers, facts), std::chrono::minutes(5));
+    EXPECT_EQ(time_to_finish_connections(answers, facts, profiles), std::chrono::minutes(5));
+}
+
+TEST(SetupProposal, NamesTheServersThatMayRunWarmWithTheStatelessOnesFirst) {
+    EXPECT_THAT(usual_services(sample_profiles()), testing::ElementsAre("nginx.service", "apache2.service", "httpd.service"));
 }
 
 }  // namespace

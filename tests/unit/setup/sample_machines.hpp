@@ -3,6 +3,7 @@
 
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "config/parse.hpp"
+#include "config/profiles/shipped.hpp"
 
 #include <gmock/gmock.h>
 
@@ -17,8 +18,13 @@ inline PairFacts sample_machines() {
     return {alpha, beta};
 }
 
+inline Profiles sample_profiles() {
+    return {shipped_profiles().at("apache.xml"), shipped_profiles().at("bind.xml"), shipped_profiles().at("nginx.xml")};
+}
+
 inline Plan sample_plan(PairFacts const& facts = sample_machines(), std::string const& address = "10.0.0.100") {
     Plan plan{.cluster = "shop", .group = "web", .nodes = {facts[0].name, facts[1].name}, .units = {"nginx.service"}, .port = 80};
+    plan.profiles = sample_profiles();
     plan.vote = ThirdVote::disk;
     plan.vote_target = "/dev/disk/by-id/quorum";
     EXPECT_TRUE(place_address(address, facts, plan));

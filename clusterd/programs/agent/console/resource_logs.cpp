@@ -1,6 +1,7 @@
 // Finds and reads the logs of each type of resource.
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/edit/edits.hpp"
@@ -14,6 +15,7 @@ namespace clusterd::console_job {
 namespace {
 
 constexpr std::size_t most_log_lines = 200;
+constexpr std::size_t most_log_files = 4;
 constexpr std::size_t most_log_bytes = 64U << 10U;
 
 LogExcerpt excerpt(std::string source, Result<std::string> const& log) {
@@ -69,9 +71,9 @@ private:
 
     void add_service(std::string const& unit) {
         logs_.push_back(log_of_unit(unit));
-        if (unit == "nginx.service") add_file("/var/log/nginx/error.log");
-        if (unit == "apache2.service") add_file("/var/log/apache2/error.log");
-        if (unit == "httpd.service") add_file("/var/log/httpd/error_log");
+        auto paths = machine::expand_paths(machine::unit_profile(unit).logs);
+        paths.resize(std::min(paths.size(), most_log_files));
+        for (std::string const& path : paths) add_file(path);
     }
 
     // The journal does not learn the cgroup of a process that exits at once, so the shared output is shown too.

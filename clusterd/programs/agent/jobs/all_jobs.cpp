@@ -30,6 +30,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"data", run_data_job});
     all.push_back({"unit", run_unit_job});
     all.push_back({"reload", run_reload_job});
+    all.push_back({"close-connections", run_close_connections_job});
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"restart-test", run_restart_test_job});
     all.push_back({"clues", run_clues_job});

@@ -1,6 +1,7 @@
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
 
 #include "clusterd/adapters/files/running/programs.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/wire/json_fields.hpp"
 
@@ -10,6 +11,25 @@ namespace clusterd {
 namespace {
 
 // Returns false if the unit has no way to reload.
+Result<bool> reload_if_possible(std::string const& unit) {
+    os::RunOptions const limits{.timeout = std::chrono::seconds(30)};
+    auto const shown = os::run_child({.argv = {"systemctl", "show", "--property=CanReload", "--", unit}}, limits);
+    if (shown && shown->output.starts_with("CanReload=no")) return false;
+    auto const ran = os::run_child({.argv = {"systemctl", "reload", "--job-mode=fail", "--", unit}}, limits);
+    if (!ran) return ran.failure();
+    if (!ran->success()) return Error{"'systemctl reload " + unit + "' failed; see 'journalctl -u " + unit + "'"};
+    return true;
+}
+
+// Returns whether the worker has to send the signal.
+bool close_connections_of(json_fields::Fields const& order) {
+    std::string const unit = order.text("unit");
+    auto const reload = (unit.empty() ? machine::program_profile(order.text("program")) : machine::unit_profile(unit)).reload;
+    if (!reload || !reload->closes_connections) return false;
+    if (!unit.empty()) (void)reload_if_possible(unit);
+    return unit.empty() && reload->by_hangup;
+}
+
 Result<bool> validate_and_reload(json_fields::Fields const& order) {
     std::map<std::string, std::vector<std::string>> paths_by_command;
     order.each("checks",
@@ -22,14 +42,7 @@ Result<bool> validate_and_reload(json_fields::Fields const& order) {
             return Error{why + "; run that command to see the cause"};
     }
     std::string const unit = order.text("unit");
-    if (unit.empty()) return true;
-    os::RunOptions const limits{.timeout = std::chrono::seconds(30)};
-    auto const shown = os::run_child({.argv = {"systemctl", "show", "--property=CanReload", "--", unit}}, limits);
-    if (shown && shown->output.starts_with("CanReload=no")) return false;
-    auto const ran = os::run_child({.argv = {"systemctl", "reload", "--job-mode=fail", "--", unit}}, limits);
-    if (!ran) return ran.failure();
-    if (!ran->success()) return Error{"'systemctl reload " + unit + "' failed; see 'journalctl -u " + unit + "'"};
-    return true;
+    return unit.empty() ? Result<bool>(true) : reload_if_possible(unit);
 }
 
 }  // namespace
@@ -38,6 +51,11 @@ void run_reload_job(JobChannel& channel) {
     auto const done = json_fields::read<bool>(channel.receive(), "the order to reload", validate_and_reload);
     channel.send(
         json_fields::write(done ? boost::json::object{{"reloaded", *done}} : boost::json::object{{"error", done.error()}}));
+}
+
+void run_close_connections_job(JobChannel& channel) {
+    auto const signals = json_fields::read<bool>(channel.receive(), "the order to close connections", close_connections_of);
+    channel.send(signals && *signals ? "HUP" : "");
 }
 
 }  // namespace clusterd

@@ -2,10 +2,10 @@
 #include "clusterd/programs/agent/starts/site_clues.hpp"
 
 #include "agents/text.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
-#include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <ctime>
+#include <filesystem>
 #include <set>
 
 namespace clusterd {
@@ -23,11 +24,11 @@ namespace {
 
 constexpr std::size_t most_site_clues = 3;
 
-std::set<std::string> roots_of_enabled_sites(std::string const& server) {
+std::set<std::string> roots_of_enabled_sites(ProfileSite const& site) {
     std::set<std::string> roots;
-    for (char const* const folder : {"/sites-enabled", "/conf.d"})
-        for (auto const& file : unit_files::entries_of_directory("/etc/" + server + folder))
-            for (std::string const& root : machine::document_roots(read_inspected_file(file).value_or(""))) roots.insert(root);
+    for (std::string const& file : machine::expand_paths(site.files))
+        for (std::string const& root : machine::document_roots(read_inspected_file(file).value_or(""), {site.directive}))
+            roots.insert(root);
     return roots;
 }
 
@@ -56,31 +57,31 @@ std::string recent_error_in(std::string const& log) {
 
 }  // namespace
 
-std::string flaw_of_document_root(std::string const& root) {
+std::string flaw_of_document_root(std::string const& root, std::string const& placeholder) {
     std::error_code error;
     if (!std::filesystem::exists(root, error)) return "does not exist";
     if (std::filesystem::is_empty(root, error)) return "is empty";
-    for (char const* const name : {"index.php", "index.html", "index.htm", "index.nginx-debian.html"})
+    for (char const* const name : {"index.php", "index.html", "index.htm", placeholder.c_str()})
         if (auto const size = std::filesystem::file_size(root + "/" + name, error); !error)
             return size == 0 ? std::string("has an empty ") + name : "";
     return "has no index file";
 }
 
-std::vector<std::string> site_clues(std::string const& unit) {
-    std::string const server = unit.substr(0, unit.find('.'));
-    if (server != "nginx" && server != "apache2" && server != "httpd") return {};
+std::vector<std::string> site_clues(Profile const& profile) {
     std::vector<std::string> clues;
-    std::string const log = "/var/log/" + server + (server == "httpd" ? "/error_log" : "/error.log");
-    if (std::string const error = recent_error_in(log); !error.empty()) clues.push_back("the server last logged: " + error);
-    for (std::string const& root : roots_of_enabled_sites(server))
-        if (std::string const flaw = flaw_of_document_root(root); !flaw.empty() && clues.size() < most_site_clues)
+    for (std::string const& log : machine::expand_paths(profile.logs))
+        if (std::string const error = clues.empty() ? recent_error_in(log) : ""; !error.empty())
+            clues.push_back("the server last logged: " + error);
+    if (!profile.site) return clues;
+    for (std::string const& root : roots_of_enabled_sites(*profile.site))
+        if (std::string const flaw = flaw_of_document_root(root, profile.site->placeholder); !flaw.empty() && clues.size() < most_site_clues)
             clues.push_back(fmt::format("the document root {} {}{}", root, flaw, remark_on_mount_over(root)));
     return clues;
 }
 
 void run_clues_job(JobChannel& channel) {
     std::string text;
-    for (std::string const& clue : site_clues(channel.receive())) text.append(text.empty() ? "" : "; ").append(clue);
+    for (std::string const& clue : site_clues(machine::unit_profile(channel.receive()))) text.append(text.empty() ? "" : "; ").append(clue);
     channel.send(one_line(text, 1000));
 }
 

@@ -4,7 +4,7 @@
 #include "agents/agent.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/agent/starts/site_clues.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
@@ -20,6 +20,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <stdexcept>
 #include <thread>
@@ -33,19 +34,20 @@ constexpr Duration excused_check_patience = std::chrono::seconds(2);
 
 using LogSizes = std::map<std::string, std::uintmax_t>;
 
-// Apache reports some failures, such as a key that does not match its certificate, only in a log that ends with the sandbox.
-LogSizes sizes_of_error_logs() {
+// A server may report a failure, such as a key that does not match its certificate, only in a log that ends with the sandbox.
+LogSizes sizes_of_error_logs(Profile const& profile) {
     LogSizes sizes;
-    for (char const* directory : {"/var/log/apache2", "/var/log/httpd"})
-        for (auto const& path : unit_files::entries_of_directory(directory))
-            if (std::error_code error; path.filename().string().find("error") != std::string::npos)
-                sizes[path] = std::filesystem::file_size(path, error);
+    for (std::string const& path : machine::expand_paths(profile.logs)) {
+        std::error_code error;
+        auto const size = std::filesystem::file_size(path, error);
+        if (!error && !std::filesystem::is_symlink(path, error)) sizes[path] = size;
+    }
     return sizes;
 }
 
-std::string new_lines_of_error_logs(LogSizes before) {
+std::string new_lines_of_error_logs(Profile const& profile, LogSizes before) {
     std::string lines;
-    for (auto const& [path, size] : sizes_of_error_logs())
+    for (auto const& [path, size] : sizes_of_error_logs(profile))
         if (size > before[path]) lines += file_text(path).erase(0, before[path]);
     return lines;
 }
@@ -126,8 +128,9 @@ private:
     TrialStatus start_failure(std::string const& how) const {
         std::string said = unit_.empty() ? SandboxGuard::output_of(resource_.name) : new_journal_output();
         std::string const warnings = unit_.empty() ? "" : warnings_about_unit(unit_);
+        std::string const logged = new_lines_of_error_logs(candidate_.profile, log_sizes_);
+        if (said.empty() || said.find("error log") != std::string::npos) said += (said.empty() ? "" : "\n") + logged;
         if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
-        if (said.find("error log") != std::string::npos) said += "\n" + new_lines_of_error_logs(log_sizes_);
         std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
         return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_,
                      trial_outcome::inconclusive);
@@ -178,7 +181,7 @@ private:
     }
 
     std::string with_clues(std::string message) const {
-        for (std::string const& clue : site_clues(unit_)) message += "; " + clue;
+        for (std::string const& clue : site_clues(unit_.empty() ? Profile{} : candidate_.profile)) message += "; " + clue;
         return message;
     }
 
@@ -227,7 +230,7 @@ private:
     std::string const unit_;  // Empty for a process.
     std::string const missing_;
     std::uint64_t const undelivered_before_ = undelivered_attempts();
-    LogSizes const log_sizes_ = sizes_of_error_logs();
+    LogSizes const log_sizes_ = sizes_of_error_logs(candidate_.profile);
     DriverPtr driver_;
 };
 

@@ -2,11 +2,11 @@
 #include "clusterd/programs/agent/trial/trial_job.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 #include "config/attributes.hpp"
-#include "config/known_servers.hpp"
 #include "config/parse.hpp"
 #include "resources/common/inspection_tools.hpp"
 
@@ -25,8 +25,7 @@ void watch_what_it_needs(trial::ChangeWatch& watch, GroupSpec const& group) {
         if (unit.empty()) continue;
         for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/share/"})
             watch.add_named_path(parent + unit.substr(0, unit.find_first_of("@.")));
-        if (KnownServer const* const server = known_server(unit))
-            for (std::string_view const path : server->paths) watch.add_paths_named_in(std::string(path));
+        for (std::string const& path : machine::expand_paths(machine::unit_profile(unit).configuration)) watch.add_paths_named_in(path);
     }
     for (FilesSpec const& files : group.files) watch.add_paths_named_in(files.path);
 }
@@ -43,11 +42,10 @@ std::string loader_complaint(std::string const& program) {
 // A missing library can keep the sandbox's own programs from starting, so the servers' programs are examined beforehand.
 std::map<std::string, std::string> loader_complaints(trial::TrialPlan const& plan) {
     std::map<std::string, std::string> by_resource;
-    for (trial::Candidate const& candidate : plan.candidates) {
-        std::string const unit = Attributes(candidate.resource.attributes).text("unit");
-        if (known_server(unit) == nullptr) continue;
-        by_resource[candidate.resource.name] = loader_complaint("/usr/sbin/" + unit.substr(0, unit.find_first_of("@.")));
-    }
+    for (trial::Candidate const& candidate : plan.candidates)
+        for (std::string const& program : candidate.profile.programs)
+            if (candidate.resource.type == "service" && ::access(program.c_str(), X_OK) == 0)
+                by_resource.emplace(candidate.resource.name, loader_complaint(program));
     return by_resource;
 }
 

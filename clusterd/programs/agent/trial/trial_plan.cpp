@@ -2,12 +2,12 @@
 #include "clusterd/programs/agent/trial/trial_plan.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 #include "clusterd/wire/client_survey.hpp"
 #include "config/attributes.hpp"
-#include "config/known_servers.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/words.hpp"
@@ -36,8 +36,7 @@ bool only_root_can_write(std::filesystem::path const& tree) {
     return is_roots(tree);
 }
 
-std::vector<std::string> test_of_unit(std::string const& unit) {
-    if (KnownServer const* const server = known_server(unit)) return command_words(server->test);
+std::vector<std::string> test_of_database(std::string const& unit) {
     std::string const name = std::filesystem::path(unit).stem();
     if (name == "mariadb") return {"sh", "-c", "mariadbd --help --verbose --user=mysql >/dev/null"};
     constexpr std::string_view postgres = "postgresql@";
@@ -49,20 +48,22 @@ std::vector<std::string> test_of_unit(std::string const& unit) {
             "/etc/postgresql/" + version + "/" + name.substr(dash + 1)};
 }
 
-std::vector<std::string> test_of_command(std::string const& command) {
-    std::map<std::string, std::string> const options{
-        {"nginx", "-t"}, {"apache2", "-t"}, {"httpd", "-t"}, {"haproxy", "-c"}, {"dnsmasq", "--test"}};
+std::vector<std::string> test_of_unit(std::string const& unit, Profile const& profile) {
+    return profile.tests.empty() ? test_of_database(unit) : command_words(machine::installed_test(profile).command);
+}
+
+std::vector<std::string> test_of_command(std::string const& command, Profile const& profile) {
+    auto const test = std::ranges::find_if(profile.tests, [](ProfileTest const& each) { return !each.option.empty(); });
     std::vector<std::string> words = command_words(command);
-    auto const option = words.empty() ? options.end() : options.find(std::filesystem::path(words[0]).filename());
-    if (option == options.end()) return {};
-    words.insert(words.begin() + 1, option->second);
+    if (test == profile.tests.end() || words.empty()) return {};
+    words.insert(words.begin() + 1, test->option);
     return words;
 }
 
 Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, std::string const& node) {
     Attributes const given(resource.attributes);
-    Candidate candidate{.resource = resource, .needs = with_dependencies(group, resource.name)};
-    candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit")) : test_of_command(given.text("command"));
+    Candidate candidate{.resource = resource, .needs = with_dependencies(group, resource.name), .profile = machine::resource_profile(resource)};
+    candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit"), candidate.profile) : test_of_command(given.text("command"), candidate.profile);
     candidate.is_known_server = !candidate.test.empty();
     for (FilesSpec const& files : group.files)
         if (files.reload == resource.name && !files.validate.empty() && only_root_can_write(files.path))

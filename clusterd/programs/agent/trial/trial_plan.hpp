@@ -4,6 +4,7 @@
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/programs/agent/trial/sandbox.hpp"
 #include "clusterd/wire/trial.hpp"
+#include "config/profiles/profile.hpp"
 
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@ struct Candidate {
     std::set<std::string> needs = {};    // The resources that it depends on, apart from addresses, routes and names.
     std::vector<std::string> test = {};  // Its configuration test, if it has one.
     bool is_known_server = false;
+    Profile profile = {};
 };
 
 struct TrialPlan {

@@ -1,5 +1,6 @@
 // `clusterctl check F`: the daemon's own reading of a configuration, without a daemon and without root.
 #include "clusterd/core/model/third_vote.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
@@ -192,6 +193,8 @@ CheckedFile checked_text(std::string xml, std::string const& path, MachineChecks
     if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));
     if (result.spec && machine == MachineChecks::skipped) return reported(std::move(file), std::move(result), path);
     if (result.spec) check_units(*result.spec, result.problems);
+    for (std::string const& problem : machine::load_profiles().problems)
+        result.problems.push_back({1, true, "a profile is ignored: " + problem});
     if (result.spec) check_ocf(*result.spec, result.problems);
     if (result.spec) check_fences(*result.spec, result.problems);
     if (result.spec) check_witness(*result.spec, file.xml, result.problems);

@@ -2,6 +2,7 @@
 
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
@@ -165,6 +166,11 @@ int add_resource(Options const& options, EditRequest const& request) {
         auto const port = setup::parse_service_port(request.port);
         if (!port) throw Stop{exit_usage, "--port needs a number from 1 to 65535, or 'none'"};
         addition.port = *port;
+    }
+    if (addition.kind == Addition::Kind::service) {
+        auto const profiles = machine::installed_profiles();
+        if (!profiles) throw Stop{exit_failed, profiles.error()};
+        addition.profile = profile_of_unit(*profiles, editing::unit_name(addition.subject));
     }
     if (request.read_only) addition.attributes.emplace_back("read-only", "yes");
     for (std::string const& setting : request.settings) {

@@ -6,7 +6,6 @@
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
 #include "config/file_sets.hpp"
-#include "config/known_servers.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -59,9 +58,9 @@ Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spe
         lacking_include_.clear();
     }
     // An older peer would refuse the attribute.
-    KnownServer const* const server = nodes_respond_ ? known_server(order.subject) : nullptr;
+    bool const may_try = nodes_respond_ && addition.profile.safe_for_trial.value_or(false);
     auto const decides_trial = [](auto const& attribute) { return attribute.first == "trial" || attribute.first == "runs"; };
-    if (server != nullptr && server->safe_for_trial && std::ranges::none_of(addition.attributes, decides_trial))
+    if (may_try && std::ranges::none_of(addition.attributes, decides_trial))
         addition.attributes.emplace_back("trial", "yes");
     addition.files = copy_.sets;
     if (!copy_.sets.empty()) addition.preferred = source_;

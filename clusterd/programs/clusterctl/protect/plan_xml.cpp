@@ -1,7 +1,9 @@
 // Writes a plan into the configuration, with the edits of `add`.
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
+#include "clusterd/programs/clusterctl/protect/profile_settings.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/parse.hpp"
 
@@ -70,6 +72,7 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
                                     each.attributes.at("address").starts_with(address.substr(0, address.find('/')) + "/");
         if (is_its_address || each.traits.replicated || each.type == "filesystem") base.push_back(each.name);
     }
+    Profiles const profiles = machine::load_profiles().profiles;
     editing::Addition plain;
     plain.group = plan.group;
     for (UnitFacts const& unit : plan.services) {
@@ -77,10 +80,12 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
         for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, base));
         editing::Addition checked = plain;
         checked.listeners = unit.listeners;
-        if (unit.port != 0) checked.listeners = {{"", unit.port}};
         checked.has_processes = unit.has_processes;
         if (std::string const ports = fixed_udp_ports(unit); !ports.empty()) checked.attributes.emplace_back("udp-ports", ports);
+        checked.profile = profile_of_unit(profiles, unit.name);
+        if (starts_warm(plan, *find_group(spec, plan.group), profiles)) checked.attributes.emplace_back("warm", "yes");
         services.push_back(add_unit_to(edit, checked, unit.name, needed));
+        edit.xml = with_reloads(edit.xml, plan, checked.profile, services.back());
     }
     // A node that lacks a job's program must still serve. A restart of a service does not end the cron jobs.
     plain.attributes.emplace_back("affects-group", "no");
@@ -111,7 +116,7 @@ Result<std::string> with_foundation(std::string const& xml, Plan const& plan, ed
 
 Result<ApplicationEdit> with_application(std::string const& xml, Plan const& plan, std::string const& address,
                                          std::string const& storage, Names const& marked) try {
-    ApplicationEdit edit{.xml = xml};
+    ApplicationEdit edit{.xml = plan.data.empty() && plan.timers.empty() ? xml : without_warm_starts(xml, plan.group)};
     add_units_to(edit, plan, address);
     Names taken = names_in_use(spec_or_stop(edit.xml));
     taken.insert(marked.begin(), marked.end());

@@ -5,8 +5,10 @@
 #include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/programs/clusterctl/setup/facts.hpp"
+#include "config/profiles/profile.hpp"
 
 #include <array>
+#include <map>
 
 namespace clusterd::tool::setup {
 
@@ -30,8 +32,10 @@ struct Plan {
     IpPrefix address;
     std::array<std::string, 2> interfaces;
     std::vector<std::string> units;
+    Profiles profiles = {};   // Those of the machine on which setup runs.
     machine::FirstCopy copy;  // The units' configuration files.
     int port = 0;             // The first unit is checked on this port. It is 0 if there is no health check.
+    std::map<std::string, int> further_ports = {};  // Those of the other units, from their profiles.
     bool shares_data = false;
     Duration finish_connections{0};  // Unless it is 0, the units are warm.
     bool could_finish_connections = false;
@@ -71,15 +75,20 @@ Result<Done> place_address(std::string const& address, PairFacts const& facts, P
 // The links of --link, or else one link for each subnet that both machines are in. Links away from the clients' network come first.
 Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const& chosen, PairFacts const& facts, Plan const& plan);
 
-// The lowest port on which clients could reach the first unit at the virtual address, or 0.
+// The port on which its profile checks the unit with this index, or 0.
+int port_of_profile(PairFacts const& facts, Plan const& plan, std::size_t unit);
+// The port of the first unit's profile, or else the lowest port on which clients could reach the first unit at the virtual address, or 0.
 int proposed_port(PairFacts const& facts, Plan const& plan);
 
 // The units that become resources. A service that gets its clients from a socket unit on both machines is represented by that
 // socket, which starts and stops the service.
 std::vector<std::string> resource_units(PairFacts const& facts);
 
-Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts);
-bool proposes_finishing(Answers const& answers, PairFacts const& facts);
+Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts, Profiles const& profiles);
+bool proposes_finishing(Answers const& answers, PairFacts const& facts, Profiles const& profiles);
+
+// The units that setup looks for if the user names none: those that may run warm, with the stateless ones first.
+std::vector<std::string> usual_services(Profiles const& profiles);
 
 std::string proposed_cluster_name(PairFacts const& facts);
 std::string proposed_group_name(Plan const& plan);

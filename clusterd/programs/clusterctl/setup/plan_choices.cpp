@@ -94,7 +94,7 @@ void compare_group(Spec const& spec, Answers const& answers, std::vector<std::st
     GroupSpec const* const group = group_with_address(spec, answers.address);
     if (group == nullptr) return differences.push_back("it has no virtual IP address " + answers.address);
     if (!answers.group.empty() && answers.group != group->name) differences.push_back("the group is called " + group->name);
-    if (!answers.finish_connections.empty() && group->finish_connections != time_to_finish_connections(answers, {}))
+    if (!answers.finish_connections.empty() && group->finish_connections != time_to_finish_connections(answers, {}, {}))
         differences.push_back(
             fmt::format("group {} has finish-connections=\"{}\"", group->name, format_duration(group->finish_connections)));
     if (!answers.shares_data.empty() && group->shares_data != (answers.shares_data == "yes"))

@@ -118,7 +118,16 @@ std::vector<std::string> resource_units(PairFacts const& facts) {
     return units;
 }
 
+int port_of_profile(PairFacts const& facts, Plan const& plan, std::size_t unit) {
+    std::vector<std::pair<std::string, int>> listeners;
+    for (MachineFacts const& machine : facts)
+        if (unit < machine.units.size())
+            for (ListeningPort const& each : machine.units[unit].ports) listeners.emplace_back(each.address, each.port);
+    return unit < plan.units.size() ? port_to_check(profile_of_unit(plan.profiles, plan.units[unit]), listeners) : 0;
+}
+
 int proposed_port(PairFacts const& facts, Plan const& plan) {
+    if (int const known = port_of_profile(facts, plan, 0); known != 0) return known;
     std::set<int> ports;
     for (MachineFacts const& machine : facts) {
         if (machine.units.empty()) continue;

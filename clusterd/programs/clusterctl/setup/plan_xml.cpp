@@ -3,7 +3,6 @@
 
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
-#include "config/known_servers.hpp"
 
 #include <fmt/format.h>
 
@@ -95,13 +94,15 @@ std::string group_xml(Plan const& plan) {
            interface_xml(plan) + "/>\n";
     for (std::size_t index = 0; index < plan.units.size(); ++index) {
         std::string const& unit = plan.units[index];
-        KnownServer const* const server = known_server(unit);
+        Profile const profile = profile_of_unit(plan.profiles, unit);
         editing::ServiceElement service{.name = service_name(plan, index),
                                         .unit = unit,
                                         .depends = stem + "-ip",
                                         .address = plan.address.address,
-                                        .port = index == 0 ? plan.port : 0};
-        if (server != nullptr && server->safe_for_trial) service.attributes.emplace_back("trial", "yes");
+                                        .port = index == 0 ? plan.port : 0,
+                                        .profile = profile};
+        if (plan.further_ports.contains(unit)) service.port = plan.further_ports.at(unit);
+        if (profile.safe_for_trial.value_or(false)) service.attributes.emplace_back("trial", "yes");
         if (finishes) service.attributes.emplace_back("warm", "yes");
         for (std::string const& line : editing::service_lines(service))
             xml += (line.starts_with('\t') ? "      " + line.substr(1) : "    " + line) + "\n";

@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/procedure.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cutover/command.hpp"
@@ -154,6 +155,7 @@ std::optional<std::string> make_plan(Session& session) {
     inspect_this_machine(session);
     if (session.completed == replacement_kind) return session.replacement.stored.cluster;
     if (auto cluster = find_existing_cluster(session)) return cluster;
+    session.plan.profiles = value_or_stop(machine::installed_profiles());
     ask_for_peer(session);
     find_surviving_peer(session);
     if (session.replaces_node) return std::nullopt;

@@ -8,7 +8,7 @@ namespace clusterd::tool::setup {
 namespace {
 
 std::string proposed_service(Session& session) {
-    inspect_nodes(session, {"haproxy.service", "nginx.service", "apache2.service", "httpd.service", "caddy.service"});
+    inspect_nodes(session, usual_services(session.plan.profiles));
     std::string installed;
     for (std::size_t index = 0; index < session.facts[0].units.size() && index < session.facts[1].units.size(); ++index) {
         UnitFacts const& local = session.facts[0].units[index];

@@ -98,7 +98,13 @@ void choose_port(Session& session) {
         choice = session.dialog.ask("TCP port for the health check of " + plan.units.front() + ", or 'none'",
                                     proposal == 0 ? "none" : std::to_string(proposal), check_port);
     plan.port = value_or_stop(parse_service_port(choice));
-    if (plan.port == 0 && session.answers.port.empty() && !session.dialog.asks())
+    for (std::size_t unit = 1; unit < plan.units.size(); ++unit)
+        plan.further_ports[plan.units[unit]] = port_of_profile(session.facts, plan, unit);
+    if (plan.port == 0 && !session.answers.port.empty())
+        for (Profile& profile : plan.profiles)
+            if (matches_any(profile.units, plan.units.front())) profile.check.reset();
+    auto const check = profile_of_unit(plan.profiles, plan.units.front()).check;
+    if (plan.port == 0 && session.answers.port.empty() && !session.dialog.asks() && (!check || check->port != 0))
         plan.warnings.push_back(plan.units.front() +
                                 " gets no health check, because it does not listen on a TCP port that clients "
                                 "could reach at the virtual address. If it will, name the port with --port.");
@@ -199,8 +205,8 @@ void survey(Session& session) {
     inspect_nodes(session, answers.units());
     inspect_accounts(session);
     plan.units = resource_units(session.facts);
-    plan.could_finish_connections = proposes_finishing(answers, session.facts);
-    plan.finish_connections = time_to_finish_connections(answers, session.facts);
+    plan.could_finish_connections = proposes_finishing(answers, session.facts, plan.profiles);
+    plan.finish_connections = time_to_finish_connections(answers, session.facts, plan.profiles);
     value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
 
     session.step = "check the virtual IP address";

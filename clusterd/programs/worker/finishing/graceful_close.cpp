@@ -6,11 +6,9 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
-#include "config/known_servers.hpp"
 #include "config/text/words.hpp"
 
 #include <csignal>
-#include <filesystem>
 
 namespace clusterd::finishing {
 
@@ -21,14 +19,14 @@ std::vector<std::unique_ptr<Job>> ask_servers_to_close(DutyContext const& contex
     if (spec == nullptr) return jobs;
     for (ResourceSpec const& resource : spec->resources) {
         Attributes const given(resource.attributes);
-        KnownServer const* const server = known_server(given.text("unit"));
-        if (server != nullptr && server->reload_closes_connections)
-            jobs.push_back(context.jobs.run("reload", R"({"checks":[],"unit":)" + json_text(given.text("unit")) + "}",
-                                            std::chrono::minutes(1), [](Result<std::string> const&) {}));
-        // The other servers' signals depend on the options with which they were started.
-        auto const words = split_words(resource.type == "process" ? given.text("command") : "");
-        if (words && !words->empty() && std::filesystem::path(words->front()).filename() == "nginx")
-            (void)context.guard.signal(resource.name, "main", SIGHUP);
+        if (resource.type != "service" && resource.type != "process") continue;
+        auto const words = split_words(given.text("command"));
+        std::string const order = R"({"unit":)" + json_text(given.text("unit")) + R"(,"program":)" +
+                                  json_text(words && !words->empty() ? words->front() : "") + "}";
+        auto const done = [&guard = context.guard, name = resource.name](Result<std::string> const& reply) {
+            if (reply && *reply == "HUP") (void)guard.signal(name, "main", SIGHUP);
+        };
+        jobs.push_back(context.jobs.run("close-connections", order, std::chrono::minutes(1), done));
     }
     return jobs;
 }

@@ -1,21 +1,22 @@
-// While a known server on this node fails its clients, adds what the job "clues" finds to status.
+// While a service on this node fails its clients, adds what the job "clues" finds to status.
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "config/attributes.hpp"
-#include "config/known_servers.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace clusterd {
 namespace {
 
 constexpr Duration clues_pace = std::chrono::seconds(8);
+constexpr std::size_t most_suspects = 8;
 
 bool fails_its_clients(Status const& status, GroupStatus const& group, ResourceStatus const& resource) {
     return resource.report.health == Health::failed || resource.report.health == Health::degraded ||
@@ -34,13 +35,16 @@ public:
         units_.clear();
         for (GroupSpec const& group : config_->spec.groups)
             for (ResourceSpec const& resource : group.resources)
-                if (std::string const unit = Attributes(resource.attributes).text("unit");
-                    !unit.empty() && known_server(unit) != nullptr)
+                if (std::string const unit = Attributes(resource.attributes).text("unit"); !unit.empty())
                     units_[resource.name] = unit;
         look_later();
     }
 
 private:
+    struct Suspect {
+        std::string group, resource, unit;
+    };
+
     void look_later() {
         timer_ = context_.loop.at(context_.loop.now().mono + clues_pace, [this] { look(); });
     }
@@ -50,28 +54,33 @@ private:
         look_later();
         if (job_) return;
         Status const status = context_.status();
+        suspects_.clear();
         for (GroupStatus const& group : status.groups)
             for (ResourceStatus const& resource : group.resources)
                 if (group.owner == context_.self && units_.contains(resource.name) && fails_its_clients(status, group, resource))
-                    return examine(group.name, resource.name);
-        post_.report({});
+                    suspects_.push_back({group.name, resource.name, units_.at(resource.name)});
+        suspects_.resize(std::min(suspects_.size(), most_suspects));
+        examine(0);
     }
 
-    void examine(std::string const& group, std::string const& resource) {
-        job_ = context_.jobs.run(
-            "clues", units_.at(resource), std::chrono::minutes(1), [this, group, resource](Result<std::string> const& clues) {
-                auto const finished = std::move(job_);
-                if (!clues || clues->empty() || units_.empty()) return post_.report({});
-                std::string const message = fmt::format("A possible cause for {} on {}: {}.", resource,
-                                                        name_of(context_.node.spec(), context_.self), *clues);
-                post_.report({Finding{.cause = Cause::resource_message, .message = message, .group = group, .resource = resource}});
-            });
+    // Only a unit with a profile can have clues, so the search goes on until one has.
+    void examine(std::size_t index) {
+        if (index == suspects_.size()) return post_.report({});
+        job_ = context_.jobs.run("clues", suspects_[index].unit, std::chrono::minutes(1), [this, index](Result<std::string> const& clues) {
+            auto const finished = std::move(job_);
+            Suspect const& suspect = suspects_[index];
+            if (!clues || clues->empty() || !units_.contains(suspect.resource)) return examine(index + 1);
+            std::string const message = fmt::format("A possible cause for {} on {}: {}.", suspect.resource,
+                                                    name_of(context_.node.spec(), context_.self), *clues);
+            post_.report({Finding{.cause = Cause::resource_message, .message = message, .group = suspect.group, .resource = suspect.resource}});
+        });
     }
 
     DutyContext context_;
     DutyPost& post_;
     ConfigPtr config_;
     std::map<std::string, std::string> units_;  // By resource.
+    std::vector<Suspect> suspects_;
     Loop::HandlePtr timer_;
     std::unique_ptr<Job> job_;
 };
