@@ -117,8 +117,6 @@ def adopt(app, is_short):
         failed_start(app)
     expect("and back" in protect(app, "--yes"), "a test", "none")
     app.address = app.service_address
-    if app.group == "postfix":
-        app.alpha.systemctl("disable", "postfix.service")  # It only starts postfix@-.service, and status asks for this.
     expect("Nothing new" in protect(app, "--yes"), "no change", "a change")
     if app.group == "shop" and not is_short:
         later_state(app)
@@ -231,5 +229,5 @@ class Trial:
         clusterctl(self.world["alpha"], "status")
 
     def hand_back(self):
-        self.for_each("hand_back", lambda app: app.group in ("mosquitto", "shop") and hand_back(app))
+        self.for_each("hand_back", hand_back)
         self.await_all_well("the hand-back")

@@ -24,6 +24,9 @@ struct Equipment {
     Texts directories = {};  // They will hold copied files.
     Texts units = {};        // They are stopped and disabled.
     Texts helpers = {};      // These units are enabled and started.
+    Texts housekeeping = {};  // Of the packages' new units, only these timers stay enabled.
+    Texts cron_files = {};    // The packages must not install these jobs.
+    Texts upgrades = {};      // No other package may be upgraded.
 };
 
 // Changes nothing.
@@ -50,6 +53,13 @@ struct ReloadUnitFiles {
     using Reply = NoReply;
 };
 
+// The state of running units that would not follow their group. Only setup's helper offers it.
+struct FindLeftState {
+    static constexpr char const* name = "find_left_state";
+    using Reply = Texts;
+    Texts units;
+};
+
 struct ProtectedUnit {
     std::string resource = {}, unit = {};
 };
@@ -61,6 +71,7 @@ struct ApplicationAddition {
     std::vector<ProtectedUnit> units = {};  // They are new in the cluster, in the order of their start.
     Texts serving = {};                     // The group's resources that were online, and restart.
     Duration timeout = {};
+    Texts wrappers = {};  // They only start the units, and are disabled with them.
 };
 
 }  // namespace clusterd::procedures

@@ -116,6 +116,13 @@ struct StartReleasedUnit {
     std::string unit;
 };
 
+// Lets the cron jobs that have followed the unit run without a condition.
+struct ReleaseJobs {
+    static constexpr char const* name = "release_jobs";
+    using Reply = NoReply;
+    std::string unit;
+};
+
 // An action may take hours. The caller repeats its request, with the same unique id, until the answer is not empty.
 struct DataRequest {
     std::string id = {};
@@ -149,6 +156,7 @@ struct DataHandBack {
     Texts serving = {};
     Texts units = {};  // They leave the cluster, and then run under systemd.
     Duration timeout = {};
+    bool releases_jobs = false;  // The files of their cron jobs are no longer copied.
 };
 
 }  // namespace clusterd::procedures

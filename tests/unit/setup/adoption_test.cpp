@@ -105,7 +105,9 @@ TEST(DatabaseAsService, IsReplicatedUnlessItsDataIsShared) {
         EXPECT_EQ(answers.database, unit);
         EXPECT_FALSE(check_answers(answers));
         answers.services = {"nginx"};
-        EXPECT_TRUE(check_answers(answers));
+        recognise_application(answers);
+        EXPECT_EQ(answers.protect, (std::vector<std::string>{"nginx", unit}));
+        EXPECT_TRUE(answers.services.empty() && answers.database.empty());
     }
     EXPECT_EQ(database_type_of("redis-sentinel"), "");
 }

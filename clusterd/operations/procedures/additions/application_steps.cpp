@@ -4,6 +4,7 @@
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "clusterd/operations/procedures/additions/resource_addition.hpp"
+#include "clusterd/wire/actions/units.hpp"
 #include "config/edit/edits.hpp"
 
 #include <fmt/format.h>
@@ -64,6 +65,7 @@ void retire_application_units(MachinePair& pair, ApplicationAddition const& plan
             .resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
         for (ProcedureStep const& step : addition_procedure(addition).final_steps) step.run(pair);
     }
+    if (!plan.wrappers.empty()) pair.node(plan.source).perform(ChangeUnits{UnitChange::disable, plan.wrappers});
 }
 
 // The units stay in the configuration, and offline, until every directory is an ordinary one again. They are disabled, because the

@@ -1,8 +1,10 @@
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "config/edit/edits.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 
@@ -136,12 +138,19 @@ void stop_and_put_back(MachinePair& pair, DataHandBack const& plan) {
     for (HandedData const& each : plan.directories) put_data_back(pair, plan.owner, each.place);
 }
 
+bool has_any_unit(MachinePair& pair, Texts const& units) {
+    auto const spec = parse_config(pair.nodes[0]->configuration(), "", Standing::counts).spec;
+    return !spec || std::ranges::any_of(units, [&](std::string const& unit) { return ops::manages_server(*spec, {.unit = unit}); });
+}
+
 void release_data_users(MachinePair& pair, DataHandBack const& plan) {
     bring_group_to(pair, plan.group, plan.owner);
     restart_data_users(pair, plan.serving);
     for (std::string const& unit : plan.units)
         if (std::string const why = pair.obstacle_to([&] { pair.node(plan.owner).perform(StartReleasedUnit{unit}); }); !why.empty())
             pair.warn(fmt::format("{0} was not started: {1}. Run 'systemctl enable --now {0}' on {2}.", unit, why, plan.owner));
+    if (plan.releases_jobs)
+        for (std::string const& unit : plan.units) pair.node(plan.owner).perform(ReleaseJobs{unit});
 }
 
 }  // namespace
@@ -200,6 +209,10 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
                                "Stop the programs that use the data, copy the last changes, and put the copy in the mount's place. "
                                "The directory that the mount covers is renamed.",
                                "Copying the last changes", [=](MachinePair& pair) { stop_and_put_back(pair, plan); }});
+    if (plan.directories.empty()) {
+        procedure.steps.clear();
+        procedure.undone = "The units were not handed back.";
+    }
     procedure.steps.push_back({"apply the configuration", fmt::format("Remove from the cluster: {}.", listed(means.removed)), "",
                                [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
     procedure.final_steps.push_back({"start the programs",
@@ -213,6 +226,7 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
     // Another command may have removed the group before its data was back.
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
+        if (plan.directories.empty()) return !has_any_unit(pair, plan.units);
         return std::ranges::all_of(plan.directories, [&](HandedData const& each) {
             DataFacts const facts = pair.node(plan.owner).perform(LookAtData{each.place});
             return !is_configured(pair, each.resource) && facts.prepared && facts.covered_by.empty();

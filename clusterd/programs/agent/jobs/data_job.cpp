@@ -2,8 +2,11 @@
 
 #include "clusterd/adapters/actions/applications/equipment.hpp"
 #include "clusterd/adapters/actions/server_units.hpp"
+#include "clusterd/adapters/actions/units.hpp"
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/wire/adopted_server.hpp"
 #include "resources/data/data_home.hpp"
 #include "resources/data/data_survey.hpp"
@@ -20,6 +23,10 @@ void start_released_unit(procedures::StartReleasedUnit const& action) {
     UnitRequest const request{UnitStep::start, {.unit = action.unit}, {action.unit}};
     UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
     if (!reply.error.empty()) throw std::runtime_error(reply.error);
+    for (std::string const& whole : machine::words_between(procedures::unit_properties(action.unit, "PartOf")["PartOf"], " "))
+        if (auto wrapper = procedures::unit_properties(whole, "Type,UnitFileState");
+            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
+            procedures::run_systemctl({"enable", "--now", "--", whole});
 }
 
 std::string perform_data_action(procedures::PackedAction const& wanted) {
@@ -35,7 +42,9 @@ std::string perform_data_action(procedures::PackedAction const& wanted) {
     performer.offer<DiscardCopyBack>([](auto const& action) { DataHome(action.place).lock().discard_copy_back(); });
     performer.offer<UncoverData>([](auto const& action) { DataHome(action.place).lock().uncover(); });
     performer.offer<StartReleasedUnit>(start_released_unit);
+    performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
     offer_equipment_actions(performer);
+    offer_unit_actions(performer);
     return performer.perform({wanted});
 }
 

@@ -12,6 +12,8 @@
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
+#include "clusterd/programs/clusterctl/protect/hand_back.hpp"
+#include "clusterd/programs/clusterctl/protect/offer.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
@@ -188,6 +190,13 @@ int add_resource(Options const& options, EditRequest const& request) {
             if (addition.subject == "redis") complete_from_installed_redis(addition);
         }
     }
+    if (addition.kind == Addition::Kind::service) {
+        // `protect` has none of these options.
+        bool const may_offer = addition.attributes.empty() && addition.name.empty() && !addition.depends && !addition.port &&
+                               addition.health_url.empty() && addition.interface.empty() && !request.no_files && !request.dry_run &&
+                               request.choices.confirm.empty() && !request.choices.revision;
+        if (auto const code = protect::offer_for_addition(options, addition, request.choices, may_offer)) return *code;
+    }
     if (std::string const type = database_type_of(addition.subject); addition.kind == Addition::Kind::service && !type.empty())
         fmt::print(stderr,
                    "clusterctl: note: a service's data is not replicated. Unless it is on a shared or mirrored disk, use "
@@ -207,8 +216,9 @@ int remove_name(Options const& options, EditRequest const& request) {
     auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
     if (request.with_dependents) dependents = editing::Dependents::remove;
     if (request.hand_back) {
-        auto const code = hand_back_data(options, request.removed, dependents, request.choices, request.dry_run);
-        return code ? *code : hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
+        for (auto* const hand_back : {protect::hand_back_application, hand_back_data})
+            if (auto const code = hand_back(options, request.removed, dependents, request.choices, request.dry_run)) return *code;
+        return hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
     }
     // An unfinished hand-back would later take this removal for its own.
     if (!request.dry_run && ::access(procedures::journal_directory("/var/lib/clusterd").c_str(), R_OK) == 0) {
@@ -265,7 +275,7 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--with-dependents", request->with_dependents, "Also remove the resources that cannot run without it")
         .excludes(keep);
     verb.add_flag("--hand-back", request->hand_back,
-                  "Keep the newest data: leave a database under its own systemd unit, and a data directory as an ordinary one");
+                  "Keep the application running: leave its units and databases to systemd, and its data in ordinary directories");
     add_apply_options(verb, *request);
     verb.callback([&options, &chosen, request] { chosen = [&options, request] { return remove_name(options, *request); }; });
 }

@@ -4,13 +4,17 @@
 #include "clusterd/programs/clusterctl/cli/syntax.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+#include "clusterd/wire/actions/data.hpp"
 #include "config/edit/edits.hpp"
 
 namespace clusterd::tool {
 
 void add_data_addition(Syntax const& add, Options const& options, Chosen& chosen);
 
-// Returns nothing if the removal of `name` concerns no <data>.
+// `removed` are the resources that leave the group of `name`. Both nodes are checked.
+procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string const& name, Spec const& before,
+                                             std::set<std::string> const& removed);
+// Returns nothing if `name` is not a <data>.
 std::optional<int> hand_back_data(Options const& options, std::string const& name, editing::Dependents dependents,
                                   ApplyChoices const& choices, bool dry_run);
 

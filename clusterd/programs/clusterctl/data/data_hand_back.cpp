@@ -1,4 +1,4 @@
-// `clusterctl remove NAME --hand-back` for a <data> or its group.
+// `clusterctl remove NAME --hand-back` for a <data>.
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
@@ -26,8 +26,7 @@ int finish_data_hand_back(DaemonPair const& pair, procedures::DataHandBack const
 
 bool concerns_data(Spec const& spec, std::string const& name) {
     Found const found = find_by_name(spec, name);
-    if (found.resource != nullptr) return is_data(*found.resource);
-    return found.group != nullptr && std::ranges::any_of(found.group->resources, is_data);
+    return found.resource != nullptr && is_data(*found.resource);
 }
 
 // The directories may be on different filesystems, but each is checked against the sum.
@@ -44,6 +43,8 @@ void require_room_for_hand_back(DaemonPair const& pair, procedures::DataHandBack
     }
 }
 
+}  // namespace
+
 procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string const& name, Spec const& before,
                                              std::set<std::string> const& removed) {
     Status const status = pair.nodes[0]->status();
@@ -57,8 +58,7 @@ procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string
         bool const is_online = !online_among(running, {resource.name}).empty();
         if (resource.traits.replicated)
             throw data_refusal(
-                fmt::format("{} also has the database {}. First hand back each <data> by its name, and then the group", group.name,
-                            resource.name));
+                fmt::format("{} would be removed too. Hand back only the <data>, or the whole group", resource.name));
         if (resource.type == "service" && is_online) plan.units.push_back(resource.attributes.at("unit"));
         if (!is_data(resource)) continue;
         if (!is_online)
@@ -69,10 +69,9 @@ procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string
         stopping.merge(with_dependents(group, resource.name));
     }
     plan.serving = online_among(running, stopping);
+    require_room_for_hand_back(pair, plan);
     return plan;
 }
-
-}  // namespace
 
 Stop data_refusal(std::string const& why) {
     return {exit_refused, "refused: " + why};
@@ -119,13 +118,11 @@ std::optional<int> hand_back_data(Options const& options, std::string const& nam
     settle_addition(pair, dry_run);
     pair.require_revision(choices.revision);
     CheckedFile const before = parsed_configuration(pair.nodes[0]->configuration());
-    if (dependents == editing::Dependents::refuse && find_group(before.spec, name) == nullptr)
-        dependents = editing::Dependents::keep;
+    if (dependents == editing::Dependents::refuse) dependents = editing::Dependents::keep;
     editing::Edit const edit = procedures::value_or_stop(editing::with_removal(before.xml, name, dependents), exit_refused);
     CheckedFile const after = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
     std::set<std::string> const removed = compare(before.spec, after.spec).dropped;
     procedures::DataHandBack const plan = plan_data_hand_back(pair, name, before.spec, removed);
-    require_room_for_hand_back(pair, plan);
     procedures::Procedure const procedure =
         data_hand_back_procedure(plan, {before.xml, after.xml, {removed.begin(), removed.end()}});
     for (std::string const& note : edit.notes) pair.dialog.say(note, "Note: ");

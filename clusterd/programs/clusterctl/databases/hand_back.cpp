@@ -36,12 +36,15 @@ PackagedDatabase packaged_server_of(DaemonPair const& pair, std::string const& n
                                          node, resource.name)};
 }
 
-int finish_hand_back(DaemonPair const& pair, procedures::DatabaseHandBack const& plan) {
+void require_released_server(DaemonPair const& pair, procedures::DatabaseHandBack const& plan) {
     PackagedDatabase const& server = plan.release.server;
     for (PackagedDatabase const& found : pair.node(plan.primary).perform(procedures::InspectDatabases{server.type}).servers)
         if (found.unit == server.unit && !found.running)
             throw Stop{exit_failed, fmt::format("{} has left the cluster, but {} does not run on {}. Its data is in {}",
                                                 plan.resource, server.unit, plan.primary, server.data)};
+}
+
+int finish_hand_back(DaemonPair const& pair, procedures::DatabaseHandBack const& plan) {
     return pair.finish(fmt::format("{} runs on {} without the cluster. Point the clients to that machine.",
                                    plan.release.server.unit, plan.primary));
 }
@@ -68,20 +71,9 @@ void warn_of_released_databases(Spec const& before, editing::Edit& removal) {
                     resource.name));
 }
 
-int hand_back_database(Options const& options, std::string const& name, editing::Dependents dependents, ApplyChoices const& choices,
-                       bool dry_run) {
-    if (!choices.confirm.empty()) throw Stop{exit_usage, "a hand-back cannot be rolled back. Omit --confirm"};
-    DaemonPair pair(options, choices.yes);
-    if (!is_root_on_a_node(options) || !manages_packaged_servers(pair, pair.nodes[0]->name))
-        throw Stop{exit_refused,
-                   "refused: --hand-back needs root on a node that runs this version of clusterd as a systemd service"};
-    if (auto const ended = settle_addition(pair, dry_run); ended && ended->kind == "hand back") {
-        auto const earlier = procedures::unpack<procedures::DatabaseHandBack>(ended->plan);
-        if (earlier.name == name && !is_configured(pair, earlier.resource)) return finish_hand_back(pair, earlier);
-    }
-    pair.require_revision(choices.revision);
+PlannedHandBack plan_database_hand_back(DaemonPair const& pair, CheckedFile const& before, std::string const& name,
+                                        editing::Dependents dependents) {
     Status const status = pair.nodes[0]->status();
-    CheckedFile const before = parsed_configuration(pair.nodes[0]->configuration());
     editing::Edit const edit = setup::value_or_stop(editing::with_removal(before.xml, name, dependents), exit_refused);
     CheckedFile const after = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
     ResourceSpec const resource = removed_database(before.spec, after.spec, name);
@@ -95,23 +87,46 @@ int hand_back_database(Options const& options, std::string const& name, editing:
                    fmt::format("refused: {0} is down or has an older clusterd, so {1} cannot be disabled there, and could "
                                "later serve old data. Start, upgrade or replace {0} first",
                                replica, unit)};
-
-    for (std::string const& note : edit.notes) pair.dialog.say(note, "Note: ");
     bool const was_serving = status.replicated.at(resource.name).copies[at(node)].state.role == CopyRole::primary;
-    procedures::DatabaseHandBack const plan{name, primary, replica, resource.name, release, was_serving, options.timeout};
+    procedures::DatabaseHandBack const plan{name, primary, replica, resource.name, release, was_serving, pair.options.timeout};
     std::set<std::string> const removed = compare(before.spec, after.spec).dropped;
-    procedures::Procedure const procedure = hand_back_procedure(plan, {before.xml, after.xml, {removed.begin(), removed.end()}});
-    pair.dialog.print("The steps are:\n");
-    pair.list(changes_of(procedure));
-    if (dry_run) return pair.finish_dry_run(procedure);
-    pair.confirm();
-    if (auto const failure = procedures::failure_from([&] { run_procedure(pair, procedure); })) {
+    return {plan, hand_back_procedure(plan, {before.xml, after.xml, {removed.begin(), removed.end()}}), after, edit.notes};
+}
+
+void perform_database_hand_back(DaemonPair& pair, PlannedHandBack const& planned) {
+    if (auto const failure = procedures::failure_from([&] { run_procedure(pair, planned.procedure); })) {
         pair.ignore_interruptions(true);
-        if (auto const second = procedures::failure_from([&] { serve_without_replica(pair, plan, procedure); }))
+        if (auto const second = procedures::failure_from([&] { serve_without_replica(pair, planned.plan, planned.procedure); }))
             pair.warn(second->message);
         throw Stop{*failure};
     }
-    return finish_hand_back(pair, plan);
+    require_released_server(pair, planned.plan);
+}
+
+int hand_back_database(Options const& options, std::string const& name, editing::Dependents dependents, ApplyChoices const& choices,
+                       bool dry_run) {
+    if (!choices.confirm.empty()) throw Stop{exit_usage, "a hand-back cannot be rolled back. Omit --confirm"};
+    DaemonPair pair(options, choices.yes);
+    if (!is_root_on_a_node(options) || !manages_packaged_servers(pair, pair.nodes[0]->name))
+        throw Stop{exit_refused,
+                   "refused: --hand-back needs root on a node that runs this version of clusterd as a systemd service"};
+    if (auto const ended = settle_addition(pair, dry_run); ended && ended->kind == "hand back") {
+        auto const earlier = procedures::unpack<procedures::DatabaseHandBack>(ended->plan);
+        if (earlier.name == name && !is_configured(pair, earlier.resource)) {
+            require_released_server(pair, earlier);
+            return finish_hand_back(pair, earlier);
+        }
+    }
+    pair.require_revision(choices.revision);
+    CheckedFile const before = parsed_configuration(pair.nodes[0]->configuration());
+    PlannedHandBack const planned = plan_database_hand_back(pair, before, name, dependents);
+    for (std::string const& note : planned.notes) pair.dialog.say(note, "Note: ");
+    pair.dialog.print("The steps are:\n");
+    pair.list(changes_of(planned.procedure));
+    if (dry_run) return pair.finish_dry_run(planned.procedure);
+    pair.confirm();
+    perform_database_hand_back(pair, planned);
+    return finish_hand_back(pair, planned.plan);
 }
 
 }  // namespace clusterd::tool

@@ -15,7 +15,7 @@ std::int64_t rounded_up(std::int64_t bytes, std::int64_t unit) {
 
 }  // namespace
 
-std::string obstacle_to_volume(DaemonPair& pair) {
+std::string obstacle_to_volume(procedures::MachinePair& pair) {
     MirrorRecord trial{.name = "trial-of-a-volume", .id = std::string(16, '0'), .secret = "none", .link = {"none", "none"}};
     trial.keep_in_files(mirror_file_unit);
     auto const failure = pair.attempt([&] {

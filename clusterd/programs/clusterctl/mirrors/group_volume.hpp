@@ -8,7 +8,7 @@ namespace clusterd::tool {
 
 // Why the pair cannot have such a volume, such as "on beta, drbdadm is missing. Install the package drbd-utils". It is empty if
 // the pair can. The size is not considered.
-std::string obstacle_to_volume(DaemonPair& pair);
+std::string obstacle_to_volume(procedures::MachinePair& pair);
 
 // A size that leaves room for the growth of so much data.
 std::int64_t volume_size_for(std::int64_t data_bytes);

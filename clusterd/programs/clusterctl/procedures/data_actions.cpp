@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/data.hpp"
+#include "clusterd/wire/actions/units.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -48,8 +49,8 @@ void offer_each(procedures::Performer& performer, std::string const& socket, std
 void offer_data_duty(procedures::Performer& performer, std::string const& socket, std::string const& node) {
     using namespace procedures;
     offer_each<LookAtData, ResolveDataPath, MeasureData, InspectDataTarget, PrepareData, RetireData, CopyDataBack, DiscardCopyBack,
-               UncoverData, StartReleasedUnit>(performer, socket, node);
-    offer_each<PreviewEquipment, Equip, ReloadUnitFiles>(performer, socket, node);
+               UncoverData, StartReleasedUnit, ReleaseJobs>(performer, socket, node);
+    offer_each<PreviewEquipment, Equip, ReloadUnitFiles, ChangeUnits>(performer, socket, node);
 }
 
 }  // namespace clusterd::tool

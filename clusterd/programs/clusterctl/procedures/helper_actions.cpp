@@ -12,6 +12,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/procedures/background_drill.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+#include "clusterd/programs/clusterctl/procedures/job_actions.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
@@ -79,6 +80,7 @@ void nudge_duty(std::string const& request, std::string const& body) {
 
 void offer_helper_actions(Performer& performer) {
     offer_survey_actions(performer);
+    offer_job_actions(performer);
     offer_unit_actions(performer);
     offer_file_actions(performer, journal_attachments(journal_directory(state_directory), setup_journal));
     offer_firewall_actions(performer);

@@ -8,7 +8,8 @@ namespace clusterd::tool::protect {
 
 using namespace applications;
 
-// The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address.
+// The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address,
+// and has no subject if there is none.
 Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address);
 
 struct ApplicationEdit {
@@ -27,7 +28,11 @@ struct Surroundings {
     std::string promise = {};  // Of the storage.
     procedures::PreviewEquipment::Reply equipment = {};
     Texts replaced = {};  // The other node's files that the first copy changes or removes.
+    std::map<std::string, std::string> checks = {};  // The health checks of each new service, in words.
 };
+
+// `spec` has the plan's services.
+std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan);
 
 // Each row has a label, which may be empty, and a text.
 std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings);

@@ -2,6 +2,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/attributes.hpp"
 #include "config/text/sizes.hpp"
 
 #include <fmt/format.h>
@@ -31,7 +32,30 @@ Texts jobs_of(Plan const& plan) {
     return jobs;
 }
 
+std::string check_in_words(HealthSpec const& check) {
+    Attributes const given(check.attributes);
+    if (check.type == "http") return "GET " + given.text("url");
+    if (check.type == "tcp") return "a connection to port " + given.text("port");
+    return fmt::format("a check of the type {}", check.type);
+}
+
+std::string data_in_words(std::string const& path, Facts const& facts) {
+    std::int64_t const bytes = facts.paths.at(path).bytes;
+    return fmt::format("{}, {}", path, bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(bytes));
+}
+
 }  // namespace
+
+std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan) {
+    std::map<std::string, std::string> checks;
+    for (ResourceSpec const& resource : find_group(spec, plan.group)->resources) {
+        Texts words;
+        for (HealthSpec const& check : resource.health) words.push_back(check_in_words(check));
+        std::string const unit = Attributes(resource.attributes).text("unit");
+        if (!words.empty() && std::ranges::count(plan.services, unit, &UnitFacts::name) > 0) checks[unit] = listed(words);
+    }
+    return checks;
+}
 
 std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings) {
     std::vector<std::pair<std::string, std::string>> rows;
@@ -42,12 +66,12 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
         rows.emplace_back(label == last ? "" : label, before + names + after);
         last = label;
     };
-    add("Services", "", listed(each_of(plan.services, &UnitFacts::name)));
-    add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
-    for (std::string const& path : plan.data) {
-        std::int64_t const bytes = facts.paths.at(path).bytes;
-        add("Data", path + ", ", bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(bytes));
+    for (UnitFacts const& unit : plan.services) {
+        auto const check = surroundings.checks.find(unit.name);
+        add("Services", "", unit.name, check == surroundings.checks.end() ? ", watched by systemd" : ", checked with " + check->second);
     }
+    add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
+    for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     add("Jobs", "", listed(plan.timers), ": on the owner only");
@@ -71,11 +95,13 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
     Texts left;
     for (LeftBehind const& each : plan.left)
         left.push_back(fmt::format(R"({{"name":{},"reason":{}}})", json_text(each.name), json_text(each.reason)));
+    Texts checks;
+    for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
     return fmt::format(
-        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{})",
+        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{},"checks":{{{}}})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced));
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","));
 }
 
 }  // namespace clusterd::tool::protect

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/group_volume.hpp"
+#include "clusterd/programs/clusterctl/protect/request.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
@@ -11,6 +12,8 @@
 #include "config/text/sizes.hpp"
 
 #include <fmt/format.h>
+
+#include <fstream>
 
 namespace clusterd::tool::protect {
 namespace {
@@ -40,7 +43,7 @@ void require_room(procedures::Machine& node, StorageChoice const& choice, std::s
 }
 
 // Returns the size of all the data.
-std::int64_t check_directories(DaemonPair& pair, bool is_copy, Facts const& facts, Plan& plan) {
+std::int64_t check_directories(TerminalPair& pair, bool is_copy, Facts const& facts, Plan& plan) {
     std::int64_t bytes = 0;
     for (std::string const& path : plan.data) {
         PathFacts const& found = facts.paths.at(path);
@@ -67,9 +70,42 @@ std::int64_t check_directories(DaemonPair& pair, bool is_copy, Facts const& fact
     return bytes;
 }
 
+// The command that the user has typed, without the option --storage.
+Texts own_command_without_storage() {
+    Texts words{"clusterctl"};
+    std::ifstream line("/proc/self/cmdline");
+    std::string previous;
+    std::getline(line, previous, '\0');
+    for (std::string word; std::getline(line, word, '\0'); previous = word)
+        if (!word.starts_with("--storage") && previous != "--storage") words.push_back(word);
+    return words;
+}
+
+// The weaker promise is never chosen silently.
+void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
+    std::string const facts = fmt::format(
+        "mirror can be created for the data: {}.\nCopies work on any machine. A move then loses nothing, but a failover normally "
+        "loses the last writes, of at most 5 s.",
+        trim_end(obstacle, ". "));
+    if (!pair.dialog.asks())
+        throw data_refusal(fmt::format("no {} To accept that, run:\n  {} --storage copy", facts,
+                                       command_line_of(own_command_without_storage())));
+    for (std::string const text = "No " + facts; std::string_view const line : split_lines(text)) pair.dialog.say(std::string(line));
+    if (!pair.dialog.ask_yes_or_no("Use copies?")) throw Stop{exit_failed, "the command was cancelled"};
+}
+
+void plan_new_mirror(TerminalPair& pair, DaemonPair* daemons, Plan const& plan, StorageChoice& choice) {
+    if (daemons != nullptr)
+        plan_volume(*daemons, {plan.group, choice.new_mirror_bytes});
+    else
+        for (auto const& node : pair.nodes) require_room(*node, choice, plan.data.front(), choice.new_mirror_bytes);
+    choice.promise = fmt::format("On a new mirror of {}, whose traffic is not encrypted. No flushed write is lost.",
+                                 disk_size_text(choice.new_mirror_bytes));
+}
+
 }  // namespace
 
-std::string obstacle_to_directory(DaemonPair& pair, std::string const& path) {
+std::string obstacle_to_directory(TerminalPair& pair, std::string const& path) {
     for (auto const& node : pair.nodes) {
         std::string const obstacle = node->perform(procedures::InspectDataTarget{path, std::string(data_directory)}).obstacle;
         if (!obstacle.empty()) return fmt::format("on {}, {}", node->name, obstacle);
@@ -77,24 +113,20 @@ std::string obstacle_to_directory(DaemonPair& pair, std::string const& path) {
     return pair.obstacle_to([&] { pair.nodes[0]->perform(procedures::MeasureData{path}); });
 }
 
-StorageChoice choose_storage(DaemonPair& pair, Spec const& spec, std::string const& wish, Facts const& facts, Plan& plan) {
+StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts, Plan& plan) {
     if (plan.data.empty()) return {};
     StorageChoice choice{.name = storage_of_group(find_group(spec, plan.group), wish)};
+    if (std::string const obstacle = choice.name.empty() || choice.name == "mirror" ? obstacle_to_volume(pair) : ""; !obstacle.empty()) {
+        settle_for_copies(pair, obstacle);
+        choice.name = wish = copy_storage;
+    }
     std::int64_t const bytes = check_directories(pair, choice.name == copy_storage, facts, plan);
     if (choice.name == copy_storage) {
         choice.promise = promise_of_copies;
         require_room(*pair.nodes[1], choice, plan.data.front(), bytes);
     } else if (choice.name.empty() || choice.name == "mirror") {
-        // The weaker promise is never chosen silently.
-        if (std::string const obstacle = obstacle_to_volume(pair); !obstacle.empty())
-            throw data_refusal(
-                fmt::format("no mirror can be created: {}.\n'--storage copy' works on any machine. A failover then "
-                            "normally loses at most 5 s",
-                            trim_end(obstacle, ". ")));
         choice.new_mirror_bytes = volume_size_for(bytes);
-        plan_volume(pair, {plan.group, choice.new_mirror_bytes});
-        choice.promise = fmt::format("On a new mirror of {}, whose traffic is not encrypted. No flushed write is lost.",
-                                     disk_size_text(choice.new_mirror_bytes));
+        plan_new_mirror(pair, daemons, plan, choice);
         return choice;
     } else {
         Found const found = find_by_name(spec, choice.name);

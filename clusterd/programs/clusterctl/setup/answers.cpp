@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd::tool::setup {
 namespace {
@@ -70,6 +71,7 @@ std::optional<Error> check_values(Answers const& answers) {
     check("--gateway", answers.gateway, check_gateway);
     check("--shares-data", answers.shares_data, [](auto const& text) { return error_in(parse_yes_no(text)); });
     for (std::string const& service : answers.services) check("--service", service, check_service);
+    for (std::string const& unit : answers.protect) check("--protect", unit, check_service);
     for (std::string const& link : answers.links) check("--link", link, check_link_choice);
     return first;
 }
@@ -87,12 +89,31 @@ std::optional<Error> check_database_choices(Answers const& answers) {
     if (database_type_of(answers.database).empty())
         return Error{"--database '" + answers.database + "' is not postgres, mariadb or redis. For another server, use --service"};
     if (!answers.from.empty() || answers.undo) return Error{"a cut-over gets the groups from the old manager. Omit the database"};
-    if (!answers.services.empty())
-        return Error{"set up the database first, and then run 'clusterctl add service " + answers.services.front() + "'"};
+    return std::nullopt;
+}
+
+std::optional<Error> check_application_choices(Answers const& answers) {
+    if (answers.protect.empty()) {
+        if (answers.storage.empty() && answers.with.empty() && answers.without.empty()) return std::nullopt;
+        return Error{"--storage, --with and --without need --protect"};
+    }
+    if (!answers.from.empty() || answers.undo) return Error{"a cut-over gets the groups from the old manager. Omit --protect"};
+    if (!answers.port.empty() || answers.no_files || !answers.finish_connections.empty() || !answers.primary.empty())
+        return Error{
+            "an application is protected whole, from this machine. Omit --port, --no-files, --finish-connections and --primary"};
+    if (!answers.storage.empty() && answers.storage != "mirror" && answers.storage != "copy")
+        return Error{"--storage '" + answers.storage + "' is neither mirror nor copy"};
     return std::nullopt;
 }
 
 }  // namespace
+
+void recognise_application(Answers& answers) {
+    if (answers.protect.empty() && (answers.services.empty() || answers.database.empty())) return;
+    if (!database_type_of(answers.database).empty()) answers.services.push_back(std::exchange(answers.database, ""));
+    std::ranges::copy(answers.services, std::back_inserter(answers.protect));
+    answers.services.clear();
+}
 
 void recognise_database(Answers& answers) {
     auto const unit =
@@ -227,6 +248,7 @@ Result<std::string> etcd_urls(std::string const& text, std::string const& cluste
 std::optional<Error> check_answers(Answers const& answers) {
     if (auto error = check_values(answers)) return error;
     if (auto error = check_database_choices(answers)) return error;
+    if (auto error = check_application_choices(answers)) return error;
     if (std::find(answers.services.begin(), answers.services.end(), "") != answers.services.end())
         return Error{"--service is empty. Name a systemd service, or omit the option"};
     std::array const votes{answers.quorum_disk, answers.witness, answers.etcd, answers.fence_agent, answers.gateway};

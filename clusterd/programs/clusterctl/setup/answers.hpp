@@ -37,6 +37,9 @@ struct Answers {
 
     std::string database = {}, primary = {}, root_password_file = {}, root_password = {};
 
+    std::vector<std::string> protect = {}, with = {}, without = {};
+    std::string storage = {};
+
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.
 };
@@ -76,6 +79,9 @@ Result<std::string> etcd_urls(std::string const& text, std::string const& cluste
 // Two database servers that are not replicated would have different data. Unless the user says that the data is shared,
 // such a service therefore becomes `database`.
 void recognise_database(Answers& answers);
+
+// Services together with a database or with --protect are one application, so they all become `protect`.
+void recognise_application(Answers& answers);
 
 // The first error in the choices that have been made. The message names the option.
 std::optional<Error> check_answers(Answers const& answers);

@@ -46,6 +46,7 @@ void survey_database(Session& session) {
 }
 
 std::string final_configuration(Session const& session) {
+    if (!session.answers.protect.empty() && !session.answers.dry_run) return session.nodes[0]->configuration();
     std::string xml = configuration_of(session.plan);
     if (session.plan.adoption.empty()) return xml;
     return value_or_stop(editing::with_addition(xml, parsed_configuration(xml).spec, session.database)).xml;

@@ -60,7 +60,7 @@ std::string Dialog::read_answer(std::string const& prompt) const {
         if (size == 0 || (size < 0 && errno != EINTR)) break;
     }
     print("\n");
-    throw Stop{exit_interrupted, "setup was cancelled"};
+    throw Stop{exit_interrupted, "the command was cancelled"};
 }
 
 std::string Dialog::ask(std::string const& question, std::string const& proposal, Validator const& validate) const {

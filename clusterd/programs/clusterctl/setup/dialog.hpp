@@ -31,10 +31,10 @@ public:
     std::string ask_secret(std::string const& question) const;
     // There is no proposal.
     bool ask_yes_or_no(std::string const& question) const;
-
-private:
+    // Any line, also an empty one. The caller has checked asks().
     std::string read_answer(std::string const& prompt) const;
 
+private:
     std::FILE* out_;
     Paint paint_;
     bool asks_;

@@ -117,6 +117,7 @@ std::optional<std::string> find_existing_cluster(Session& session) {
     // The cluster may run a database's unit as a plain service.
     Answers as_database = session.answers;
     recognise_database(as_database);
+    if (!differences_from(spec, session.answers, "").empty()) recognise_application(as_database);
     if (differences_from(spec, as_database, "").empty()) session.answers = std::move(as_database);
     if (session.answers.peer.empty() || peer_names_this_machine(session))
         set_host_of_peer(session.answers, cluster.peer_spec().links.at(0).address);

@@ -52,7 +52,8 @@ void order_first_group(Session& session) {
     if (!plan.copy.sets.empty())
         group.copy_description = fmt::format("Keep the files above equal on both nodes. {}",
                                              fmt::join(describe_first_copy(plan.copy, plan.nodes[0], plan.nodes[1]), " "));
-    if (!session.answers.skip_test) group.test = tests_a_takeover(plan) ? SetupTest::takeover : SetupTest::move;
+    if (!session.answers.skip_test && session.state_left_behind.empty())
+        group.test = tests_a_takeover(plan) ? SetupTest::takeover : SetupTest::move;
 }
 
 }  // namespace clusterd::tool::setup

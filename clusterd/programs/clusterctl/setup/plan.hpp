@@ -91,7 +91,7 @@ bool proposes_finishing(Answers const& answers, PairFacts const& facts, Profiles
 std::vector<std::string> usual_services(Profiles const& profiles);
 
 std::string proposed_cluster_name(PairFacts const& facts);
-std::string proposed_group_name(Plan const& plan);
+std::string proposed_group_name(Plan const& plan, std::vector<std::string> const& protected_units = {});
 
 bool timing_is_enough(Timing const& timing, Delays const& delays);
 

@@ -132,8 +132,9 @@ std::string proposed_cluster_name(PairFacts const& facts) {
     return first.substr(0, longest_name / 2) + "-" + second.substr(0, longest_name / 2);
 }
 
-std::string proposed_group_name(Plan const& plan) {
-    std::string const unit = plan.units.empty() ? plan.database : plan.units.front();
+std::string proposed_group_name(Plan const& plan, std::vector<std::string> const& protected_units) {
+    std::vector<std::string> const& units = plan.units.empty() ? protected_units : plan.units;
+    std::string const unit = units.empty() ? plan.database : units.front();
     std::string const name = unit.substr(0, std::min<std::size_t>(unit.find_first_of("@."), 40));
     for (std::string const& candidate : {name, std::string("main"), std::string("main-group")})
         if (!check_name(candidate) && candidate != plan.nodes[0] && candidate != plan.nodes[1]) return candidate;

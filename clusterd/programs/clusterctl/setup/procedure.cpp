@@ -1,11 +1,14 @@
 // See procedure.hpp.
 #include "clusterd/programs/clusterctl/setup/procedure.hpp"
 
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cutover/command.hpp"
+#include "clusterd/programs/clusterctl/protect/review.hpp"
+#include "clusterd/programs/clusterctl/setup/application.hpp"
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
@@ -41,6 +44,7 @@ void print_plan(Session& session) {
     dialog.print("\nSetup will make these changes:\n");
     Texts changes = changes_of(setup_procedure(session.order, session.group));
     changes.insert(changes.end(), session.plan.adoption.begin(), session.plan.adoption.end());
+    if (!session.answers.protect.empty()) changes.emplace_back("Protect the application, as follows.");
     session.list(changes);
     print_warnings(dialog, session.plan.warnings);
     if (!session.plan.warnings.empty()) dialog.print("\n");
@@ -83,7 +87,7 @@ std::string test_summary(DrillOutput const& test, bool takeover) {
     return takeover ? text + " After a power cut, clients wait for the whole failover." : text;
 }
 
-void print_result(Session const& session) {
+void print_result(Session const& session, std::optional<protect::Outcome> const& application) {
     Dialog const& dialog = session.dialog;
     Plan const& plan = session.plan;
     dialog.print("\n");
@@ -91,6 +95,9 @@ void print_result(Session const& session) {
                            format_address(plan.address.address)),
                "", Tone::good);
     if (session.group.measured) dialog.say(test_summary(*session.group.measured, tests_a_takeover(plan)));
+    if (application) dialog.say(application->message);
+    if (!session.state_left_behind.empty() && !session.answers.skip_test)
+        dialog.say(fmt::format("No failover was tested, because it would leave behind: {}.", listed(session.state_left_behind)));
     if (!plan.database.empty())
         dialog.say(
             "Point the database's clients to that address. To spare them, setup has not moved the database; 'clusterctl drill " +
@@ -151,7 +158,7 @@ void plan_witness_credentials(Session& session) {
 }
 
 // Returns the name of the cluster if this machine is already set up.
-std::optional<std::string> make_plan(Session& session) {
+std::optional<std::string> make_plan(Session& session, std::optional<protect::Protection>& protection) {
     inspect_this_machine(session);
     if (session.completed == replacement_kind) return session.replacement.stored.cluster;
     if (auto cluster = find_existing_cluster(session)) return cluster;
@@ -165,17 +172,34 @@ std::optional<std::string> make_plan(Session& session) {
     read_fence_secrets(session.answers);
     ask_for_service(session);
     recognise_database(session.answers);
+    recognise_application(session.answers);
     if (auto const error = check_answers(session.answers)) throw Stop{exit_usage, error->message};
+    offer_protection(session);
     ask_for_vote(session);
     survey(session);
     session.step.clear();
+    protection = plan_protection(session);
     order_pair(session);
     order_first_group(session);
     print_plan(session);
+    if (protection) show_protection(session.dialog, *protection);
     return std::nullopt;
 }
 
+std::string with_application(std::string json, std::optional<protect::Outcome> const& application) {
+    return application ? json.insert(json.rfind('}'), ",\"protect\":" + application->json) : json;
+}
+
 int complete_existing_cluster(Options const& options, Session const& session, std::string const& cluster) {
+    if (!session.answers.protect.empty()) {
+        session.dialog.say("The cluster " + cluster + " is set up.");
+        protect::Outcome const application = protect_in_pair(options, session, nullptr);
+        session.dialog.say(application.message, "", Tone::good);
+        bool const changed = application.changed || !session.completed.empty();
+        std::string const json = fmt::format(R"({{"changed":{},"cluster":{}}})", changed, json_text(cluster));
+        if (options.json) std::puts(with_application(json, application).c_str());
+        return exit_done;
+    }
     bool const adopted = adopt_into_pair(options, session);
     bool const changed = adopted || !session.completed.empty();
     char const* const state = changed ? " is now set up." : " is already set up. Nothing was changed.";
@@ -224,31 +248,36 @@ int run_witness_connect(Options const& options, Answers answers) {
 }
 
 int run_setup(Options const& options, Answers answers) {
+    recognise_application(answers);
     if (auto const error = check_answers(answers)) throw Stop{exit_usage, error->message};
     if (!answers.from.empty() || answers.undo) return begin_cutover(options, answers);
     Dialog const dialog(options.json, answers.yes);
     if (auto const error = check_complete(answers); error && !dialog.asks()) throw Stop{exit_usage, error->message};
     Session session = open_session(options, "setup", std::move(answers));
     std::optional<std::string> existing;
+    std::optional<protect::Protection> protection;
     auto const plan_and_confirm = [&] {
-        existing = make_plan(session);
-        if (existing || session.replaces_node) return;
-        if (!session.answers.dry_run) session.confirm();
+        existing = make_plan(session, protection);
+        if (existing || session.replaces_node || session.answers.dry_run) return;
+        protection ? confirm_with_protection(session, *protection) : session.confirm();
     };
     prepare_procedure(session, session.command, plan_and_confirm);
     if (session.completed == replacement_kind) return report_replacement(session);
     if (session.replaces_node) return replace_peer(session);
     if (existing) return complete_existing_cluster(options, session, *existing);
     Procedure const procedure = setup_procedure(session.order, session.group);
+    std::optional<protect::Outcome> application;
     if (session.answers.dry_run) {
-        dialog.print(final_configuration(session) + "\nThis was a dry run. Nothing was changed.\n");
+        if (protection) application = dry_run_of(*protection);
+        dialog.print((protection ? "" : final_configuration(session)) + "\nThis was a dry run. Nothing was changed.\n");
     } else {
         clear_witness(session, session.order.stored);
         run_procedure(session, procedure);
         adopt_into_pair(options, session);
-        print_result(session);
+        if (protection) application = protect_in_pair(options, session, &*protection);
+        print_result(session, application);
     }
-    if (options.json) std::puts(result_json(session, procedure).c_str());
+    if (options.json) std::puts(with_application(result_json(session, procedure), application).c_str());
     return exit_done;
 }
 

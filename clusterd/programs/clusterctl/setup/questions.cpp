@@ -85,11 +85,13 @@ void ask_for_service(Session& session) {
                 auto const placed = place_address(text, session.facts, trial);
                 return placed ? std::nullopt : std::optional(Error{"cannot be used: " + placed.error()});
             });
-    if (!answers.services.empty() || !answers.database.empty()) return;
+    if (!answers.services.empty() || !answers.database.empty() || !answers.protect.empty()) return;
     auto const validate = [&](std::string const& text) -> std::optional<Error> {
         if (text == "none" || !database_type_of(text).empty()) return std::nullopt;
         if (auto error = check_service(text)) return error;
         inspect_nodes(session, Answers{.services = {text}}.units());
+        // Setup will offer to install it.
+        if (session.facts[0].units.at(0).running && !session.facts[1].units.at(0).installed) return std::nullopt;
         Warnings ignored;
         auto const usable = compare_units(session.facts, false, ignored);
         return usable ? std::nullopt : std::optional(Error{"cannot be used: " + usable.error()});

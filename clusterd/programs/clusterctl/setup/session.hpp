@@ -24,6 +24,7 @@ struct Session final : TerminalPair {
     Delays delays = {};
     Plan plan = {};
     editing::Addition database = {};  // See database.hpp.
+    Texts state_left_behind = {};     // Of the services. It forbids the test.
     std::string command;
     bool peer_is_first = false;
     bool replaces_node = false;     // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).

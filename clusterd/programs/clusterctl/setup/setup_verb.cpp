@@ -3,6 +3,7 @@
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/procedures/helper.hpp"
+#include "clusterd/programs/clusterctl/protect/protect_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/procedure.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 
@@ -94,6 +95,10 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--service", answers->services,
                     "A systemd service that moves with the address. Repeat the option for more services")
         .type_name("UNIT");
+    verb.add_option("--protect", answers->protect,
+                    "A running application to protect with its data, files and jobs. Repeat the option for each of its units")
+        .type_name("UNIT");
+    protect::add_plan_options(verb, answers->storage, answers->with, answers->without);
     verb.add_option("--database", answers->database, "Adopt this database server, and replicate it to the other machine")
         .type_name("postgres|mariadb|redis");
     verb.add_option("--primary", answers->primary, "If both machines' databases have data: the host name of the right one")

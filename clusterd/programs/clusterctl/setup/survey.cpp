@@ -213,7 +213,7 @@ void survey(Session& session) {
     value_or_stop(place_address(answers.address, session.facts, plan));
     session.nodes[0]->perform(RequireUnusedAddress{format_address(plan.address.address), plan.interfaces[0]});
     choose_port(session);
-    plan.group = answers.group.empty() ? proposed_group_name(plan) : answers.group;
+    plan.group = answers.group.empty() ? proposed_group_name(plan, answers.protect) : answers.group;
     plan.cluster = answers.name.empty()
                        ? session.dialog.ask("Name of the cluster", proposed_cluster_name(session.facts), check_name)
                        : answers.name;

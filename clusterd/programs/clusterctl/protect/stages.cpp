@@ -1,0 +1,169 @@
+#include "clusterd/programs/clusterctl/protect/stages.hpp"
+
+#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/observation.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/additions/application_steps.hpp"
+#include "clusterd/operations/procedures/additions/configuration_steps.hpp"
+#include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/wire/actions/cluster.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+class Stages {
+public:
+    Stages(std::optional<DaemonPair>& pair, Protection const& protection)
+        : pair_(pair), protection_(protection), plan_(protection.plan), facts_(protection.facts), options_(pair->options) {}
+
+    void run(std::string const& active) {
+        in_stage("The application still runs as before.", [&] {
+            equip_peer();
+            lay_foundation(active);
+            for (std::string const& unit : plan_.databases) adopt_database_of(unit);
+        });
+        in_stage("The group keeps its address, its copied files and any database.", [this] { adopt_application(); });
+    }
+
+private:
+    procedures::Machine& here() const { return *pair_->nodes[0]; }
+    procedures::Machine& peer() const { return *pair_->nodes[1]; }
+
+    void in_stage(char const* state, std::function<void()> const& work) const {
+        auto failure = procedures::failure_from(work);
+        if (!failure) return;
+        failure->message = fmt::format("{}.\n{} To go on, run: clusterctl {}", trim_end(failure->message, ". \n"), state,
+                                       command_of(protection_.request));
+        throw Stop{*failure};
+    }
+
+    void equip_peer() {
+        if (!plan_.changes() && !protection_.equips()) return;
+        pair_->say(fmt::format("{} {}", protection_.equips() ? "Installing the application on" : "Preparing", peer().name));
+        peer().perform(procedures::Equip{protection_.equipment});
+        require_mappable_accounts(*pair_, protection_.storage, plan_);
+    }
+
+    // An earlier run may have ended before its copy, and the files of a group without services have no other source.
+    void lay_foundation(std::string const& active) {
+        for (std::string const& path : plan_.cron_files) guard_cron_file(path, facts_.units.at(0).name);
+        procedures::activate(*pair_, protection_.foundation, active);
+        pair_->await(std::chrono::seconds(60), [this] { return pair_->obstacle_to([this] { require_group_here(*pair_, plan_.group); }); });
+        bool const is_first = plan_.services.size() == facts_.units.size();
+        std::vector<FilesSpec> sets = find_group(parsed_configuration(protection_.foundation).spec, plan_.group)->files;
+        std::erase_if(sets, [&](FilesSpec const& files) {
+            return std::ranges::count(plan_.files, files.path, &FilesSpec::path) == 0 &&
+                   !((is_first || protection_.equips()) && is_own(files.path));
+        });
+        if (sets.empty()) return;
+        pair_->say(fmt::format("Copying the files to {}", peer().name));
+        // A configuration's test may need the other sets.
+        std::stable_partition(sets.begin(), sets.end(), [](FilesSpec const& files) { return files.validate.empty(); });
+        for (FilesSpec const& files : sets) {
+            auto const push = [&] { here().perform(procedures::PushFiles{files.name, here().name}); };
+            pair_->await(
+                std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
+        }
+        peer().perform(procedures::ReloadUnitFiles{});
+    }
+
+    bool is_own(std::string const& path) const {
+        return facts_.paths.contains(path) || std::ranges::any_of(facts_.jobs, [&path](JobFacts const& job) {
+                   return job.name == path || std::ranges::count(job.files, path) > 0;
+               });
+    }
+
+    void change_units(char const* verb, Texts command) const {
+        if (command.empty()) return;
+        command.insert(command.begin(), {"systemctl", verb, "--"});
+        if (std::string const why = run_program(command, options_.timeout).failure; !why.empty()) throw Stop{exit_failed, why};
+    }
+
+    // The adoption takes the lock of procedures itself.
+    void adopt_database_of(std::string const& unit) {
+        pair_->say("Adopting " + unit);
+        AdoptionOrder order;
+        order.addition.group = plan_.group;
+        order.addition.address = protection_.address;
+        order.wish = adoption_wish(unit, here().name, "");
+        order.wish.root_password = protection_.request.root_password;
+        order.is_confirmed = order.choices.yes = true;
+        pair_.reset();
+        auto const failure = procedures::failure_from([&] {
+            if (!adopt_database(options_, order)) throw Stop{exit_failed, unit + " was not adopted"};
+        });
+        // systemd stops a unit together with a database that it requires.
+        auto const second = procedures::failure_from([this] { change_units("start", new_units_of(plan_)); });
+        if (failure || second) throw Stop{failure ? *failure : *second};
+        connect_to_pair(pair_, options_, true);
+    }
+
+    void stop_application() {
+        Texts units = new_units_of(plan_);
+        for (JobFacts const& job : facts_.jobs)
+            if (std::ranges::count(plan_.timers, job.name) > 0) units.push_back(job.service);
+        change_units("stop", units);
+        Names managed;
+        for (UnitFacts const& unit : facts_.units)
+            if (std::ranges::count(plan_.services, unit.name, &UnitFacts::name) == 0) managed.insert(unit.name);
+        pair_->await(
+            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+    }
+
+    void adopt_application() {
+        if (!plan_.restarts()) return;
+        require_group_here(*pair_, plan_.group);
+        StorageChoice storage = protection_.storage;
+        create_storage(*pair_, plan_.group, storage);
+        Status const status = here().status();
+        Names marked;
+        for (auto const& entry : status.old_copies) marked.insert(entry.first);
+        std::string const active = here().configuration();
+        ApplicationEdit const edit =
+            procedures::value_or_stop(with_application(active, plan_, protection_.address, storage.name, marked));
+        procedures::ApplicationAddition addition{.command = command_of(protection_.request),
+                                                 .group = plan_.group,
+                                                 .source = here().name,
+                                                 .units = edit.units,
+                                                 .timeout = options_.timeout,
+                                                 .wrappers = protection_.wrappers};
+        Spec const proposed = parsed_configuration(edit.xml).spec;
+        Names users;
+        for (auto const& [path, name] : edit.data) {
+            addition.directories.push_back({name, {path, data_home_on(storage.mount, path)}});
+            users.merge(with_dependents(*find_group(proposed, plan_.group), name));
+        }
+        addition.serving = online_among(settled_group(*pair_, status, plan_.group), users);
+        run_procedure(
+            *pair_, application_procedure(addition, {active, edit.xml, [this](procedures::MachinePair&) { stop_application(); }}));
+    }
+
+    std::optional<DaemonPair>& pair_;
+    Protection const& protection_;
+    Plan const& plan_;
+    Facts const& facts_;
+    Options const options_;
+};
+
+}  // namespace
+
+void connect_to_pair(std::optional<DaemonPair>& pair, Options const& options, bool yes) {
+    pair.emplace(options, yes);
+    if (!pair->stores_journals())
+        throw data_refusal("this command needs root on a node, and both nodes must be up and run this version of clusterd");
+}
+
+void run_stages(std::optional<DaemonPair>& pair, Protection const& protection, std::string const& active) {
+    Stages(pair, protection).run(active);
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,307 @@
+#include "clusterd/programs/clusterctl/protect/survey.hpp"
+
+#include "clusterd/adapters/applications/observation.hpp"
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/proposal.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
+#include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
+#include "config/attributes.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::tool::protect {
+namespace {
+
+using procedures::value_or_stop;
+
+// The units that only start these units. They would do so at every boot.
+Texts wrappers_of(std::vector<UnitFacts> const& units) {
+    auto const is_idle_or_own = [&units](std::string const& part) {
+        return std::ranges::count(units, part, &UnitFacts::name) > 0 || properties_of(part)["ActiveState"] != "active";
+    };
+    Names wrappers;
+    for (UnitFacts const& unit : units)
+        for (std::string const& name : machine::words_between(properties_of(unit.name)["PartOf"], " ")) {
+            auto wrapper = properties_of(name);
+            if (wrapper["Type"] == "oneshot" && std::ranges::count(units, name, &UnitFacts::name) == 0 &&
+                std::ranges::all_of(machine::words_between(wrapper["ConsistsOf"], " "), is_idle_or_own))
+                wrappers.insert(name);
+        }
+    return {wrappers.begin(), wrappers.end()};
+}
+
+class Surveyor {
+public:
+    Surveyor(Site const& site, Request request) : site_(site), spec_(site.active.spec), found_{.request = std::move(request)} {}
+
+    Protection run(Facts const* observed) {
+        choose_group();
+        while (true) {
+            wishes_ = effective_wishes();
+            found_.facts = observed != nullptr ? *std::exchange(observed, nullptr) : observe_application();
+            found_.plan = make_plan(found_.facts, wishes_, spec_, group_);
+            if (std::ranges::all_of(found_.plan.databases, [this](std::string const& unit) { return can_replicate(unit); })) break;
+        }
+        complete_plan();
+        found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
+        found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise};
+        preview_files();
+        preview_equipment();
+        preview_configuration();
+        return std::move(found_);
+    }
+
+private:
+    procedures::Machine& here() const { return *site_.pair.nodes[0]; }
+    procedures::Machine& peer() const { return *site_.pair.nodes[1]; }
+
+    Texts named_units() const {
+        Texts names = found_.request.wishes.units;
+        std::ranges::copy_if(found_.request.wishes.with, std::back_inserter(names),
+                             [](std::string const& name) { return name.ends_with(".service"); });
+        return names;
+    }
+
+    // A wrapper's name leads to the group only through the units that it starts.
+    GroupSpec const* present_group() const {
+        Texts names = named_units();
+        for (std::string const& name : named_units())
+            if (auto properties = properties_of(editing::unit_name(name)); properties["LoadState"] == "loaded")
+                std::ranges::copy(machine::words_between(properties["Id"] + " " + properties["ConsistsOf"], " "),
+                                  std::back_inserter(names));
+        // A further server of the same kind may be meant for another group.
+        if (!found_.request.wishes.address.empty())
+            std::erase_if(names, [this](std::string const& name) { return group_of_unit(spec_, name) == nullptr; });
+        return group_of_application(spec_, names);
+    }
+
+    std::string address_for_new_group() {
+        Wishes& wishes = found_.request.wishes;
+        Texts const addresses = virtual_addresses(spec_, "");
+        if (addresses.size() == 1 && wishes.group.empty()) return addresses.front();
+        std::string const choices = addresses.empty() ? "" : ", or one of these to join its group: " + listed(addresses);
+        if (!site_.pair.dialog.asks())
+            throw Stop{exit_usage, "--address is missing. Name an unused address for the application's clients" + choices};
+        site_.pair.say("The application's clients need a virtual IP address. Name an unused one" + choices + ".");
+        return wishes.address = site_.pair.dialog.ask("Address", "", [](std::string const& text) {
+            auto const address = parse_address(text.substr(0, text.find('/')));
+            return address ? std::nullopt : std::optional(address.failure());
+        });
+    }
+
+    void choose_group() {
+        Wishes const& wishes = found_.request.wishes;
+        GroupSpec const* const present = present_group();
+        group_ = wishes.group.empty() && present != nullptr ? present->name : wishes.group;
+        found_.address = wishes.address;
+        if (found_.address.empty() && find_group(spec_, group_) == nullptr) found_.address = address_for_new_group();
+        if (!found_.address.empty()) {
+            address_ = {.kind = editing::Addition::Kind::address, .subject = found_.address, .group = group_};
+            address_.local_subnets = subnets_of_this_machine();
+            address_.preferred = here().name;
+            auto const known = editing::with_addition(site_.active.xml, spec_, address_);
+            if (group_.empty()) group_ = known && known->xml == site_.active.xml ? known->group : proposed_group_of(wishes.units);
+            address_.group = group_;
+            if (auto const edit = editing::with_addition(site_.active.xml, spec_, address_); !edit) throw data_refusal(edit.error());
+        } else if (Texts const addresses = virtual_addresses(spec_, group_); !addresses.empty()) {
+            found_.address = addresses.front();
+        }
+        if (site_.daemons != nullptr) require_settled_cluster();
+    }
+
+    void require_settled_cluster() const {
+        Status const status = here().status();
+        if (status.confirm_until != 0)
+            throw data_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
+        if (status.nodes[at(status.self)].paused) throw data_refusal("this node is paused. First run 'clusterctl resume'");
+        if (find_group(spec_, group_) != nullptr) require_group_here(*site_.daemons, group_);
+    }
+
+    Texts managed_units() const {
+        Texts units;
+        if (GroupSpec const* const group = find_group(spec_, group_))
+            for (ResourceSpec const& each : group->resources)
+                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service"))
+                    units.push_back(unit);
+        return units;
+    }
+
+    Wishes effective_wishes() const {
+        Wishes wishes = with_remembered_choices(found_.request.wishes, site_.active.xml);
+        wishes.address = found_.address;
+        for (std::string const& unit : managed_units())
+            if (!database_type_of(unit).empty()) wishes.unreplicated.insert(unit);
+        return wishes;
+    }
+
+    // The group's other services are observed too, because a test would move them.
+    Facts observe_application() const {
+        Texts names = named_units();
+        GroupSpec const* const group = find_group(spec_, group_);
+        std::erase_if(names, [group](std::string const& name) {
+            return group != nullptr && std::ranges::count(group->resources, database_type_of(name), &ResourceSpec::type) > 0;
+        });
+        std::ranges::copy(managed_units(), std::back_inserter(names));
+        std::ranges::copy(wishes_.unreplicated, std::back_inserter(names));
+        Texts wrappers;
+        Texts const units = running_units(names, wrappers);
+        for (std::string const& unit : units)
+            if (GroupSpec const* const other = group_of_unit(spec_, unit); other != nullptr && other != group)
+                throw data_refusal(fmt::format("{} is already in the group {}. Give that group's address", unit, other->name));
+        if (units.empty()) return {};
+        site_.pair.say(fmt::format("Watching {}.", listed(units)));
+        return observe(units, wishes_, spec_);
+    }
+
+    // The other node may lack the server until it is equipped, so only what concerns the data is checked here.
+    bool can_replicate(std::string const& unit) {
+        Request& request = found_.request;
+        auto const ask = [this](std::string const& node, DatabaseRequest const& asked) {
+            return site_.pair.node(node).perform(procedures::InspectDatabases{asked.server.type, asked.root_password});
+        };
+        AdoptionWish wish = adoption_wish(unit, here().name, request.root_password_file);
+        if (!request.root_password.empty()) wish.root_password = request.root_password;
+        auto adoption = survey_databases(wish, {here().name, peer().name}, ask);
+        auto const rival = adoption ? adoption->displaced : std::nullopt;
+        if (rival && (adoption->sets_data_aside() || (rival->running && rival->content == DatabaseContent::unknown)))
+            throw data_refusal(
+                fmt::format("{0} on {1} may have data of its own. If the data on {2} is the right one, first run 'clusterctl add "
+                            "database {0} --primary {2} --group {3}', which keeps the other data. Or add '--without {0}'",
+                            unit, peer().name, here().name, group_));
+        if (std::string const obstacle = adoption ? adoption->server.obstacle : "it is not a packaged server"; !obstacle.empty()) {
+            request.wishes.unreplicated.insert(unit);
+            request.notes.push_back(fmt::format("{} is treated as an ordinary service with data, because it cannot be replicated: {}.",
+                                                unit, trim_end(obstacle, ". ")));
+            return false;
+        }
+        adoption->refusal.clear();
+        require_adoptable(*adoption, wish, ask, site_.pair.dialog);
+        request.root_password = wish.root_password;
+        warnings_[unit] = adoption->server.warnings;
+        return true;
+    }
+
+    void complete_plan() {
+        Plan& plan = found_.plan;
+        for (std::string const& path : plan.data) found_.facts.paths.at(path).obstacle = obstacle_to_directory(site_.pair, path);
+        plan = make_plan(found_.facts, wishes_, spec_, group_);
+        std::ranges::copy(found_.request.notes, std::back_inserter(plan.notes));
+        for (std::string const& unit : plan.databases) std::ranges::copy(warnings_[unit], std::back_inserter(plan.notes));
+    }
+
+    machine::Proposal files_of_peer(machine::ProposalOrder const& order) const {
+        if (site_.daemons == nullptr)
+            return value_or_stop(machine::from_json<machine::Proposal>(peer().perform(procedures::ProposeFiles{to_json(order)})));
+        Daemon daemon(site_.pair.options.socket);
+        return value_or_stop(machine::from_json<machine::Proposal>(ask_duty(daemon, "compare/propose", to_json(order), peer().name)));
+    }
+
+    void preview_files() {
+        Texts& replaced = found_.surroundings.replaced;
+        for (FilesSpec& files : found_.plan.files) {
+            machine::ProposalOrder const order{.type = "service", .sets = {{.path = files.path, .excluded = files.exclude}}};
+            machine::Proposal const own = machine::propose_files(order);
+            machine::Proposal const peers = files_of_peer(order);
+            machine::FirstCopy const copy = machine::plan_first_copy(own, peers, {});
+            if (!copy.sets.empty()) files.exclude = copy.sets.front().exclude;
+            for (Texts const& paths : {copy.replaced, copy.removed}) std::ranges::copy(paths, std::back_inserter(replaced));
+            if (own.sets.empty() || peers.sets.empty()) replaced.push_back("what differs in " + files.path);
+            for (machine::ListedFile const& file : own.files)
+                if (file.has_own_address)
+                    found_.plan.notes.push_back(
+                        fmt::format("{} contains an address of this node. Check that it suits {}.", file.path, peer().name));
+        }
+    }
+
+    // A timer that is not the application's does a machine's housekeeping, if it runs here.
+    Texts housekeeping_timers() const {
+        Texts timers;
+        for (std::string const& link : machine::paths_matching("/etc/systemd/system/*.wants/*.timer"))
+            if (std::string const name = std::filesystem::path(link).filename();
+                std::ranges::count(found_.facts.jobs, name, &JobFacts::name) == 0)
+                timers.push_back(name);
+        return timers;
+    }
+
+    void preview_equipment() {
+        Plan& plan = found_.plan;
+        Texts paths = plan.data;
+        for (FilesSpec const& files : plan.files) paths.push_back(files.path);
+        if (!plan.cron_files.empty()) plan.packages.insert({"cron", "dbus"});
+        procedures::Equipment& equipment = found_.equipment = equipment_for(found_.facts, plan.packages, paths);
+        if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);
+        equipment.units = new_units_of(plan);
+        if (!plan.services.empty()) std::ranges::copy(found_.wrappers, std::back_inserter(equipment.units));
+        if (!plan.cron_files.empty()) equipment.helpers.emplace_back("cron.service");
+        for (std::string const& path : paths) equipment.directories.push_back(std::filesystem::path(path).parent_path());
+        equipment.housekeeping = housekeeping_timers();
+        for (JobFacts const& job : found_.facts.jobs)
+            if (job.name.starts_with("/etc/cron.") && !job.package.empty()) equipment.cron_files.push_back(job.name);
+        procedures::PreviewEquipment::Reply& preview = found_.surroundings.equipment;
+        if (auto const failure = site_.pair.attempt([&] { preview = peer().perform(procedures::PreviewEquipment{equipment}); }))
+            throw data_refusal(failure->message);
+        if (!preview.removed.empty())
+            throw data_refusal(fmt::format("on {}, apt would remove {}. Remove that there yourself, and repeat the command",
+                                           peer().name, listed(preview.removed)));
+        equipment.upgrades = preview.upgraded;
+    }
+
+    void preview_configuration() {
+        std::string const& active = site_.active.xml;
+        auto const founded = with_foundation(remembering_choices(active, wishes_.without), found_.plan, address_);
+        auto const whole = founded ? with_application(*founded, found_.plan, found_.address, copy_storage, {}) : founded.failure();
+        if (!whole) throw data_refusal(whole.error());
+        found_.foundation = *founded;
+        found_.changes_configuration = *founded != active;
+        found_.surroundings.checks = checks_of(parsed_configuration(whole->xml).spec, found_.plan);
+        if (site_.daemons != nullptr && found_.changes_configuration)
+            ask_both_nodes(site_.pair.options, {active, spec_}, {*founded, parsed_configuration(*founded).spec});
+    }
+
+    Site const& site_;
+    Spec const& spec_;
+    Protection found_;
+    std::string group_;
+    editing::Addition address_;  // Without a subject, the group keeps its addresses.
+    Wishes wishes_;
+    std::map<std::string, Texts> warnings_;  // By database.
+};
+
+}  // namespace
+
+Protection survey_application(Site const& site, Request request, Facts const* observed) {
+    if (machine::program_path("apt-get").empty())
+        throw data_refusal("this command needs dpkg and apt. Use 'clusterctl add service' and 'clusterctl add data'");
+    return Surveyor(site, std::move(request)).run(observed);
+}
+
+void require_group_here(DaemonPair const& pair, std::string const& group) {
+    Status const status = pair.nodes[0]->status();
+    if (settled_group(pair, status, group).owner != status.self)
+        throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'", group,
+                                       pair.nodes[1]->name, pair.nodes[0]->name));
+}
+
+Texts new_units_of(Plan const& plan) {
+    Texts units;
+    for (UnitFacts const& unit : plan.services) {
+        std::ranges::copy(unit.sockets, std::back_inserter(units));
+        units.push_back(unit.name);
+    }
+    std::ranges::copy(plan.timers, std::back_inserter(units));
+    return units;
+}
+
+}  // namespace clusterd::tool::protect
