@@ -37,6 +37,7 @@ struct PreviewEquipment {
         Texts installed = {}, upgraded = {}, removed = {};
         Texts other_versions = {};  // These packages will not have the wanted version.
         Texts running = {};
+        Texts memberships = {};  // Existing users join further groups, as in "ann to staff".
     };
     Equipment equipment;
 };

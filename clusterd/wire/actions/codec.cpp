@@ -74,14 +74,14 @@ CLUSTERD_MESSAGE(DataRequest, (id, action));
 CLUSTERD_MESSAGE(DataPeer, (node, owns_group, facts));
 BOOST_DESCRIBE_STRUCT(HandedData, (), (resource, place))
 CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout));
-CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, releases_jobs));
+CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, job_units));
 CLUSTERD_MESSAGE(ReleaseJobs, (unit));
 
 BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
 BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))
 BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades))
 CLUSTERD_MESSAGE(PreviewEquipment, (equipment));
-CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, removed, other_versions, running));
+CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, removed, other_versions, running, memberships));
 CLUSTERD_MESSAGE(Equip, (equipment));
 CLUSTERD_MESSAGE(ReloadUnitFiles, ());
 BOOST_DESCRIBE_STRUCT(ProtectedUnit, (), (resource, unit))

@@ -156,7 +156,7 @@ struct DataHandBack {
     Texts serving = {};
     Texts units = {};  // They leave the cluster, and then run under systemd.
     Duration timeout = {};
-    bool releases_jobs = false;  // The files of their cron jobs are no longer copied.
+    Texts job_units = {};  // The cron jobs that follow these lose their condition. Their files are no longer copied.
 };
 
 }  // namespace clusterd::procedures

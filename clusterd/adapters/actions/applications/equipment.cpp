@@ -3,6 +3,7 @@
 #include "clusterd/adapters/actions/applications/packages.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 
 #include <fmt/format.h>
@@ -34,6 +35,15 @@ void create_account(NeededAccount const& account) {
     output_or_stop(followed_by(command, {"--", account.name}));
 }
 
+// The further groups of an existing user that it is not in here.
+Texts missing_memberships(NeededAccount const& account) {
+    if (account.is_group || account.groups.size() < 2 || !account_exists(account)) return {};
+    Texts const present = machine::words_between(output_or_stop({"id", "-Gn", "--", account.name}), " \n");
+    Texts missing(account.groups.begin() + 1, account.groups.end());
+    std::erase_if(missing, [&present](std::string const& group) { return std::ranges::count(present, group) > 0; });
+    return missing;
+}
+
 std::string unit_property(std::string const& unit, std::string const& property) {
     return std::string(trim(output_or_stop({"systemctl", "show", "--value", "-p", property, "--", unit})));
 }
@@ -43,6 +53,8 @@ PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
     for (NeededAccount const& account : action.equipment.accounts)
         if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0)
             preview.accounts.push_back(account.name);
+    for (NeededAccount const& account : action.equipment.accounts)
+        for (std::string const& group : missing_memberships(account)) preview.memberships.push_back(account.name + " to " + group);
     for (std::string const& unit : action.equipment.units)
         if (unit_property(unit, "ActiveState") == "active") preview.running.push_back(unit);
     return preview;
@@ -56,6 +68,9 @@ void equip_node(Equip const& action) {
     for (NeededAccount const& account : equipment.accounts)
         if (!account_exists(account)) create_account(account);
     install_packages(equipment);
+    for (NeededAccount const& account : equipment.accounts)
+        for (std::string const& group : missing_memberships(account))
+            output_or_stop({"usermod", "--append", "--groups=" + group, "--", account.name});
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
         bool const has_init_script = unit_property(unit, "SourcePath").starts_with("/etc/init.d/");

@@ -149,8 +149,7 @@ void release_data_users(MachinePair& pair, DataHandBack const& plan) {
     for (std::string const& unit : plan.units)
         if (std::string const why = pair.obstacle_to([&] { pair.node(plan.owner).perform(StartReleasedUnit{unit}); }); !why.empty())
             pair.warn(fmt::format("{0} was not started: {1}. Run 'systemctl enable --now {0}' on {2}.", unit, why, plan.owner));
-    if (plan.releases_jobs)
-        for (std::string const& unit : plan.units) pair.node(plan.owner).perform(ReleaseJobs{unit});
+    for (std::string const& unit : plan.job_units) pair.node(plan.owner).perform(ReleaseJobs{unit});
 }
 
 }  // namespace

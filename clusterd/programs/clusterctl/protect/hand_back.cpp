@@ -2,6 +2,7 @@
 // repeated command finds those that remain.
 #include "clusterd/programs/clusterctl/protect/hand_back.hpp"
 
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
@@ -52,7 +53,10 @@ public:
         CheckedFile const rest = parsed_configuration(databases_.empty() ? whole.xml : without_programs());
         std::set<std::string> const removed = compare(before_.spec, rest.spec).dropped;
         plan_ = plan_data_hand_back(pair_, group_.name, before_.spec, removed);
-        plan_.releases_jobs = true;
+        std::erase_if(plan_.units, applications::is_cron_unit);
+        for (ResourceSpec const& each : group_.resources)
+            if (each.type == "service" && applications::is_cron_unit(each.attributes.at("unit")))
+                plan_.job_units.push_back(each.attributes.at("unit"));
         procedures::Procedure const first = data_hand_back_procedure(plan_, {before_.xml, rest.xml, {removed.begin(), removed.end()}});
         procedures::Procedure const outline = with_databases(removed.empty() ? procedures::Procedure() : first, rest);
         for (std::string const& note : whole.notes) pair_.dialog.say(note, "Note: ");
@@ -158,7 +162,7 @@ std::optional<int> hand_back_application(Options const& options, std::string con
     };
     auto const head = unfinished_procedure(pair);
     bool const has_begun = head && head->kind == "hand back data" && procedures::unpack<procedures::DataHandBack>(head->plan).name == name &&
-                           procedures::unpack<procedures::DataHandBack>(head->plan).releases_jobs;
+                           procedures::unpack<procedures::DataHandBack>(head->plan).group == name;
     if (!has_begun && !finds_application()) return std::nullopt;
     settle_addition(pair, dry_run);
     CheckedFile active = parsed_configuration(pair.nodes[0]->configuration());

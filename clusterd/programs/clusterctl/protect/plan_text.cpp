@@ -79,6 +79,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     std::string const peer = "On " + surroundings.peer;
     auto const& equipment = surroundings.equipment;
     add(peer, "create the accounts ", first_few(equipment.accounts), ", without passwords");
+    add(peer, "add the account ", first_few(equipment.memberships));
     add(peer, "install ", first_few(equipment.installed));
     add(peer, "upgrade ", listed(equipment.upgraded));
     add(peer, "stop and disable ", listed(equipment.running));

@@ -48,21 +48,21 @@ private:
 
     void equip_peer() {
         if (!plan_.changes() && !protection_.equips()) return;
-        pair_->say(fmt::format("{} {}", protection_.equips() ? "Installing the application on" : "Preparing", peer().name));
+        pair_->say(fmt::format("{} {}", protection_.installs() ? "Installing the application on" : "Preparing", peer().name));
         peer().perform(procedures::Equip{protection_.equipment});
         require_mappable_accounts(*pair_, protection_.storage, plan_);
     }
 
     // An earlier run may have ended before its copy, and the files of a group without services have no other source.
     void lay_foundation(std::string const& active) {
-        for (std::string const& path : plan_.cron_files) guard_cron_file(path, facts_.units.at(0).name);
+        guard_cron_files(plan_.cron_files, plan_.group, std::ranges::any_of(plan_.timers, is_cron_unit));
         procedures::activate(*pair_, protection_.foundation, active);
         pair_->await(std::chrono::seconds(60), [this] { return pair_->obstacle_to([this] { require_group_here(*pair_, plan_.group); }); });
         bool const is_first = plan_.services.size() == facts_.units.size();
         std::vector<FilesSpec> sets = find_group(parsed_configuration(protection_.foundation).spec, plan_.group)->files;
         std::erase_if(sets, [&](FilesSpec const& files) {
             return std::ranges::count(plan_.files, files.path, &FilesSpec::path) == 0 &&
-                   !((is_first || protection_.equips()) && is_own(files.path));
+                   !((is_first || protection_.installs()) && is_own(files.path));
         });
         if (sets.empty()) return;
         pair_->say(fmt::format("Copying the files to {}", peer().name));

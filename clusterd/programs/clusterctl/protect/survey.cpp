@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/protect/survey.hpp"
 
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -133,7 +134,7 @@ private:
         Texts units;
         if (GroupSpec const* const group = find_group(spec_, group_))
             for (ResourceSpec const& each : group->resources)
-                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service"))
+                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service") && !is_cron_unit(unit))
                     units.push_back(unit);
         return units;
     }
@@ -239,7 +240,7 @@ private:
         Plan& plan = found_.plan;
         Texts paths = plan.data;
         for (FilesSpec const& files : plan.files) paths.push_back(files.path);
-        if (!plan.cron_files.empty()) plan.packages.insert({"cron", "dbus"});
+        if (!plan.cron_files.empty()) plan.packages.insert("cron");
         procedures::Equipment& equipment = found_.equipment = equipment_for(found_.facts, plan.packages, paths);
         if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);
         equipment.units = new_units_of(plan);

@@ -25,9 +25,12 @@ struct Protection {
     std::string foundation = {};  // The configuration with the address, the files and the remembered choices.
     bool changes_configuration = false;
 
-    bool equips() const { return !surroundings.equipment.installed.empty() || !surroundings.equipment.accounts.empty(); }
+    bool installs() const { return !surroundings.equipment.installed.empty(); }
+    bool equips() const {
+        return installs() || !surroundings.equipment.accounts.empty() || !surroundings.equipment.memberships.empty();
+    }
     bool changes() const { return plan.changes() || equips() || changes_configuration; }
-    bool tests() const { return (plan.changes() || equips()) && plan.left.empty() && !request.wishes.no_test; }
+    bool tests() const { return (plan.changes() || installs()) && plan.left.empty() && !request.wishes.no_test; }
 };
 
 // With `observed`, the application is not observed again.
