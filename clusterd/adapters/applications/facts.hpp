@@ -19,6 +19,7 @@ struct Wishes {
     bool yes = false, dry_run = false, no_test = false;
     Names remembered = {};    // These entries of `without` come from the configuration.
     Names unreplicated = {};  // These databases count as ordinary units.
+    Texts written = {};       // Files that the application was seen to write earlier.
 };
 
 // Why a path is thought to be the application's, from the weakest reason to the strongest.
@@ -35,8 +36,13 @@ struct PathFacts {
     bool is_wanted = false;  // The user has named it.
     bool is_local = false;   // A profile leaves it out.
     bool is_directory = true;
-    bool is_writable = false;     // The application's accounts can change something in it.
-    bool has_local_files = true;  // Its packages alone would not restore it.
+    bool is_declared = false;       // Its unit says that it is state.
+    bool is_hinted = false;         // A profile says that it may be state.
+    bool is_mentioned = false;      // Its configuration or its code names it.
+    bool is_remote = false;         // It is on a network filesystem.
+    std::string written_file = {};  // The application was seen to write this file, which is no log or temporary file.
+    bool is_writable = false;       // The application's accounts can change something in it.
+    bool has_local_files = true;    // Its packages alone would not restore it.
     std::int64_t entries = 1, bytes = 0;
     std::string other_user = {};                      // Another service that writes there.
     std::string obstacle = {};                        // To a <data>.
@@ -50,7 +56,10 @@ struct UnitFacts {
     int port = 0;                                             // From its profile.
     bool has_processes = true;
     Texts sockets = {};
-    std::vector<int> udp_ports = {};  // Those on all addresses.
+    std::vector<int> udp_ports = {};  // It receives on them at the wildcard address.
+    bool runs_containers = false;
+    std::string reason = {};  // Why it belongs to the application, if the user has not named it.
+    Texts needs = {};         // The other units that it is a client of. They come earlier in Facts::units.
 };
 
 struct JobFacts {
@@ -79,8 +88,12 @@ struct Facts {
     std::vector<JobFacts> jobs = {};
     std::vector<ServerFacts> servers = {};
     Names packages = {};
-    std::set<std::uint32_t> users = {};  // Those of its processes, except root.
+    std::set<std::uint32_t> users = {};   // Those of its processes, except root.
+    std::set<std::uint32_t> groups = {};  // Those that its units name.
+    Names places = {};                    // Each node needs its own, such as a directory in /run.
     Texts advice = {};
+    bool is_stateless = false;  // The profiles of all its units say so.
+    std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.
 };
 
 }  // namespace clusterd::applications

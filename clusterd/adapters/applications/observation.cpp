@@ -1,320 +1,255 @@
 #include "clusterd/adapters/applications/observation.hpp"
 
 #include "clusterd/adapters/applications/jobs.hpp"
-#include "clusterd/adapters/applications/named_accounts.hpp"
+#include "clusterd/adapters/applications/neighbours.hpp"
+#include "clusterd/adapters/applications/packages.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/plan.hpp"
-#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/rehearsal.hpp"
+#include "clusterd/adapters/applications/seen_writes.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/listeners.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/survey.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
-#include "config/profiles/profile.hpp"
 
 #include <fmt/format.h>
 
+#include <grp.h>
 #include <pwd.h>
 #include <algorithm>
 #include <filesystem>
-#include <thread>
+#include <memory>
 
 namespace clusterd::applications {
 namespace {
 
 using machine::words_between;
 using procedures::Stop;
+using Properties = std::map<std::string, std::string>;
 
-constexpr int process_looks = 8;
-constexpr auto between_looks = std::chrono::milliseconds(250);
-constexpr std::uint32_t nobody_id = 65534;
-
-// Every machine runs its own.
-bool is_shared_server(std::string const& unit) {
-    return matches_any(
-        {"systemd-*", "dbus*", "rsyslog.*", "syslog*", "ssh.*", "sshd.*", "cron.*", "nscd.*", "sssd*", "clusterd*", "user@*"},
-        unit);
-}
-
-std::string file_name_of(std::string const& path) {
-    return path.substr(path.rfind('/') + 1);
-}
-
-std::string stem_of_unit(std::string const& unit) {
-    return unit.substr(0, std::min(unit.find('@'), unit.rfind('.')));
+std::int64_t start_time_of(Properties& properties) {
+    using namespace std::chrono;
+    auto const age = steady_clock::now().time_since_epoch() -
+                     microseconds(std::strtoll(properties["ActiveEnterTimestampMonotonic"].c_str(), nullptr, 10));
+    return properties["ActiveState"] == "active" ? duration_cast<seconds>(system_clock::now().time_since_epoch() - age).count() : 0;
 }
 
 class Observer {
 public:
-    Observer(Wishes const& wishes, Spec const& spec) : wishes_(wishes), spec_(spec) {}
+    Observer(Scene const& scene, Wishes const& wishes, Spec const& spec, Texts skipped)
+        : scene_(scene), wishes_(wishes), spec_(spec), paths_(facts_.paths, std::move(skipped)), packages_(scene, paths_) {}
 
-    Facts run(Texts const& units) {
-        for (int look = 0; look < process_looks; ++look) {
-            if (look > 0) std::this_thread::sleep_for(between_looks);
-            look_at_processes(activities_);
-        }
+    // `reasons` says why a unit is there that the user has not named.
+    void begin(Texts const& units, Properties const& reasons) {
         for (std::string const& unit : units)
-            (database_type_of(unit).empty() || wishes_.unreplicated.contains(unit) ? units_ : used_servers_).insert(unit);
+            if (!is_cron_unit(unit)) (is_replicable(unit) ? named_databases_ : units_).insert(unit);
+        facts_.is_stateless = true;
         for (std::string const& unit : units)
-            if (units_.contains(unit)) observe_unit(unit);
+            if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
+        for (std::string const& file : wishes_.written) paths_.add_written(file);
         observe_accounts();
-        observe_programs();
+        packages_.add_programs(own_.programs);
         for (std::string const& path : wishes_.with)
             if (path.starts_with('/') && !path.starts_with("/etc/cron") && !path.starts_with("/var/spool/cron/")) add_wanted(path);
-        // A configuration can lead to a package, and that to more configuration.
-        for (int round = 0; round < 3; ++round) {
-            for (std::string const& package : Names(own_packages_)) observe_package(package);
-            examine_new_paths();
-        }
+        follow_clues(nullptr);
+    }
+
+    Properties companions() const {
+        Properties found = neighbours().companions(facts_, packages_.own());
+        for (std::string const& name : wishes_.without) found.erase(editing::unit_name(name));
+        return found;
+    }
+
+    void complete() {
+        observe_rehearsal();
+        follow_clues(&ownership_.changed_files);
         observe_jobs();
-        examine_new_paths();
-        observe_servers();
-        for (auto& [path, found] : facts_.paths) found.other_user = other_user_of(path);
-        facts_.packages.insert(own_packages_.begin(), own_packages_.end());
+        observe_what_jobs_run();
+        observe_temporary_places();
+        paths_.examine(ownership_);
+        packages_.add_extras();
+    }
+
+    Facts finish() {
+        Neighbours const around = neighbours();
+        facts_.servers = around.servers(named_databases_);
+        facts_.packages.merge(packages_.all());
+        std::erase_if(facts_.paths, [this](auto const& entry) { return belongs_to_another_package(entry.first, entry.second); });
+        for (auto& [path, found] : facts_.paths) found.other_user = around.writer_in(path);
+        order_units();
         return std::move(facts_);
     }
 
 private:
-    // Null if the path is missing.
-    PathFacts* add_exactly(std::string const& path, Clue clue) {
-        bool is_trusted = true;
-        std::string const real = real_path_of(path, is_trusted);
-        if (real.empty()) return nullptr;
-        if (!is_trusted) clue = Clue::suspected;
-        PathFacts& found = facts_.paths.try_emplace(real, PathFacts{.clue = clue}).first->second;
-        found.clue = std::max(found.clue, clue);
-        return &found;
+    Neighbours neighbours() const { return {scene_, spec_, units_, own_, paths_}; }
+
+    bool is_replicable(std::string const& unit) const {
+        return !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr && !wishes_.unreplicated.contains(unit);
     }
 
-    // A file that does not exist yet still shows its directory.
-    void add(std::string const& path, Clue clue) {
-        bool is_trusted = true;
-        std::string const real = real_path_of(path, is_trusted);
-        std::string const root = application_root(real.empty() ? path : real);
-        if (root.empty() || zone_of(root) == Zone::machine) return;
-        Zone const zone = zone_of(root);
-        if (zone == Zone::software && root.starts_with("/usr/share/")) {
-            // A web application is a package that no process shows.
-            std::string const package = package_of(root);
-            if (!package.starts_with(file_name_of(root))) return;
-            own_packages_.insert(package);
-            clue = std::max(clue, Clue::used);
-        } else if (zone == Zone::software && !std::filesystem::is_regular_file(root)) {
-            return;
+    // A configuration can lead to a package, and that to more configuration.
+    void follow_clues(Names* changed_files) {
+        for (int round = 0; round < 3; ++round) {
+            packages_.examine(changed_files);
+            paths_.examine(ownership_);
         }
-        if (zone == Zone::cache && clue == Clue::written) clue = Clue::used;
-        add_exactly(root, is_trusted ? clue : Clue::suspected);
     }
 
     void add_wanted(std::string const& path) {
-        PathFacts* const found = add_exactly(path, Clue::used);
-        if (found == nullptr || found->clue == Clue::suspected)
+        PathFacts* const found = paths_.add_exactly(path, Clue::used);
+        bool is_trusted = true;
+        if (found == nullptr || real_path_of(path, is_trusted).empty() || !is_trusted)
             throw Stop{procedures::exit_refused,
                        fmt::format("refused: {} is missing, or leads through a link that is not root's. Name the real path", path)};
         found->is_wanted = true;
     }
 
     void apply_profile(Profile const& profile, UnitFacts& unit) {
-        auto const each_path = [this](Texts const& patterns, Clue clue, bool is_local) {
+        auto const each_path = [this](Texts const& patterns, Clue clue, bool PathFacts::*mark) {
             for (std::string const& pattern : patterns)
                 for (std::string const& path : machine::paths_matching(pattern))
-                    if (PathFacts* const found = add_exactly(path, clue)) found->is_local = is_local;
+                    if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && mark != nullptr)
+                        found->*mark = true;
         };
-        each_path(profile.data, Clue::written, false);
-        each_path(profile.files, Clue::configured, false);
-        each_path(profile.local, Clue::used, true);
-        each_path(profile.unprotected, Clue::suspected, false);
-        facts_.advice.insert(facts_.advice.end(), profile.advice.begin(), profile.advice.end());
+        each_path(profile.data, Clue::written, &PathFacts::is_hinted);
+        each_path(profile.files, Clue::configured, nullptr);
+        each_path(profile.local, Clue::used, &PathFacts::is_local);
+        each_path(profile.unprotected, Clue::suspected, &PathFacts::is_hinted);
+        for (std::string const& text : profile.advice)
+            if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
     }
 
-    void observe_declarations(std::string const& name, UnitFacts& unit) {
-        auto properties = properties_of(name);
+    void observe_declared_accounts(Properties& properties, std::set<std::uint32_t>& users) {
+        passwd const* const user = ::getpwnam(properties["User"].c_str());
+        if (user != nullptr || users.empty()) users.insert(user != nullptr ? user->pw_uid : 0);
+        for (std::string const& name : words_between(properties["Group"] + " " + properties["SupplementaryGroups"], " "))
+            if (group const* const named = ::getgrnam(name.c_str())) facts_.groups.insert(named->gr_gid);
+    }
+
+    void observe_declarations(UnitFacts& unit, std::set<std::uint32_t>& users) {
+        auto properties = properties_of(unit.name);
         if (properties["Transient"] == "yes")
-            throw Stop{procedures::exit_refused, "refused: " + name + " has no unit file. Give it one"};
-        for (std::string const& path : own_unit_files(properties)) add_exactly(path, Clue::configured);
-        for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]})
-            if (std::string const package = path.empty() ? "" : package_of(path); !package.empty()) own_packages_.insert(package);
+            throw Stop{procedures::exit_refused, "refused: " + unit.name + " has no unit file. Give it one"};
+        facts_.started = std::max(facts_.started, start_time_of(properties));
+        observe_declared_accounts(properties, users);
+        for (std::string const& path : own_unit_files(properties)) paths_.add_exactly(path, Clue::configured);
+        for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]}) {
+            std::string const package = path.empty() ? "" : package_of(path);
+            packages_.add_own(package);
+            if (package.empty() && path.starts_with("/etc/init.d/")) paths_.add_exactly(path, Clue::configured);
+        }
         for (std::string const& path : paths_of_commands(properties)) add_command_path(path);
-        for (std::string const& each : words_between(properties["StateDirectory"], " ")) add("/var/lib/" + each, Clue::written);
+        paths_.add_mentions(properties["Environment"] + " " + properties["ExecStart"]);
+        for (std::string const& each : words_between(properties["StateDirectory"], " "))
+            if (PathFacts* const found = paths_.add("/var/lib/" + each.substr(0, each.find(':')), Clue::written))
+                found->is_declared = true;
         for (std::string const& each : words_between(properties["ConfigurationDirectory"], " "))
-            add("/etc/" + each, Clue::configured);
+            paths_.add("/etc/" + each, Clue::configured);
         for (std::string const& trigger : words_between(properties["TriggeredBy"], " ")) {
             auto socket = properties_of(trigger);
             if (!trigger.ends_with(".socket") || socket["ActiveState"] != "active") continue;
             unit.sockets.push_back(trigger);
-            for (std::string const& path : own_unit_files(socket)) add_exactly(path, Clue::configured);
+            for (std::string const& path : own_unit_files(socket)) paths_.add_exactly(path, Clue::configured);
         }
+        paths_.add("/var/lib/" + stem_of_unit(unit.name), Clue::used);
+        for (machine::ProposedSet const& set : machine::propose_files({"service", unit.name, machine::mount_points(spec_)}).sets)
+            if (PathFacts* const found = paths_.add_exactly(set.path, Clue::configured))
+                found->files = {.validate = set.validate, .exclude = set.excluded};
     }
 
     // A command may name any file in /etc, such as a list of certificates, so its whole directory is not taken.
     void add_command_path(std::string const& path) {
-        if (zone_of(path) != Zone::settings) return add(path, Clue::used);
-        if (!application_root(path).empty() && !objection_to_path(path) && !machine::comes_from_a_package(path))
-            add_exactly(path, Clue::used);
+        if (zone_of(path) != Zone::settings) {
+            paths_.add(path, Clue::used);
+            if (std::error_code error; zone_of(path) == Zone::software && std::filesystem::is_regular_file(path, error))
+                own_.programs.insert(path);
+        } else if (!application_root(path).empty() && !objection_to_path(path) && !machine::comes_from_a_package(path)) {
+            paths_.add_exactly(path, Clue::used);
+        }
     }
 
-    void observe_unit(std::string const& name) {
-        Activity const& activity = activities_[name];
-        UnitFacts unit{.name = name, .has_processes = !activity.processes.empty()};
-        for (UnitListener const& each : machine::listeners_of(activity.processes))
-            unit.listeners.emplace_back(each.address, each.port);
-        observe_declarations(name, unit);
-        for (std::string const& path : activity.written) add(path, Clue::written);
+    void observe_activity(Activity const& activity) {
+        for (std::string const& path : activity.written) paths_.add_written(path);
         for (std::string const& path : activity.arguments) add_command_path(path);
-        for (std::string const& path : activity.read) add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
+        for (std::string const& path : activity.read) paths_.add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
         // A server that works in a directory of /var/cache keeps more than a cache there.
         for (std::string const& path : activity.directories)
-            zone_of(path) == Zone::cache ? void(add_exactly(path, Clue::written)) : add(path, Clue::used);
-        add("/var/lib/" + stem_of_unit(name), Clue::used);
-        for (machine::ProposedSet const& set : machine::propose_files({"service", name, machine::mount_points(spec_)}).sets)
-            if (PathFacts* const found = add_exactly(set.path, Clue::configured))
-                found->files = {.validate = set.validate, .exclude = set.excluded};
-        for (Profile const& profile : profiles_)
-            if (matches_any(profile.units, name)) apply_profile(profile, unit);
-        own_.users.insert(activity.users.begin(), activity.users.end());
+            zone_of(path) == Zone::cache && !application_root(path).empty() ? paths_.add_exactly(path, Clue::written)
+                                                                            : paths_.add(path, Clue::used);
         own_.programs.insert(activity.programs.begin(), activity.programs.end());
         own_.sockets.insert(activity.sockets.begin(), activity.sockets.end());
-        runs_as_root_ = runs_as_root_ || activity.users == std::set<std::uint32_t>{0};
+    }
+
+    void observe_unit(UnitFacts unit) {
+        Activity activity = scene_.activities.contains(unit.name) ? scene_.activities.at(unit.name) : Activity();
+        unit.has_processes = !activity.processes.empty();
+        std::ranges::copy(scene_.sockets.udp_ports_of(activity), std::back_inserter(unit.udp_ports));
+        for (UnitListener const& each : machine::listeners_of(activity.processes))
+            unit.listeners.emplace_back(each.address, each.port);
+        if (unit.name.ends_with(".service")) observe_declarations(unit, activity.users);
+        observe_activity(activity);
+        bool is_stateless = false;
+        for (Profile const& profile : scene_.profiles) {
+            if (!matches_any(profile.units, unit.name)) continue;
+            apply_profile(profile, unit);
+            is_stateless = is_stateless || profile.is_stateless;
+        }
+        facts_.is_stateless = facts_.is_stateless && is_stateless;
+        ownership_.has_root_unit = ownership_.has_root_unit || (activity.users == std::set<std::uint32_t>{0} && !is_stateless);
+        ownership_.users.merge(activity.users);
         facts_.units.push_back(std::move(unit));
     }
 
     // What an account owns is only suspected if another service runs under it too, or if it is a person's.
     void observe_accounts() {
+        Neighbours const around = neighbours();
         std::set<std::uint32_t> shared;
-        for (std::uint32_t const user : own_.users) {
+        for (std::uint32_t const user : ownership_.users) {
             if (user == 0) continue;
             facts_.users.insert(user);
-            if (user == nobody_id) continue;
-            bool const is_shared = std::ranges::any_of(activities_, [&](auto const& other) {
-                return !units_.contains(other.first) && other.first != "cron.service" && other.second.users.contains(user) &&
-                       (other.first.empty() || other.first.starts_with("user@") || group_of_unit(spec_, other.first) != nullptr ||
-                        !machine::listeners_of(other.second.processes).empty());
-            });
-            (is_shared ? shared : own_users_).insert(user);
+            (around.shares_account(user) ? shared : own_users_).insert(user);
         }
-        for (std::string const& path : directories_of_users(shared)) add(path, Clue::suspected);
-        for (std::string const& path : directories_of_users(own_users_)) add(path, Clue::used);
+        shared.erase(65534);  // Nobody's directories are anybody's.
+        for (std::string const& path : directories_of_users(shared)) paths_.add(path, Clue::suspected);
+        for (std::string const& path : directories_of_users(own_users_)) paths_.add(path, Clue::used);
         for (std::uint32_t const user : own_users_)
-            if (passwd const* const entry = ::getpwuid(user)) add(entry->pw_dir, Clue::mentioned);
+            if (passwd const* const entry = ::getpwuid(user))
+                paths_.add(std::string(entry->pw_dir), lies_within(entry->pw_dir, "/home") ? Clue::used : Clue::mentioned);
     }
 
-    // The package of a library that is loaded as a module may have settings of its own.
-    void observe_programs() {
-        auto const packages = machine::packages_of_files(own_.programs);
-        if (!packages) throw Stop{procedures::exit_failed, "dpkg-query does not respond. Repeat the command"};
-        Names modules;
-        for (std::string const& path : own_.programs) {
-            auto const package = packages->find(path);
-            if (package == packages->end()) {
-                add(path, Clue::used);
-                continue;
-            }
-            bool const is_plain_library = std::filesystem::path(path).parent_path().string().ends_with("-linux-gnu");
-            facts_.packages.insert(package->second);
-            if (!is_plain_library) modules.insert(package->second);
+    procedures::RehearsedStart rehearse(Texts const& units) {
+        procedures::RehearsedStart start = rehearse_start(units, wishes_.address, machine::mount_points(spec_));
+        for (std::string const& file : start.written) paths_.add_written(file);
+        packages_.add_files({start.read.begin(), start.read.end()});
+        return start;
+    }
+
+    void observe_rehearsal() {
+        Texts units;
+        for (UnitFacts const& unit : facts_.units) {
+            if (unit.runs_containers) continue;
+            units.insert(units.end(), unit.sockets.begin(), unit.sockets.end());
+            units.push_back(unit.name);
         }
-        for (std::string const& package : modules)
-            for (std::string const& path : machine::configuration_of_package(package))
-                if (path == application_root(path) && is_named_after(path, package)) add(path, Clue::used);
-    }
-
-    bool is_named_after(std::string const& path, std::string const& package) {
-        std::string const name = file_name_of(path);
-        std::string const stem = name.substr(0, name.find('.'));
-        return stem.size() > 2 && (package + " " + installed_[package].source).find(stem) != std::string::npos;
-    }
-
-    // The parts of a server are packages of one source that depend on each other.
-    void add_related_packages(std::string const& package) {
-        machine::Package const own = installed_[package];
-        for (auto const& [name, other] : installed_) {
-            bool const is_extension = std::ranges::count(other.depends, package) > 0;
-            bool const is_needed = std::ranges::count(own.depends, name) > 0;
-            if (other.source != own.source || name.starts_with("lib")) continue;
-            if (is_needed) own_packages_.insert(name);
-            if (is_extension) facts_.packages.insert(name);
-        }
-    }
-
-    void observe_package(std::string const& package) {
-        if (!observed_packages_.insert(package).second) return;
-        add_related_packages(package);
-        add("/var/lib/" + package, Clue::used);
-        for (std::string const& path : words_between(machine::output_of({"dpkg-query", "-L", "--", package}).value_or(""), "\n")) {
-            if (!path.starts_with("/etc/") && !path.starts_with("/var/")) continue;
-            if (path == application_root(path) && is_named_after(path, package)) add(path, Clue::used);
-        }
-        for (std::string const& path : changed_files_of(package)) {
-            changed_.insert(path);
-            if (!path.starts_with("/etc/cron") && !objection_to_path(path)) add_exactly(path, Clue::configured);
-        }
-    }
-
-    bool has_local_files(Names const& files) const {
-        auto const packages = machine::packages_of_files(files);
-        return !packages || std::ranges::any_of(files, [&](std::string const& each) {
-            return !packages->contains(each) || changed_.contains(each);
-        });
-    }
-
-    void read_configuration(Names const& files) {
-        for (std::string const& file : files) {
-            std::string const text = machine::is_dormant(file) ? "" : machine::text_of_file(file);
-            if (text.find('\0') != std::string::npos) continue;
-            for (std::string const& path : paths_in(text)) {
-                mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path);
-                if (zone_of(path) != Zone::settings) add(path, Clue::mentioned);
-            }
-        }
-    }
-
-    void examine(std::string const& path, PathFacts& found) {
-        Zone const zone = zone_of(path);
-        if (!found.is_wanted && (found.is_local || zone == Zone::log || (zone == Zone::cache && found.clue != Clue::written)))
-            return;
-        TreeContents const contents = examine_tree(path, facts_.users, found);
-        // A root process with unprivileged workers only reads a tree of root's files.
-        bool const is_roots_code = found.users == std::set<std::uint32_t>{0} && !contents.files.empty();
-        if (runs_as_root_ || (own_.users.contains(0) && !is_roots_code)) found.is_writable = true;
-        if (std::string const package = zone == Zone::software ? package_of(path) : ""; !package.empty())
-            facts_.packages.insert(package);
-        found.has_local_files = has_local_files(contents.files);
-        if (found.clue == Clue::suspected) return;
-        if (zone == Zone::settings && found.clue >= Clue::used)
-            for (Names const* const files : {&contents.files, &contents.aliases}) read_configuration(*files);
-        // An application in /opt has its settings beside its code.
-        Names settings = contents.files;
-        std::erase_if(settings, [](std::string const& file) {
-            return !matches_any({"*.conf", "*.ini", "*.env", "*.toml", "*.y*ml"}, file);
-        });
-        if (zone == Zone::state && found.clue >= Clue::used && !found.is_writable) read_configuration(settings);
-        for (std::string const& target : contents.links)
-            if (zone_of(target) == Zone::state) add(target, Clue::suspected);
-    }
-
-    void examine_new_paths() {
-        for (bool has_new = true; has_new;) {
-            has_new = false;
-            for (auto& [path, found] : facts_.paths) {
-                if (!examined_.emplace(path, found.clue).second) continue;
-                found.bytes = 0;
-                examine(path, found);
-                has_new = true;
-            }
-        }
+        if (units.empty()) return;
+        procedures::RehearsedStart const start = rehearse(units);
+        if (!start.obstacle.empty())
+            facts_.advice.push_back(
+                fmt::format("Its start could not be watched, so check that the plan has all its files: {}.", start.obstacle));
+        for (UnitFacts& unit : facts_.units)
+            unit.has_processes = unit.has_processes || (start.has_started && !unit.runs_containers);
     }
 
     void observe_jobs() {
-        JobMarks marks{{}, own_packages_, {}, {}, {wishes_.with.begin(), wishes_.with.end()}};
+        JobMarks marks{{}, packages_.own(), {}, {}, {wishes_.with.begin(), wishes_.with.end()}};
         for (std::string const& unit : units_) marks.stems.insert(stem_of_unit(unit));
         for (std::uint32_t const user : own_users_)
             if (passwd const* const entry = ::getpwuid(user)) marks.users.insert(entry->pw_name);
@@ -328,66 +263,100 @@ private:
         }
         Names named;
         facts_.jobs = find_jobs(marks, named);
-        for (std::string const& path : named)
-            if (zone_of(path) != Zone::settings) add(path, Clue::mentioned);
-        for (JobFacts const& job : facts_.jobs) job_services_.insert(job.service);
-    }
-
-    bool has_client_of(std::string const& server) const {
-        return std::ranges::any_of(profiles_, [&](Profile const& profile) {
-            return matches_any(profile.units, server) && std::ranges::any_of(own_.programs, [&](std::string const& path) {
-                       return matches_any(profile.clients, file_name_of(path));
-                   });
-        });
-    }
-
-    void observe_servers() {
-        used_servers_.merge(servers_of(activities_, own_, mentioned_));
-        for (auto const& [unit, activity] : activities_) {
-            if (units_.contains(unit) || is_shared_server(unit)) continue;
-            ServerFacts server{.unit = unit, .database = database_type_of(unit)};
-            server.is_used = used_servers_.contains(unit) || has_client_of(unit);
-            if (!server.is_used && server.database.empty()) continue;
-            if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
-            Names files = activity.programs;
-            files.insert(properties_of(unit)["FragmentPath"]);
-            Names packages;
-            for (auto const& [path, package] : machine::packages_of_files(files).value_or(std::map<std::string, std::string>()))
-                packages.insert(package);
-            server.packages.assign(packages.begin(), packages.end());
-            facts_.servers.push_back(std::move(server));
+        for (std::string const& path : named) {
+            if (zone_of(path) == Zone::settings) continue;
+            std::error_code error;
+            bool const is_program = std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
+            is_program ? packages_.add_programs({path}) : void(paths_.add(path, Clue::mentioned));
         }
-        // A replicated server is a process of the cluster, and has no unit.
-        for (GroupSpec const& group : spec_.groups)
-            for (ResourceSpec const& each : group.resources)
-                if (each.traits.replicated)
-                    facts_.servers.push_back(
-                        {each.type + ".service", each.type, has_client_of(each.type + ".service"), group.name});
     }
 
-    std::string other_user_of(std::string const& path) const {
-        for (auto const& [unit, activity] : activities_) {
-            if (unit.empty() || units_.contains(unit) || job_services_.contains(unit) || is_shared_server(unit)) continue;
-            if (std::ranges::any_of(activity.written, [&path](std::string const& file) { return lies_within(file, path); }))
-                return unit;
+    // A package's job needs only its package.
+    void observe_what_jobs_run() {
+        Texts services;
+        for (JobFacts const& job : facts_.jobs) {
+            if (!job.package.empty() || !job.obstacle.empty()) continue;
+            if (!job.service.empty()) services.push_back(job.service);
+            if (job.name.starts_with('/'))
+                for (machine::CronJob const& each :
+                     machine::cron_jobs_in(machine::text_of_file(job.name), machine::cron_format_of(job.name)))
+                    paths_.add_commands("#!/bin/sh\n" + each.command);
         }
-        return {};
+        if (!services.empty()) rehearse(services);
     }
 
+    // An administrator's rule may create the application's directory in /run at boot.
+    void observe_temporary_places() {
+        for (std::string const& file : machine::paths_matching("/etc/tmpfiles.d/*.conf")) {
+            Names const named = paths_in(machine::text_of_file(file));
+            auto const is_used = [this](std::string const& place) {
+                return std::ranges::any_of(paths_.mentioned(),
+                                           [&place](std::string const& path) { return lies_within(path, place); }) ||
+                       std::ranges::any_of(units_,
+                                           [&place](std::string const& unit) { return file_name_of(place) == stem_of_unit(unit); });
+            };
+            if (std::ranges::none_of(named, is_used)) continue;
+            paths_.add_exactly(file, Clue::used);
+            std::ranges::copy_if(named, std::inserter(facts_.places, facts_.places.end()),
+                                 [](std::string const& path) { return std::filesystem::is_directory(path); });
+        }
+    }
+
+    // Many programs read what another package generates in /var/lib.
+    bool belongs_to_another_package(std::string const& path, PathFacts const& found) {
+        bool const is_ours = found.is_wanted || found.clue > Clue::used ||
+                             std::ranges::any_of(own_users_, [&found](std::uint32_t user) { return found.users.contains(user); });
+        if (is_ours || !lies_within(path, "/var/lib")) return false;
+        std::string const package = package_of(path);
+        return !package.empty() && !packages_.own().contains(package) && (found.clue < Clue::used || !found.is_mentioned);
+    }
+
+    // The servers that were added because the application uses them start first.
+    void order_units() {
+        Names const used = scene_.sockets.servers_of(scene_.activities, own_, paths_.mentioned(), paths_.mentioned_ports());
+        auto const is_server = [&used](UnitFacts const& unit) { return !unit.reason.empty() && used.contains(unit.name); };
+        std::stable_partition(facts_.units.begin(), facts_.units.end(), is_server);
+        for (UnitFacts& unit : facts_.units)
+            for (UnitFacts const& server : facts_.units)
+                if (unit.reason.empty() && is_server(server)) unit.needs.push_back(server.name);
+    }
+
+    Scene const& scene_;
     Wishes const& wishes_;
     Spec const& spec_;
-    std::vector<Profile> const profiles_ = procedures::value_or_stop(machine::installed_profiles());
-    std::map<std::string, machine::Package> installed_ = machine::installed_packages();
-    Activities activities_;
-    Activity own_;  // Of all the application's units.
-    bool runs_as_root_ = false;
-    std::set<std::uint32_t> own_users_;
-    Names units_, used_servers_, job_services_;
-    Names own_packages_, observed_packages_;
-    Names changed_, mentioned_;
-    std::set<std::pair<std::string, Clue>> examined_;
     Facts facts_;
+    FoundPaths paths_;
+    FoundPackages packages_;
+    Ownership ownership_;
+    Activity own_;  // Of all the application's units.
+    std::set<std::uint32_t> own_users_;
+    Names units_, named_databases_;
 };
+
+// Each further unit changes what the accounts and directories mean, so the observation begins again.
+std::unique_ptr<Observer> observer_with_companions(Scene const& scene, Texts units, Wishes const& wishes, Spec const& spec,
+                                                   Texts const& skipped) {
+    Properties reasons;
+    for (int round = 0;; ++round) {
+        auto observer = std::make_unique<Observer>(scene, wishes, spec, skipped);
+        observer->begin(units, reasons);
+        Properties more = round < 3 ? observer->companions() : Properties();
+        if (more.empty()) return observer;
+        for (auto const& [unit, reason] : more) units.push_back(unit);
+        reasons.merge(more);
+    }
+}
+
+// The machine's DHCP client shares its directory with the DHCP server, and keeps using the file below the mount.
+bool is_dhcp_client(std::string const& unit) {
+    return matches_any({"ifup@*", "networking.service"}, unit);
+}
+
+bool waits_on_a_socket(Properties& properties) {
+    return std::ranges::any_of(words_between(properties["TriggeredBy"], " "), [](std::string const& trigger) {
+        return trigger.ends_with(".socket") && properties_of(trigger)["ActiveState"] == "active";
+    });
+}
 
 }  // namespace
 
@@ -402,7 +371,7 @@ Texts running_units(Texts const& names, Texts& wrappers) {
         std::erase_if(parts, [](std::string const& part) {
             return !part.ends_with(".service") || properties_of(part)["ActiveState"] != "active";
         });
-        if (parts.empty() && properties["ActiveState"] != "active")
+        if (parts.empty() && properties["ActiveState"] != "active" && !waits_on_a_socket(properties))
             throw Stop{
                 procedures::exit_refused,
                 fmt::format("refused: {} is not running here. Run the command where the application runs, or start it", unit)};
@@ -414,18 +383,22 @@ Texts running_units(Texts const& names, Texts& wrappers) {
 }
 
 Facts observe(Texts const& units, Wishes const& wishes, Spec const& spec) {
-    return Observer(wishes, spec).run(units);
+    procedures::value_or_stop(machine::installed_profiles());
+    Wishes informed = wishes;
+    for (procedures::SeenWrite const& write : seen_writes(usual_state_directory))
+        if (std::ranges::any_of(units, [&](std::string const& unit) {
+                GroupSpec const* const group = group_of_unit(spec, unit);
+                return group != nullptr && group->name == write.group;
+            }))
+            informed.written.push_back(write.path);
+    Scene const scene = look_at_machine(6);
+    auto const observer = observer_with_companions(scene, units, informed, spec, {});
+    observer->complete();
+    return observer->finish();
 }
 
-procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths) {
-    procedures::Equipment equipment;
-    auto const installed = machine::installed_packages();
-    for (std::string const& name : packages)
-        if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
-    PathFacts owners{.users = facts.users};
-    for (std::string const& path : paths) examine_tree(path, {}, owners);
-    equipment.accounts = accounts_of_application(owners, paths, facts.users);
-    return equipment;
+Facts observe_state(Scene const& scene, Texts const& units, Wishes const& wishes, Spec const& spec) {
+    return observer_with_companions(scene, units, wishes, spec, places_that_follow(spec))->finish();
 }
 
 std::string other_writer_in(Texts const& directories, Names const& units) {
@@ -433,7 +406,7 @@ std::string other_writer_in(Texts const& directories, Names const& units) {
     look_at_processes(activities);
     for (auto const& [unit, activity] : activities)
         for (std::string const& file : activity.written)
-            if (!units.contains(unit) &&
+            if (!units.contains(unit) && !is_dhcp_client(unit) &&
                 std::ranges::any_of(directories, [&file](std::string const& each) { return lies_within(file, each); }))
                 return fmt::format("{} is writing to {}", unit.empty() ? "a program" : unit, file);
     return {};

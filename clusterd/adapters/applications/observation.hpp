@@ -1,18 +1,19 @@
 // Watches running units on this machine, and finds the rest of their application. It changes nothing, blocks, and throws Stop.
 #pragma once
 
-#include "clusterd/adapters/applications/facts.hpp"
+#include "clusterd/adapters/applications/needs.hpp"
+#include "clusterd/adapters/applications/scene.hpp"
 
 namespace clusterd::applications {
 
 // The real names of the running units. A unit that only starts others is replaced by them, and added to `wrappers`.
 Texts running_units(Texts const& names, Texts& wrappers);
 
-// `units` come from running_units().
+// `units` come from running_units(). Facts::units also has the other services that are part of the application.
 Facts observe(Texts const& units, Wishes const& wishes, Spec const& spec);
 
-// What the other node needs for these packages and for the accounts that own the paths or run the application.
-procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths);
+// The quick part of observe(): no start is rehearsed, no job is found, and the cluster's filesystems are left out.
+Facts observe_state(Scene const& scene, Texts const& units, Wishes const& wishes, Spec const& spec);
 
 // A program outside `units` that has a file open for writing in one of the directories, as a clause. Otherwise it is empty.
 std::string other_writer_in(Texts const& directories, Names const& units);

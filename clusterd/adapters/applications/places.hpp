@@ -23,6 +23,15 @@ Zone zone_of(std::string const& path);
 // directory that all share, such as /var/lib.
 std::string application_root(std::string const& path);
 
+// Whether a file's name or folder marks it as a log, a cache or a temporary file.
+bool is_scratch(std::string const& path);
+
+// The TCP ports of this machine that a configuration names outside its comment lines, as in localhost:8080.
+std::set<int> local_ports_in(std::string_view text);
+
+// The first word of each command of a shell script, and the interpreter of any script.
+std::set<std::string> commands_in(std::string_view script);
+
 // The absolute paths in a command, or in a configuration file outside its comment lines. Each ends before a variable or wildcard.
 std::set<std::string> paths_in(std::string_view text);
 

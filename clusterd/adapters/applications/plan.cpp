@@ -19,8 +19,6 @@ namespace {
 constexpr std::int64_t most_entries_as_files = 2000;
 constexpr std::int64_t most_bytes_as_files = 256 << 20;
 
-enum class Treatment : std::uint8_t { none, local, doubt, files, data };
-
 // The path is the application's, and is neither a log nor a cache.
 Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
     using enum Treatment;
@@ -30,18 +28,6 @@ Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
     if (facts.clue == Clue::written && zone != Zone::settings) return data;
     if (zone == Zone::state && facts.is_directory && facts.is_writable) return data;
     return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
-}
-
-Treatment treatment_of(std::string const& path, PathFacts const& facts) {
-    using enum Treatment;
-    Zone const zone = zone_of(path);
-    if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
-    if (zone == Zone::machine) return none;
-    if (facts.is_local || zone == Zone::log || (zone == Zone::cache && facts.clue < Clue::configured))
-        return facts.clue >= Clue::used ? local : none;
-    bool const is_personal = lies_within(path, "/root") || lies_within(path, "/home");
-    if (facts.clue == Clue::suspected || (facts.clue == Clue::mentioned && is_personal)) return zone == Zone::state ? doubt : none;
-    return treatment_of_own(zone, facts);
 }
 
 class Planner {
@@ -62,7 +48,7 @@ public:
                 if (each.type == "process" || each.type == "script" || each.type == "ocf")
                     leave(each.name, "this resource of the group is not a unit, so its state is not known");
         for (std::string const& name : wishes_.without)
-            if (!matched_.contains(name) && !wishes_.remembered.contains(name))
+            if (name.starts_with('/') && !matched_.contains(name) && !wishes_.remembered.contains(name))
                 plan_.notes.push_back(fmt::format("--without {} has no effect. Name a whole entry of this plan.", name));
         return plan_;
     }
@@ -87,13 +73,16 @@ private:
         if (!unit.has_processes) doubt(unit.name, "it has no process that could be watched, so its state may be incomplete");
         if (group_of_unit(spec_, unit.name) != nullptr) return;
         plan_.services.push_back(unit);
+        if (!unit.reason.empty())
+            plan_.notes.push_back(
+                fmt::format("{0} moves too, because {1}. To keep it here, add '--without {0}'.", unit.name, unit.reason));
         std::string const address = wishes_.address.substr(0, wishes_.address.find('/'));
         auto const is_reached = [&address](auto const& listener) {
             return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
         };
-        if (unit.port == 0 && unit.udp_ports.empty() && std::ranges::none_of(unit.listeners, is_reached))
-            plan_.notes.push_back(fmt::format("{} has no TCP port on {} now, so only its processes are checked. Check where it listens.",
-                                              unit.name, address));
+        if (unit.port == 0 && unit.reason.empty() && unit.udp_ports.empty() && std::ranges::none_of(unit.listeners, is_reached))
+            plan_.notes.push_back(fmt::format(
+                "{} has no TCP port on {} now, so only its processes are checked. Check where it listens.", unit.name, address));
     }
 
     void plan_server(ServerFacts const& server) {
@@ -152,6 +141,8 @@ private:
     void plan_path(std::string const& path, PathFacts const& found) {
         Treatment const treatment = treatment_of(path, found);
         if (treatment == Treatment::none || is_planned(path)) return;
+        if (found.is_remote && !is_taken(path, treatment))
+            plan_.notes.push_back(path + " is on a network filesystem. Mount it on the other node too.");
         if (treatment == Treatment::local) return plan_.local.push_back(path);
         if (is_taken(path, treatment)) return;
         if (treatment == Treatment::doubt)
@@ -190,6 +181,33 @@ private:
 };
 
 }  // namespace
+
+Treatment treatment_of(std::string const& path, PathFacts const& facts) {
+    using enum Treatment;
+    Zone const zone = zone_of(path);
+    if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
+    if (zone == Zone::machine) return none;
+    if (facts.is_local || zone == Zone::log || (zone == Zone::cache && facts.clue < Clue::configured))
+        return facts.clue >= Clue::used ? local : none;
+    if (facts.is_remote) return facts.clue >= Clue::mentioned ? local : none;
+    if (facts.clue == Clue::mentioned && !facts.other_user.empty()) return none;
+    bool const is_personal = lies_within(path, "/root") || lies_within(path, "/home");
+    if (facts.clue == Clue::suspected || (facts.clue == Clue::mentioned && is_personal)) return zone == Zone::state ? doubt : none;
+    return treatment_of_own(zone, facts);
+}
+
+Texts places_that_follow(Spec const& spec) {
+    Texts places;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            Attributes const given(resource.attributes);
+            std::string const cluster = resource.type == "postgres" ? given.text("cluster") : "";
+            std::string const place =
+                given.text(resource.traits.replicated ? "data" : "mount", cluster.empty() ? "" : "/var/lib/postgresql/" + cluster);
+            if (place.starts_with('/')) places.push_back(place);
+        }
+    return places;
+}
 
 GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit) {
     for (GroupSpec const& group : spec.groups)

@@ -27,8 +27,16 @@ struct Plan {
     bool changes() const { return restarts() || !databases.empty() || !files.empty() || !cron_files.empty(); }
 };
 
+enum class Treatment : std::uint8_t { none, local, doubt, files, data };
+
+// What would suit the path, before the configuration and the user's wishes are considered.
+Treatment treatment_of(std::string const& path, PathFacts const& facts);
+
 // `group` need not exist yet.
 Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+
+// The directories of all filesystems, <data> and replicated databases.
+Texts places_that_follow(Spec const& spec);
 
 // The group that has the unit, or null.
 GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);

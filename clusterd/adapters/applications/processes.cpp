@@ -15,12 +15,6 @@ namespace {
 
 using machine::words_between;
 
-std::string unit_of_process(std::string const& folder) {
-    for (std::string const& part : words_between(machine::text_of_file(folder + "/cgroup"), "/\n"))
-        if (part.ends_with(".service")) return part;
-    return {};
-}
-
 std::string target_of(std::string const& link) {
     std::error_code error;
     return std::filesystem::read_symlink(link, error);
@@ -61,62 +55,92 @@ void look_at_process(std::string const& folder, Activity& activity) {
     activity.arguments.merge(paths_in(command));
 }
 
-std::vector<Texts> table_rows(std::string const& path) {
+// A row is "NUMBER LOCAL:PORT REMOTE:PORT STATE ...", in hexadecimal, and its tenth word is the inode.
+std::vector<Texts> socket_rows(std::string const& protocol) {
     std::vector<Texts> rows;
-    std::ifstream table(path);
-    for (std::string line; std::getline(table, line);) rows.push_back(words_between(line, " "));
+    for (char const* const version : {"", "6"}) {
+        std::ifstream table("/proc/net/" + protocol + version);
+        for (std::string line; std::getline(table, line);)
+            if (Texts row = words_between(line, " "); row.size() >= 10 && row[1].find(':') != std::string::npos)
+                rows.push_back(std::move(row));
+    }
     return rows;
 }
 
-// The inodes of the listening sockets to which the client has a connection within this machine.
-Names tcp_servers_of(Activity const& client) {
-    std::vector<Texts> rows = table_rows("/proc/net/tcp");
-    std::ranges::move(table_rows("/proc/net/tcp6"), std::back_inserter(rows));
-    std::erase_if(rows, [](Texts const& row) { return row.size() < 10 || row[1].find(':') == std::string::npos; });
-    auto const host = [](std::string const& end) { return end.substr(0, end.find(':')); };
-    auto const port = [](std::string const& end) { return end.substr(end.find(':') + 1); };
-    Names ports, inodes;
-    for (Texts const& row : rows)
-        if (client.sockets.contains(row[9]) && (host(row[1]) == host(row[2]) || host(row[2]).ends_with("007F")))
-            ports.insert(port(row[2]));
-    for (Texts const& row : rows)
-        if (row[3] == "0A" && ports.contains(port(row[1]))) inodes.insert(row[9]);
-    return inodes;
+std::string host_of_end(std::string const& end) {
+    return end.substr(0, end.find(':'));
 }
 
-// A line of ss is "u_str STATE QUEUE QUEUE PATH INODE * PEER". Only the server's end has a path.
-Names unix_servers_of(Activity const& client, Names const& paths) {
-    Names inodes;
-    for (std::string const& line : words_between(machine::output_of({"ss", "-Hxan"}).value_or(""), "\n")) {
-        Texts const row = words_between(line, " ");
-        if (row.size() != 8 || row[4] == "*") continue;
-        std::string const path = row[4].starts_with("/var/run/") ? row[4].substr(4) : row[4];
-        if (client.sockets.contains(row[7]) || paths.contains(path)) inodes.insert(row[5]);
-    }
-    return inodes;
+int port_of_end(std::string const& end) {
+    return static_cast<int>(std::strtol(end.c_str() + end.find(':') + 1, nullptr, 16));
 }
 
 }  // namespace
+
+std::string process_unit(std::string const& resource) {
+    return "res-" + resource;
+}
+
+std::string unit_of_process(std::string const& process) {
+    Texts const parts = words_between(machine::text_of_file("/proc/" + process + "/cgroup"), "/\n");
+    auto const unit = std::ranges::find_if(parts, [](std::string const& part) { return part.ends_with(".service"); });
+    if (unit == parts.end()) return {};
+    auto const resource =
+        std::find_if(unit, parts.end(), [](std::string const& part) { return part.starts_with(process_unit("")); });
+    return *unit == "clusterd.service" && resource != parts.end() ? *resource : *unit;
+}
+
+Names files_written_by(std::string const& process) {
+    Activity activity;
+    look_at_descriptors("/proc/" + process, activity);
+    return std::move(activity.written);
+}
 
 void look_at_processes(Activities& activities) {
     for (auto& [unit, activity] : activities) activity.processes.clear();
     for (auto const& folder : unit_files::entries_of_directory("/proc")) {
         std::string const id = folder.filename();
         if (id.find_first_not_of("0123456789") != std::string::npos || id == std::to_string(::getpid())) continue;
-        Activity& activity = activities[unit_of_process(folder)];
+        Activity& activity = activities[unit_of_process(id)];
         activity.processes.push_back(id);
         look_at_process(folder, activity);
     }
 }
 
-Names servers_of(Activities const& activities, Activity const& client, Names const& paths) {
-    Names inodes = tcp_servers_of(client);
-    inodes.merge(unix_servers_of(client, paths));
-    Names units;
+// A line of ss is "u_str STATE QUEUE QUEUE PATH INODE * PEER". Only the server's end has a path.
+SocketTables::SocketTables() : tcp_(socket_rows("tcp")), udp_(socket_rows("udp")) {
+    for (std::string const& line : words_between(machine::output_of({"ss", "-Hxan"}).value_or(""), "\n"))
+        if (Texts row = words_between(line, " "); row.size() == 8 && row[4] != "*") unix_.push_back(std::move(row));
+}
+
+Names SocketTables::servers_of(Activities const& activities, Activity const& client, Names const& paths,
+                               std::set<int> const& ports) const {
+    std::set<int> used = ports;
+    for (Texts const& row : tcp_)
+        if (client.sockets.contains(row[9]) &&
+            (host_of_end(row[1]) == host_of_end(row[2]) || host_of_end(row[2]).ends_with("007F")))
+            used.insert(port_of_end(row[2]));
+    Names inodes, units;
+    for (Texts const& row : tcp_)
+        if (row[3] == "0A" && used.contains(port_of_end(row[1]))) inodes.insert(row[9]);
+    for (Texts const& row : unix_)
+        if (client.sockets.contains(row[7]) || paths.contains(row[4].starts_with("/var/run/") ? row[4].substr(4) : row[4]))
+            inodes.insert(row[5]);
     for (auto const& [unit, activity] : activities)
         for (std::string const& inode : inodes)
             if (!unit.empty() && activity.sockets.contains(inode)) units.insert(unit);
     return units;
+}
+
+std::set<int> SocketTables::udp_ports_of(Activity const& server) const {
+    long const first_for_clients =
+        std::strtol(machine::text_of_file("/proc/sys/net/ipv4/ip_local_port_range").c_str(), nullptr, 10);
+    std::set<int> ports;
+    for (Texts const& row : udp_)
+        if (server.sockets.contains(row[9]) && host_of_end(row[1]).find_first_not_of('0') == std::string::npos &&
+            port_of_end(row[2]) == 0 && port_of_end(row[1]) < first_for_clients)
+            ports.insert(port_of_end(row[1]));
+    return ports;
 }
 
 std::map<std::string, std::string> properties_of(std::string const& unit) {

@@ -15,14 +15,33 @@ struct Activity {
     Names sockets = {};      // Their inode numbers.
 };
 
-// By unit. The processes outside any service have the name "".
+// By unit. The processes outside any service have the name "", and those of a <process> have that of process_unit().
 using Activities = std::map<std::string, Activity>;
 
 // Adds one look at every process but this one. `processes` has only the newest look.
 void look_at_processes(Activities& activities);
 
-// The units that serve a connection of `client`, or listen on one of the Unix sockets at `paths`.
-Names servers_of(Activities const& activities, Activity const& client, Names const& paths);
+std::string process_unit(std::string const& resource);
+
+// `process` is an id, as /proc spells it.
+std::string unit_of_process(std::string const& process);
+
+// The files that the process has open for writing.
+Names files_written_by(std::string const& process);
+
+// The machine's sockets at one moment.
+class SocketTables {
+public:
+    SocketTables();
+
+    // The units that serve a connection of `client`, or listen on one of the Unix sockets at `paths` or on one of the TCP ports.
+    Names servers_of(Activities const& activities, Activity const& client, Names const& paths, std::set<int> const& ports) const;
+    // The UDP ports on which the processes receive at the wildcard address, except those that the kernel hands to clients.
+    std::set<int> udp_ports_of(Activity const& server) const;
+
+private:
+    std::vector<Texts> tcp_, udp_, unix_;
+};
 
 // The unit's properties, from `systemctl show`. Repeated ones are joined.
 std::map<std::string, std::string> properties_of(std::string const& unit);

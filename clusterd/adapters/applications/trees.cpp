@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
 
@@ -43,8 +44,6 @@ struct TreeWalk {
         ++facts.entries;
         facts.users.insert(status.st_uid);
         facts.groups.insert(status.st_gid);
-        if (is_dynamic_id(status.st_uid))
-            facts.obstacle = "it belongs to a temporary account of DynamicUser=. Give the unit a User=";
         if (S_ISLNK(status.st_mode)) {
             std::error_code error;
             std::string const target = std::filesystem::canonical(path, error);
@@ -96,8 +95,39 @@ TreeContents examine_tree(std::string const& path, std::set<std::uint32_t> const
     return std::move(walk.contents);
 }
 
+Names files_in_tree(std::string const& path, Texts const& skipped, FileTest const& test) {
+    Names files;
+    Texts waiting{path};
+    for (std::size_t next = 0; next < waiting.size() && files.size() < 50; ++next) {
+        std::string const entry = waiting[next];
+        struct stat status {};
+        if (std::ranges::count(skipped, entry) > 0 || ::lstat(entry.c_str(), &status) != 0) continue;
+        if (S_ISREG(status.st_mode) && test(entry, status)) files.insert(entry);
+        if (!S_ISDIR(status.st_mode)) continue;
+        std::error_code error;
+        for (std::filesystem::directory_iterator it(entry, error), end; !error && it != end && waiting.size() < 5000;
+             it.increment(error))
+            waiting.push_back(it->path());
+    }
+    return files;
+}
+
+std::set<dev_t> boot_devices() {
+    Names points{"/"};
+    for (std::string const& line : machine::effective_lines("", machine::text_of_file("/etc/fstab")))
+        if (Texts const words = machine::words_between(line, " \t");
+            words.size() > 3 && words[3].find("noauto") == std::string::npos)
+            points.insert(words[1]);
+    std::set<dev_t> devices;
+    if (auto const mounts = os::read_mount_table())
+        for (os::MountEntry const& mount : *mounts)
+            if (points.contains(mount.mount_point)) devices.insert(mount.device);
+    return devices;
+}
+
 Names directories_of_users(std::set<std::uint32_t> const& users) {
     Names found;
+    if (users.empty()) return found;
     for (std::string const place : {"/var", "/var/lib", "/var/spool", "/var/cache", "/var/log", "/var/www", "/srv", "/opt"})
         for (char const* const pattern : {"/*", "/*/*"})
             for (std::string const& path : machine::paths_matching(place + pattern)) {

@@ -3,6 +3,9 @@
 
 #include "clusterd/adapters/applications/facts.hpp"
 
+#include <sys/stat.h>
+#include <functional>
+
 namespace clusterd::applications {
 
 // The path without links, or an empty text if it is missing. `is_trusted` becomes false if one of the links is not root's.
@@ -16,6 +19,14 @@ struct TreeContents {
 
 // Fills in what the tree itself tells. It follows no link and enters no other filesystem. `users` are the application's.
 TreeContents examine_tree(std::string const& path, std::set<std::uint32_t> const& users, PathFacts& facts);
+
+using FileTest = std::function<bool(std::string const& path, struct stat const& status)>;
+
+// Up to 50 regular files that pass the test, among the first 5,000 entries from the top. It follows no link.
+Names files_in_tree(std::string const& path, Texts const& skipped, FileTest const& test);
+
+// The filesystems that the machine mounts at boot.
+std::set<dev_t> boot_devices();
 
 // The directories of these users in the places where servers keep their state.
 Names directories_of_users(std::set<std::uint32_t> const& users);

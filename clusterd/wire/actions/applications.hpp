@@ -17,16 +17,24 @@ struct NeededPackage {
     std::string name = {}, version = {};
 };
 
+// A directory, or an empty log file, that is created if it is missing.
+struct NeededPlace {
+    std::string path = {}, user = {}, group = {};
+    std::int64_t mode = 0755;
+    bool is_file = false;
+};
+
 // What an application needs on the other node, besides its files.
 struct Equipment {
     std::vector<NeededAccount> accounts = {};  // The groups come first.
     std::vector<NeededPackage> packages = {};
-    Texts directories = {};  // They will hold copied files.
-    Texts units = {};        // They are stopped and disabled.
-    Texts helpers = {};      // These units are enabled and started.
-    Texts housekeeping = {};  // Of the packages' new units, only these timers stay enabled.
-    Texts cron_files = {};    // The packages must not install these jobs.
-    Texts upgrades = {};      // No other package may be upgraded.
+    Texts directories = {};                // They will hold copied files.
+    Texts units = {};                      // They are stopped and disabled.
+    Texts helpers = {};                    // These units are enabled and started.
+    Texts housekeeping = {};               // Of the packages' new units, only these timers stay enabled.
+    Texts cron_files = {};                 // The packages must not install these jobs.
+    Texts upgrades = {};                   // No other package may be upgraded.
+    std::vector<NeededPlace> places = {};  // A directory comes before what is in it.
 };
 
 // Changes nothing.

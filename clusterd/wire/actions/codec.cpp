@@ -6,6 +6,7 @@
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/actions/journal.hpp"
 #include "clusterd/wire/actions/units.hpp"
+#include "clusterd/wire/application_state.hpp"
 
 namespace clusterd::procedures {
 
@@ -77,9 +78,19 @@ CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout))
 CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, job_units));
 CLUSTERD_MESSAGE(ReleaseJobs, (unit));
 
+CLUSTERD_MESSAGE(RehearsedStart, (obstacle, has_started, read, written));
+CLUSTERD_MESSAGE(SeenWrite, (group, path));
+CLUSTERD_PACKABLE(std::vector<SeenWrite>);
+CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes));
+BOOST_DESCRIBE_STRUCT(WatchedGroup, (), (name, units, users, candidates, settled))
+BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command))
+CLUSTERD_MESSAGE(WatchOrder, (groups, mounts));
+CLUSTERD_MESSAGE(StateReport, (error, states, watch));
+
 BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
 BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))
-BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades))
+BOOST_DESCRIBE_STRUCT(NeededPlace, (), (path, user, group, mode, is_file))
+BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades, places))
 CLUSTERD_MESSAGE(PreviewEquipment, (equipment));
 CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, removed, other_versions, running, memberships));
 CLUSTERD_MESSAGE(Equip, (equipment));

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/actions/applications/equipment.hpp"
 
+#include "clusterd/adapters/actions/applications/needed_places.hpp"
 #include "clusterd/adapters/actions/applications/packages.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -71,6 +72,7 @@ void equip_node(Equip const& action) {
     for (NeededAccount const& account : equipment.accounts)
         for (std::string const& group : missing_memberships(account))
             output_or_stop({"usermod", "--append", "--groups=" + group, "--", account.name});
+    for (NeededPlace const& place : equipment.places) create_place(place);
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
         bool const has_init_script = unit_property(unit, "SourcePath").starts_with("/etc/init.d/");

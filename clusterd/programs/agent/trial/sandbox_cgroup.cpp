@@ -19,8 +19,12 @@ std::string own_cgroup_directory() {
     if (!mounts) throw std::runtime_error(mounts.error());
     for (std::string_view const line : split_lines(memberships))
         for (os::MountEntry const& mount : *mounts)
-            if (line.starts_with("0::") && mount.type == "cgroup2" && is_within(line.substr(3), mount.root))
+            if (line.starts_with("0::") && !line.starts_with("0::/..") && mount.type == "cgroup2" &&
+                is_within(line.substr(3), mount.root))
                 return mount.mount_point + "/" + std::string(line.substr(3 + mount.root.size()));
+    // A command that has entered a container from outside is in none of its cgroups.
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.type == "cgroup2") return mount.mount_point;
     throw std::runtime_error("cgroup v2 is not mounted");
 }
 

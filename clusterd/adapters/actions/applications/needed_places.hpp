@@ -1,0 +1,11 @@
+// Creates the directories and log files that an application expects on each node.
+#pragma once
+
+#include "clusterd/wire/actions/applications.hpp"
+
+namespace clusterd::procedures {
+
+// It changes nothing that exists, and follows no link that is not root's. Throws Stop.
+void create_place(NeededPlace const& place);
+
+}  // namespace clusterd::procedures

@@ -1,0 +1,36 @@
+#include "clusterd/adapters/applications/seen_writes.hpp"
+
+#include "clusterd/adapters/applications/found_paths.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/os/files.hpp"
+
+#include <unistd.h>
+
+namespace clusterd::applications {
+namespace {
+
+constexpr char seen_writes_name[] = "/seen-writes.json";
+constexpr std::size_t most_seen_writes = 1000;
+
+}  // namespace
+
+std::vector<procedures::SeenWrite> seen_writes(std::string const& state_directory) try {
+    return procedures::unpack<std::vector<procedures::SeenWrite>>(machine::text_of_file(state_directory + seen_writes_name));
+} catch (procedures::Stop const&) {
+    return {};
+}
+
+std::vector<procedures::SeenWrite> add_seen_writes(std::string const& state_directory, std::vector<procedures::SeenWrite> writes) {
+    auto const stored = seen_writes(state_directory);
+    writes.insert(writes.end(), stored.begin(), stored.end());
+    std::set<std::pair<std::string, std::string>> trees;
+    std::erase_if(writes, [&trees](procedures::SeenWrite const& write) {
+        std::string const root = root_of_path(write.path);
+        return trees.size() >= most_seen_writes || ::access(root.c_str(), F_OK) != 0 || !trees.emplace(write.group, root).second;
+    });
+    if (std::string const text = procedures::pack(writes); text != procedures::pack(stored))
+        (void)os::replace_file(state_directory + seen_writes_name, text);
+    return writes;
+}
+
+}  // namespace clusterd::applications

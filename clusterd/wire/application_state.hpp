@@ -1,0 +1,53 @@
+// What the jobs that observe applications tell the duty "state" and `clusterctl protect`. pack() and unpack() encode them.
+#pragma once
+
+#include "clusterd/wire/actions/call.hpp"
+
+namespace clusterd::procedures {
+
+// The files that units have used during a start and a stop in the sandbox.
+struct RehearsedStart {
+    std::string obstacle = {};  // Why there was no sandbox.
+    bool has_started = false;
+    Texts read = {}, written = {};
+};
+
+// A file that a program of the group was seen to write.
+struct SeenWrite {
+    std::string group = {}, path = {};
+};
+
+struct StateOrder {
+    std::string xml = {}, state_directory = {};
+    Texts groups = {};
+    std::vector<SeenWrite> writes = {};  // They are added to those in the state directory.
+};
+
+// Where a group's state could appear next.
+struct WatchedGroup {
+    std::string name = {};
+    Texts units = {};
+    std::vector<std::int64_t> users = {};
+    Texts candidates = {};  // Its directories that hold no state yet.
+    Texts settled = {};     // Writes in these directories are no news.
+};
+
+struct UnprotectedState {
+    std::string group = {}, resource = {};
+    std::string name = {};     // A path, or the unit of a database.
+    std::string reason = {};   // A clause.
+    std::string command = {};  // It protects the state.
+};
+
+struct WatchOrder {
+    std::vector<WatchedGroup> groups = {};
+    Texts mounts = {};  // Those of the cluster.
+};
+
+struct StateReport {
+    std::string error = {};
+    std::vector<UnprotectedState> states = {};
+    WatchOrder watch = {};
+};
+
+}  // namespace clusterd::procedures
