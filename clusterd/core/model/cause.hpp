@@ -75,6 +75,7 @@ enum class Cause : std::uint8_t {
     copy_kept,
     copy_unverified,
     server_warning,
+    state_unprotected,
     storage_filling,
     link_flapping,
     link_down,

@@ -1,5 +1,5 @@
 """The applications that tests/system/protect runs. Each is installed as an administrator would, and has a real client."""
-from . import dhcp, directory, file_server, jobs, mail, messaging, network, own_unit, proxy, vpn, web
+from . import dhcp, directory, file_server, jobs, mail, messaging, network, own_unit, untidy, proxy, vpn, web
 from .base import shell
 
 __all__ = ["APPLICATIONS", "shell"]
@@ -17,4 +17,7 @@ APPLICATIONS = {
     "squid": proxy.Squid,
     "freeradius": directory.FreeRadius,
     "jobs": jobs.SiteWithJobs,
+    "notes": untidy.Notes,
+    "dynamic-user": untidy.DynamicUser,
+    "added-service": untidy.AddedMosquitto,
 }

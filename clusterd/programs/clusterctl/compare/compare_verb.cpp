@@ -141,8 +141,19 @@ std::string without_acknowledgement(std::string const& xml, std::string const& n
     return editor.result();
 }
 
+// Status finds such state without a comparison, and it has no values.
+std::string with_acknowledged_state(std::string const& xml, std::string const& name) {
+    if (!name.starts_with("state:/") && !name.ends_with(".service"))
+        throw Stop{exit_usage, "'" + name + "': expected an absolute path or a unit, such as state:/var/lib/shop"};
+    if (without_acknowledgement(xml, name) != xml) return xml;
+    editing::TextEditor editor(xml);
+    editor.append(editing::outline_of(xml), {editing::start_tag("expected-difference", {{"in", name}}, true)});
+    return editor.result();
+}
+
 std::string with_acknowledgement(std::string const& xml, machine::Comparison const& comparison, std::string const& name,
                                  bool always) {
+    if (name.starts_with("state:")) return with_acknowledged_state(xml, name);
     auto const found =
         std::ranges::find_if(comparison.differences, [&](auto const& each) { return names_difference(name, each.id); });
     if (found == comparison.differences.end())
@@ -170,7 +181,9 @@ int change_acknowledgements(Options const& options, CompareRequest const& reques
                        "refused: '" + name + "' is not acknowledged. See <expected-difference> in 'clusterctl show config'"};
         xml = without_acknowledgement(xml, name);
     }
-    machine::Comparison const comparison = request.acknowledged.empty() ? machine::Comparison() : fresh_comparison(daemon);
+    bool const only_state =
+        std::ranges::all_of(request.acknowledged, [](std::string const& name) { return name.starts_with("state:"); });
+    machine::Comparison const comparison = only_state ? machine::Comparison() : fresh_comparison(daemon);
     for (std::string const& name : request.acknowledged) xml = with_acknowledgement(xml, comparison, name, request.always);
     // Applying the same text would confirm a configuration that is waiting for `clusterctl confirm`.
     if (xml == original) {

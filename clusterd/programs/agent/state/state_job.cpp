@@ -1,0 +1,106 @@
+#include "clusterd/adapters/applications/observation.hpp"
+#include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/adapters/applications/seen_writes.hpp"
+#include "clusterd/adapters/applications/state.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/agent/state/state_jobs.hpp"
+#include "config/attributes.hpp"
+#include "config/file_sets.hpp"
+#include "config/parse.hpp"
+#include "config/text/words.hpp"
+
+#include <sys/resource.h>
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+using namespace applications;
+using procedures::SeenWrite;
+using procedures::StateReport;
+
+class GroupStateSurvey {
+public:
+    GroupStateSurvey(ParseResult const& configuration, Spec const& spec, GroupSpec const& group) : spec_(spec), group_(group) {
+        for (ExpectedDifference const& each : configuration.telling.expected)
+            if (each.in.starts_with("state:")) wishes_.without.push_back(each.in.substr(6));
+        // Each node has its own state of a resource that runs on both.
+        for (ResourceSpec const& each : group.resources) {
+            Attributes const given(each.attributes);
+            if (given.text("runs") == "both" || (each.type != "service" && each.type != "process")) continue;
+            Texts const behind = each.type == "service" ? services_behind({given.text("unit")}) : Texts{process_unit(each.name)};
+            units_.insert(units_.end(), behind.begin(), behind.end());
+            if (!behind.empty() && (main_ == nullptr || (given.text("unit").ends_with(".service") && !is_protectable())))
+                main_ = &each;
+        }
+        wishes_.unreplicated = {units_.begin(), units_.end()};
+    }
+
+    void add_to(StateReport& report, Scene const& scene, std::vector<SeenWrite> const& writes) {
+        if (main_ == nullptr) return;
+        for (SeenWrite const& write : writes)
+            if (write.group == group_.name) wishes_.written.push_back(write.path);
+        Facts const facts = observe_state(scene, units_, wishes_, spec_);
+        procedures::WatchedGroup watched{
+            .name = group_.name, .users = {facts.users.begin(), facts.users.end()}, .settled = wishes_.without};
+        for (LeftBehind const& each : state_among(facts, spec_, group_.name)) {
+            if (!lies_in(each.name, wishes_.without))
+                report.states.push_back({group_.name, main_->name, each.name, each.reason, command_for(each.name, facts)});
+            watched.settled.push_back(each.name);
+        }
+        for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
+        for (GroupSpec const& group : spec_.groups)
+            for (FilesSpec const& files : group.files) watched.settled.push_back(files.path);
+        for (auto const& [path, found] : facts.paths) {
+            if (found.is_local || found.is_remote) watched.settled.push_back(path);
+            if (treatment_of(path, found) == Treatment::data && !lies_in(path, watched.settled)) watched.candidates.push_back(path);
+        }
+        report.watch.groups.push_back(std::move(watched));
+    }
+
+private:
+    static bool lies_in(std::string const& name, Texts const& places) {
+        return std::ranges::any_of(places, [&name](std::string const& place) { return lies_within(name, place); });
+    }
+
+    bool is_protectable() const { return Attributes(main_->attributes).text("unit").ends_with(".service"); }
+
+    std::string command_for(std::string const& name, Facts const& facts) const {
+        bool const is_path = name.starts_with('/');
+        if (!is_protectable())
+            return join_words({"clusterctl", "add", is_path ? "data" : "database", name, "--group", group_.name});
+        std::string const unit = Attributes(main_->attributes).text("unit");
+        Texts words{"clusterctl", "protect", unit.substr(0, unit.rfind('.'))};
+        if (is_path && treatment_of(name, facts.paths.at(name)) < Treatment::files) words.insert(words.end(), {"--with", name});
+        return join_words(words);
+    }
+
+    Spec const& spec_;
+    GroupSpec const& group_;
+    ResourceSpec const* main_ = nullptr;  // The findings name it.
+    Texts units_;
+    Wishes wishes_;
+};
+
+StateReport survey_state(procedures::StateOrder const& order) try {
+    ParseResult const parsed = parse_config(order.xml, "the active configuration", Standing::counts);
+    if (!parsed.spec) return {.error = "cluster-agent cannot read the active configuration"};
+    auto const writes = add_seen_writes(order.state_directory, order.writes);
+    Scene const scene = look_at_machine(1);
+    StateReport report{.watch = {.mounts = places_that_follow(*parsed.spec)}};
+    for (std::string const& name : order.groups)
+        if (GroupSpec const* const group = find_group(*parsed.spec, name))
+            GroupStateSurvey(parsed, *parsed.spec, *group).add_to(report, scene, writes);
+    return report;
+} catch (procedures::Stop const& stop) {
+    return {.error = stop.message};
+}
+
+}  // namespace
+
+void run_state_job(JobChannel& channel) {
+    ::setpriority(PRIO_PROCESS, 0, 10);
+    channel.send(procedures::pack(survey_state(procedures::unpack<procedures::StateOrder>(channel.receive()))));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,148 @@
+#include "clusterd/adapters/applications/found_paths.hpp"
+#include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/trees.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/programs/agent/state/closed_files.hpp"
+#include "clusterd/programs/agent/state/state_jobs.hpp"
+#include "clusterd/wire/application_state.hpp"
+#include "config/file_sets.hpp"
+
+#include <malloc.h>
+#include <poll.h>
+#include <unistd.h>
+#include <algorithm>
+#include <array>
+
+namespace clusterd {
+namespace {
+
+using namespace applications;
+using procedures::WatchedGroup;
+
+constexpr Duration between_looks_for_writes = std::chrono::seconds(15);
+// The workers of a server have the same files open, and may have thousands of connections.
+constexpr std::size_t most_examined_processes = 8;
+
+bool lies_in_one_of(std::string const& path, Texts const& places) {
+    return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
+}
+
+class WriteWatch {
+public:
+    explicit WriteWatch(JobChannel& channel) : channel_(channel) {}
+
+    [[noreturn]] void run() {
+        for (Instant next_look = forever;;) {
+            std::array<pollfd, 2> inputs{{{channel_.fd(), POLLIN, 0}, {closed_.fd(), POLLIN, 0}}};
+            ::poll(inputs.data(), inputs.size(), next_look == forever ? -1 : ms_left(next_look));
+            if (inputs[1].revents != 0) closed_.take_events([this](ClosedFiles::Event const& event) { return take(event); });
+            while (auto const line = inputs[0].revents != 0 ? channel_.try_receive() : std::nullopt) {
+                order_ = procedures::unpack<procedures::WatchOrder>(*line);
+                closed_.forget();
+                next_look = boot_now();
+            }
+            if (next_look == forever || ms_left(next_look) > 0) continue;
+            look();
+            ::malloc_trim(0);
+            next_look = boot_now() + between_looks_for_writes;
+        }
+    }
+
+private:
+    WatchedGroup* group_of(std::string const& unit) {
+        auto const group = std::ranges::find_if(
+            order_.groups, [&unit](WatchedGroup const& each) { return std::ranges::count(each.units, unit) > 0; });
+        return group == order_.groups.end() ? nullptr : &*group;
+    }
+
+    bool may_be_state(std::string const& path) const {
+        Zone const zone = zone_of(path);
+        return zone != Zone::machine && zone != Zone::log && zone != Zone::cache && !is_scratch(path) &&
+               !lies_in_one_of(path, order_.mounts);
+    }
+
+    void note_write(WatchedGroup const& group, std::string const& path) {
+        if (may_be_state(path) && !lies_in_one_of(path, group.settled) && told_.size() < 1000 &&
+            told_.emplace(group.name, root_of_path(path)).second)
+            channel_.send(procedures::pack(procedures::SeenWrite{group.name, path}));
+    }
+
+    // A short-lived process is gone by now, and only the file's owner tells whose it was.
+    ClosedFiles::Interest take(ClosedFiles::Event const& event) {
+        using enum ClosedFiles::Interest;
+        if (!may_be_state(event.path))
+            return may_be_state(event.path.substr(0, event.path.rfind('/')) + "/file") ? none_in_file : none_in_directory;
+        std::string const process = std::to_string(event.process);
+        if (WatchedGroup const* const group = group_of(unit_of_process(process))) {
+            note_write(*group, event.path);
+            return root_of_path(event.path) == event.path || order_.groups.size() > 1 ? none_in_file : none_in_directory;
+        }
+        if (::access(("/proc/" + process + "/exe").c_str(), F_OK) != 0)
+            for (WatchedGroup const& group : order_.groups)
+                if (std::ranges::count(group.users, event.owner) > 0) look_in_directories(group);
+        return more;
+    }
+
+    // The survey decides whether the change is a sign of state.
+    void look_in_directories(WatchedGroup const& group) {
+        auto& [last_look, known] = directories_[group.name];
+        if (boot_now() < last_look + between_looks_for_writes / 2) return;
+        last_look = boot_now();
+        std::set<std::uint32_t> users;
+        for (std::int64_t const user : group.users) users.insert(static_cast<std::uint32_t>(user));
+        Names directories = directories_of_users(users);
+        directories.insert(group.candidates.begin(), group.candidates.end());
+        bool has_changed = false;
+        for (std::string const& directory : directories) {
+            if (!may_be_state(directory) || lies_in_one_of(directory, group.settled)) continue;
+            std::int64_t newest = 0;
+            files_in_tree(directory, order_.mounts, [&newest](std::string const& file, struct stat const& status) {
+                if (!is_scratch(file)) newest = std::max<std::int64_t>(newest, status.st_mtime);
+                return false;
+            });
+            has_changed =
+                std::exchange(known.try_emplace(directory, std::min(newest, began_ - 60)).first->second, newest) != newest ||
+                has_changed;
+        }
+        if (has_changed) channel_.send(procedures::pack(procedures::SeenWrite{group.name, ""}));
+    }
+
+    // A file that stays open causes no event.
+    void look() {
+        Texts processes{std::to_string(::getpid())};
+        std::map<std::string, std::size_t> counts;
+        for (auto const& folder : unit_files::entries_of_directory("/proc")) {
+            std::string const process = folder.filename();
+            std::string const unit = process.find_first_not_of("0123456789") == std::string::npos ? unit_of_process(process) : "";
+            WatchedGroup const* const group = group_of(unit);
+            if (group == nullptr || ++counts[unit] > most_examined_processes) continue;
+            processes.push_back(process);
+            for (std::string const& path : files_written_by(process)) note_write(*group, path);
+        }
+        closed_.watch(processes, order_.mounts);
+        if (!closed_.works())
+            for (WatchedGroup const& group : order_.groups) look_in_directories(group);
+    }
+
+    struct KnownDirectories {
+        Instant last_look = long_ago;
+        std::map<std::string, std::int64_t> newest_files = {};
+    };
+
+    JobChannel& channel_;
+    ClosedFiles closed_;
+    procedures::WatchOrder order_;
+    std::int64_t const began_ = std::time(nullptr);
+    std::set<std::pair<std::string, std::string>> told_;   // Groups and trees.
+    std::map<std::string, KnownDirectories> directories_;  // By group.
+};
+
+}  // namespace
+
+void run_writes_job(JobChannel& channel) {
+    WriteWatch(channel).run();
+}
+
+}  // namespace clusterd

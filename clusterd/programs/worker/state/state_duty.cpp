@@ -1,0 +1,182 @@
+// See state_duty.hpp.
+#include "clusterd/programs/worker/state/state_duty.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/wire/application_state.hpp"
+#include "config/text/words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+using procedures::SeenWrite;
+using procedures::StateReport;
+using procedures::Texts;
+
+constexpr Duration state_survey_delay = std::chrono::seconds(3);  // A service that has just started is still opening its files.
+constexpr Duration state_survey_interval = std::chrono::hours(6), state_survey_timeout = std::chrono::minutes(5);
+// Writes and restarts cause up to 10 surveys in quick succession, and then one every 10 minutes.
+constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_credit = 10 * state_survey_cost;
+constexpr std::size_t most_state_findings = 10;
+
+bool is_watched_type(ResourceSpec const& resource) {
+    return resource.type == "service" || resource.type == "process";
+}
+
+// The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
+bool runs_as_system_service() {
+    auto const memberships = os::read_file("/proc/self/cgroup", 65536);
+    return memberships && memberships->find("/clusterd.service") != std::string::npos;
+}
+
+class StateDuty final : public Duty {
+public:
+    StateDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
+
+    void follow() override {
+        if (!is_active_) return;
+        Texts groups = owned_groups();
+        bool const is_reconfigured = std::exchange(configuration_, context_.node.config()->hash) != context_.node.config()->hash;
+        if (groups == groups_ && !is_reconfigured) return;
+        groups_ = std::move(groups);
+        std::erase_if(states_, [this](auto const& state) { return std::ranges::count(groups_, state.group) == 0; });
+        publish();
+        survey_job_.reset();
+        watch_job_.reset();
+        survey_at(now() + (is_reconfigured && !states_.empty() ? Duration{0} : state_survey_delay));
+    }
+
+    void see(Event const& event) override {
+        auto const* const change = std::get_if<event::ResourceChanged>(&event);
+        if (change != nullptr && change->state == ResourceState::online && !groups_.empty()) survey_soon();
+    }
+
+    // A survey reads directories, which would keep a filesystem busy.
+    void before(Effect const& effect) override {
+        auto const* const action = std::get_if<effect::ResourceAction>(&effect);
+        if (!survey_job_ || action == nullptr || action->kind != ActionKind::stop) return;
+        survey_job_.reset();
+        survey_at(now() + state_survey_delay);
+    }
+
+private:
+    Instant now() const { return context_.loop.now().mono; }
+
+    Texts owned_groups() const {
+        Texts groups;
+        DecisionPtr const decision = context_.node.decision();
+        if (!decision) return groups;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            auto const placed = decision->groups.find(group.name);
+            if (placed != decision->groups.end() && placed->second.owner == context_.self && placed->second.wanted_online &&
+                group.possible[at(other(context_.self))] && std::ranges::any_of(group.resources, is_watched_type))
+                groups.push_back(group.name);
+        }
+        return groups;
+    }
+
+    void survey_at(Instant time) {
+        if (timer_ && due_ <= time) return;
+        due_ = time;
+        timer_ = context_.loop.at(time, [this] { survey(); });
+    }
+
+    void survey_soon() { survey_at(std::max(now() + state_survey_delay, paid_until_ - state_survey_credit)); }
+
+    void survey() {
+        timer_.reset();
+        if (groups_.empty()) return;
+        if (survey_job_) return survey_at(now() + state_survey_delay);
+        paid_until_ = std::min(std::max(paid_until_, now()), now() + state_survey_credit) + state_survey_cost;
+        procedures::StateOrder const order{context_.node.config()->xml, context_.options.state_dir, groups_, writes_};
+        survey_job_ = context_.jobs.run("state", procedures::pack(order), state_survey_timeout,
+                                        [this, sent = std::ssize(writes_)](Result<std::string> const& line) {
+                                            if (take_report(line)) writes_.erase(writes_.begin(), writes_.begin() + sent);
+                                            survey_job_.reset();
+                                        });
+    }
+
+    bool take_report(Result<std::string> const& line) try {
+        auto report = procedures::unpack<StateReport>(procedures::value_or_stop(line));
+        if (!report.error.empty()) throw procedures::Stop{.message = report.error};
+        states_ = std::move(report.states);
+        failures_ = 0;
+        publish();
+        watch(report.watch);
+        survey_at(now() + state_survey_interval);
+        return true;
+    } catch (procedures::Stop const& stop) {
+        ++failures_;
+        failure_ = stop.message;
+        publish();
+        survey_at(now() + std::chrono::minutes(std::min(failures_, 10)));
+        return false;
+    }
+
+    void watch(procedures::WatchOrder const& order) {
+        if (order.groups.empty()) return watch_job_.reset();
+        auto const ended = [this](std::string const&) {
+            survey_soon();
+            watch_job_.reset();
+        };
+        if (!watch_job_) watch_job_ = context_.jobs.start("writes", {[this](std::string const& line) { take_write(line); }, ended});
+        watch_job_->send(procedures::pack(order));
+    }
+
+    void take_write(std::string const& line) try {
+        if (auto write = procedures::unpack<SeenWrite>(line); !write.path.empty()) writes_.push_back(std::move(write));
+        survey_soon();
+    } catch (procedures::Stop const&) {
+        survey_soon();
+    }
+
+    void publish() {
+        std::string const& node = name_of(context_.node.spec(), context_.self);
+        std::vector<Finding> findings;
+        for (procedures::UnprotectedState const& state : states_)
+            if (findings.size() < most_state_findings)
+                findings.push_back(
+                    {.cause = Cause::state_unprotected,
+                     .message = fmt::format("{} has state in {} on {}, which would not follow the group {}: {}.", state.resource,
+                                            state.name, node, state.group, state.reason),
+                     .next = fmt::format("Run '{}' on {}. If the state does not matter, run: {}", state.command, node,
+                                         join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                     .group = state.group,
+                     .resource = state.resource,
+                     .hinders = other(context_.self)});
+        if (failures_ >= 3 && !groups_.empty())
+            findings.push_back(
+                {.message =
+                     fmt::format("The services on {} cannot be examined for state that would not follow them: {}.", node, failure_),
+                 .next = "Fix that cause. clusterd tries again by itself."});
+        post_.report(std::move(findings));
+    }
+
+    DutyContext const context_;
+    DutyPost& post_;
+    bool const is_active_ = runs_as_system_service();
+    Hash configuration_{};
+    Texts groups_;
+    std::vector<SeenWrite> writes_;  // No survey has stored them yet.
+    std::vector<procedures::UnprotectedState> states_;
+    int failures_ = 0;
+    std::string failure_;
+    Instant due_ = forever, paid_until_ = long_ago;
+    std::unique_ptr<Job> survey_job_, watch_job_;
+    Loop::HandlePtr timer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_state_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<StateDuty>(context, post);
+}
+
+}  // namespace clusterd
