@@ -78,6 +78,8 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
     for (UnitFacts const& unit : plan.services) {
         Texts needed = base;
         for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, base));
+        for (procedures::ProtectedUnit const& server : edit.units)
+            if (std::ranges::count(unit.needs, server.unit) > 0) needed.push_back(server.resource);
         editing::Addition checked = plain;
         checked.listeners = unit.listeners;
         checked.has_processes = unit.has_processes;
