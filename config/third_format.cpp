@@ -3,6 +3,8 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 
+#include <algorithm>
+
 namespace clusterd {
 
 std::optional<std::string> addition_to_third_format(Spec const& spec) {
@@ -11,6 +13,8 @@ std::optional<std::string> addition_to_third_format(Spec const& spec) {
             if (resource.type == "data") return "<data> in line " + std::to_string(resource.line);
             if (resource.attributes.contains("udp-ports"))
                 return "the attribute 'udp-ports' in line " + std::to_string(resource.line);
+            if (resource.type == "service" && std::ranges::count(resource.health, "process", &HealthSpec::type) > 0)
+                return "a check of the processes of the <service> in line " + std::to_string(resource.line);
             if (resource.traits.mirrored && replicated_resource(group) != nullptr)
                 return "a <mirror> beside a replicated resource in line " + std::to_string(resource.line);
         }

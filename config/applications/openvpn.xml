@@ -1,3 +1,4 @@
 <application units="openvpn@*.service openvpn-server@*.service">
-  <advice text="With UDP, add 'multihome' to OpenVPN's configuration, so that it replies from the group's address."/>
+  <!-- The sample configuration keeps the clients' addresses there. -->
+  <data path="/var/log/openvpn"/>
 </application>

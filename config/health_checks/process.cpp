@@ -1,4 +1,5 @@
 // The descriptor of <health type="process">.
+#include "config/attributes.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 
@@ -7,9 +8,12 @@ namespace {
 
 void validate_process_check(ElementValidation const& element) {
     ElementAttributes const& given = element.given;
-    if (element.resource.type != "process")
-        element.error("the check type 'process' works only in a <process>; for <" + element.resource.type +
+    std::string const unit = Attributes(element.resource.attributes).text("unit");
+    if (element.resource.type != "process" && element.resource.type != "service")
+        element.error("the check type 'process' works only in a <process> or <service>; for <" + element.resource.type +
                       "> use tcp, http or exec");
+    if (unit.ends_with(".timer") || unit.ends_with(".socket"))
+        element.error("a timer or socket has no processes; remove the check");
     if (given.given("max") && given.integer("max") < given.integer("min"))
         element.file.problems().error(given.line("max"),
                                       element.tag + ": attribute 'max' is less than min (" + given.text("min") + ")");
@@ -33,7 +37,7 @@ TypeInfo process_check() {
     };
     return {
         .name = "process",
-        .description = "counts the processes of a <process> resource",
+        .description = "counts the processes of a <process> or <service>",
         .attributes = std::move(attributes),
         .example = R"(<health type="process" min="2" every="5s"/>)",
         .validate = validate_process_check,

@@ -50,6 +50,7 @@ struct Profile {
     std::vector<std::string> unprotected = {};  // State that only the user can choose to protect.
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
+    std::vector<std::string> losses = {};  // What a failover can cost if the data is copied.
     int port = 0;               // That of a check that selects its port.
     bool is_stateless = false;  // Only what it is seen to write is state, and not everything that its account owns.
 

@@ -110,7 +110,9 @@ private:
     }
 
     void read_advice(Element& element) {
-        profile_.advice.push_back(attributes_of(element, {profile_row("text", Kind::text, true)}).text("text"));
+        auto const given = attributes_of(element, {profile_row("text", Kind::text, true),
+                                                   {.name = "storage", .kind = Kind::choice, .description = {}, .choices = {"copy"}}});
+        (given.text("storage").empty() ? profile_.advice : profile_.losses).push_back(given.text("text"));
     }
 
     void read_client(Element& element) {

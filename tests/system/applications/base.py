@@ -3,6 +3,7 @@ import urllib.parse
 import urllib.request
 
 from package import ADDRESSES
+from probe import expect
 
 
 def shell(node, script):
@@ -30,4 +31,6 @@ class Application:
         """Only some have jobs."""
 
     def owner(self):
-        return next(node for node in (self.alpha, self.beta) if node.on() and node.has_address(self.address))
+        nodes = [node for node in (self.alpha, self.beta) if node.on() and shell(node, "ip address show to " + self.address)]
+        expect(nodes, "a node with the address", "none")
+        return nodes[0]

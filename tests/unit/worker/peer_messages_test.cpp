@@ -114,6 +114,22 @@ TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {
     EXPECT_THAT(sent, testing::ElementsAre("has agent hosts of format 3"));
 }
 
+TEST_F(PeerChannel, UdpPortsAndAServicesProcessCheckWaitForTheUpgrade) {
+    ResourceSpec with_ports, with_check;
+    with_ports.attributes["udp-ports"] = "1194";
+    with_check.type = "service";
+    with_check.health.emplace_back().type = "process";
+    for (ResourceSpec const& resource : {with_ports, with_check}) {
+        Spec spec;
+        spec.groups.emplace_back().resources.push_back(resource);
+        MixedVersions versions(NodeIndex::a, peer);
+        versions.peer_has_duties();
+        EXPECT_FALSE(versions.check_runnable(spec));
+        versions.peer_reads_fourth_format();
+        EXPECT_TRUE(versions.check_runnable(spec));
+    }
+}
+
 TEST_F(PeerChannel, ThePeersOldAgentHostsAreForgottenWhenItReconnects) {
     MixedVersions versions(NodeIndex::a, peer);
     versions.found_old_agent_hosts(NodeIndex::b);

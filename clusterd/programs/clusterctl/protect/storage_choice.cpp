@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/group_volume.hpp"
 #include "clusterd/programs/clusterctl/protect/request.hpp"
@@ -123,6 +124,9 @@ StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const
     std::int64_t const bytes = check_directories(pair, choice.name == copy_storage, facts, plan);
     if (choice.name == copy_storage) {
         choice.promise = promise_of_copies;
+        for (auto const& unit : facts.units)
+            for (std::string const& loss : machine::unit_profile(unit.name).losses)
+                if (std::ranges::count(plan.notes, loss) == 0) plan.notes.push_back(loss);
         require_room(*pair.nodes[1], choice, plan.data.front(), bytes);
     } else if (choice.name.empty() || choice.name == "mirror") {
         choice.new_mirror_bytes = volume_size_for(bytes);

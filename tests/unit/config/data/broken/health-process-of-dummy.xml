@@ -1,5 +1,5 @@
 <!-- wrong: processes counted of something that has none
-     expect: 11: the check type 'process' works only in a <process>; for <dummy> use tcp, http or exec
+     expect: 11: the check type 'process' works only in a <process> or <service>; for <dummy> use tcp, http or exec
      xsd: cannot say: attributes that depend on the element around
 -->
 <cluster name="c">

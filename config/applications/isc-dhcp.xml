@@ -1,0 +1,11 @@
+<application units="isc-dhcp-server.service dhcpd.service dhcpd6.service">
+  <program path="/usr/sbin/dhcpd"/>
+  <configuration path="/etc/dhcp"/>
+  <configuration path="/etc/default/isc-dhcp-server"/>
+  <data path="/var/lib/dhcp"/>
+  <!-- These belong to the machine's own DHCP client. -->
+  <local path="/etc/dhcp/dhclient*"/>
+  <local path="/etc/dhcp/debug"/>
+  <local path="/var/lib/dhcp/dhclient*"/>
+  <advice storage="copy" text="With copied data, a failover can forget the leases of the last seconds, and then give such an address to a second client. Only '--storage mirror' prevents that."/>
+</application>
