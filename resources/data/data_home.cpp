@@ -24,6 +24,7 @@ using procedures::DataContents;
 constexpr char prepared_mark[] = "prepared", covered_mark[] = "covered";
 constexpr char staging_folder[] = "adopting";
 constexpr char accounts_file[] = "accounts.json";  // The ids that the files on a filesystem have.
+constexpr char other_accounts_file[] = "other-accounts.json";  // The ids that later files get.
 
 // Only a missing entry counts as absent. An I/O error must not look like a home without files.
 bool entry_exists(std::string const& path) {
@@ -31,6 +32,17 @@ bool entry_exists(std::string const& path) {
     if (::lstat(path.c_str(), &status) == 0) return true;
     require_call(errno == ENOENT || errno == ENOTDIR, "examine", path);
     return false;
+}
+
+procedures::DataAccounts accounts_in(std::string const& path) {
+    if (!entry_exists(path)) return {};
+    auto const text = os::read_file(path, procedures::longest_action_line);
+    if (!text) throw std::runtime_error(text.error());
+    try {
+        return procedures::unpack<procedures::DataAccounts>(*text);
+    } catch (procedures::Stop const& stop) {
+        throw std::runtime_error(fmt::format("{} is damaged: {}. Correct the file", path, stop.message));
+    }
 }
 
 void flush_entry(std::string const& path) {
@@ -116,15 +128,8 @@ std::string DataHome::objection_to_files() const {
 }
 
 UniqueFd DataHome::mapped_files() const {
-    std::string const path = place_.home + "/" + accounts_file;
-    if (is_copy() || !entry_exists(path)) return {};
-    auto const text = os::read_file(path, procedures::longest_action_line);
-    if (!text) throw std::runtime_error(text.error());
-    try {
-        return mapped_mount(files(), procedures::unpack<procedures::DataAccounts>(*text));
-    } catch (procedures::Stop const& stop) {
-        throw std::runtime_error(fmt::format("{} is damaged: {}. Correct the file", path, stop.message));
-    }
+    if (is_copy()) return {};
+    return mapped_mount(files(), accounts_in(place_.home + "/" + accounts_file), accounts_in(place_.home + "/" + other_accounts_file));
 }
 
 DataHome& DataHome::lock(Instant deadline) {
@@ -190,10 +195,14 @@ void DataHome::adopt(Instant deadline) {
     UniqueFd const home = open_home();
     TreeSummary const tree =
         update_local_copy({open_real_directory(place_.path).get(), place_.path, home.get(), staging_folder, deadline});
-    if (!is_copy())
-        if (auto const stored = os::replace_file_in(home.get(), place_.home, accounts_file, procedures::pack(accounts_of(tree)));
-            !stored)
+    auto const store = [&](char const* name, procedures::DataAccounts const& accounts) {
+        if (auto const stored = os::replace_file_in(home.get(), place_.home, name, procedures::pack(accounts)); !stored)
             throw std::runtime_error(stored.error());
+    };
+    if (!is_copy()) {
+        store(accounts_file, accounts_of(tree));
+        store(other_accounts_file, accounts_of_machine());
+    }
     require_call(::renameat(home.get(), staging_folder, home.get(), std::string(data_files_folder).c_str()) == 0, "create",
                  files());
     ::unlinkat(home.get(), fmt::format("{}.known", staging_folder).c_str(), 0);

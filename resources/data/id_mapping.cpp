@@ -1,7 +1,9 @@
 #include "resources/data/id_mapping.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 
@@ -12,8 +14,10 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <algorithm>
 #include <csignal>
 #include <map>
+#include <optional>
 
 namespace clusterd {
 namespace {
@@ -21,6 +25,8 @@ namespace {
 using procedures::DataAccount;
 using procedures::DataAccounts;
 
+constexpr std::int64_t first_regular_id = 1000;
+constexpr std::size_t most_other_accounts = 1000;  // Of each kind.
 constexpr std::int64_t first_lent_id = 61184, last_lent_id = 65519;
 constexpr std::int64_t id_count = 4294967295;
 
@@ -83,6 +89,32 @@ UniqueFd mount_with_maps(std::string const& directory, std::string const& user_m
     return mount;
 }
 
+UniqueFd mount_with_accounts(std::string const& directory, AccountMap const& map) {
+    return mount_with_maps(directory, id_map_text(map.stored, map.local, false), id_map_text(map.stored, map.local, true));
+}
+
+char const* noun_of(DataAccount const& account) {
+    return account.is_group ? "group" : "user";
+}
+
+// An account that has been deleted matters only while it still has files.
+AccountMap map_of_owners(std::string const& directory, DataAccounts const& owners) {
+    AccountMap map;
+    std::optional<TreeSummary> tree;
+    for (DataAccount const& stored : owners) {
+        if (DataAccount const local = local_accounts({stored}).front(); local.id >= 0) {
+            map.stored.push_back(stored);
+            map.local.push_back(local);
+            continue;
+        }
+        if (!tree) tree = measure_local_tree(UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get(), directory);
+        if ((stored.is_group ? tree->groups : tree->users).contains(static_cast<std::uint32_t>(stored.id)))
+            throw std::runtime_error(fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it",
+                                                 noun_of(stored), stored.name));
+    }
+    return map;
+}
+
 }  // namespace
 
 DataAccounts accounts_of(TreeSummary const& tree) {
@@ -125,21 +157,53 @@ std::string id_map_text(DataAccounts const& stored, DataAccounts const& local, b
     return text + fmt::format("{0} {0} {1}\n", next, id_count - next);
 }
 
-UniqueFd mapped_mount(std::string const& directory, DataAccounts const& stored) {
-    DataAccounts const local = local_accounts(stored);
-    auto const noun = [](DataAccount const& account) { return account.is_group ? "group" : "user"; };
-    for (DataAccount const& account : local)
-        if (account.id < 0)
-            throw std::runtime_error(fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it",
-                                                 noun(account), account.name));
-    auto const [there, here] = std::ranges::mismatch(stored, local);
-    if (there == stored.end()) return {};
-    UniqueFd mount = mount_with_maps(directory, id_map_text(stored, local, false), id_map_text(stored, local, true));
+DataAccounts accounts_of_machine() {
+    DataAccounts accounts;
+    for (bool const is_group : {false, true}) {
+        std::string const text = machine::text_of_file(is_group ? "/etc/group" : "/etc/passwd");
+        std::set<std::int64_t> ids{0};
+        for (std::string_view const line : split_lines(text)) {
+            std::size_t const name_end = line.find(':');
+            std::size_t const id_start = line.find(':', name_end + 1) + 1;
+            auto const id = parse_integer(line.substr(id_start, line.find(':', id_start) - id_start));
+            if (id && *id >= 0 && *id < first_lent_id && ids.size() <= most_other_accounts && ids.insert(*id).second)
+                accounts.push_back({is_group, std::string(line.substr(0, name_end)), *id});
+        }
+    }
+    return accounts;
+}
+
+AccountMap with_other_accounts(AccountMap const& owners, AccountMap const& others) {
+    auto const has_id = [](DataAccounts const& accounts, DataAccount const& wanted) {
+        return std::ranges::any_of(accounts,
+                                   [&](DataAccount const& each) { return each.is_group == wanted.is_group && each.id == wanted.id; });
+    };
+    AccountMap map = owners;
+    bool is_needed = owners.stored != owners.local;
+    for (DataAccount const& stored : others.stored) {
+        auto const local = std::ranges::find_if(
+            others.local, [&](DataAccount const& each) { return each.is_group == stored.is_group && each.name == stored.name; });
+        if (local == others.local.end() || has_id(map.stored, stored) || has_id(map.local, *local)) continue;
+        is_needed = is_needed || (stored.id != local->id && stored.id >= first_regular_id);
+        map.stored.push_back(stored);
+        map.local.push_back(*local);
+    }
+    return is_needed ? map : owners;
+}
+
+UniqueFd mapped_mount(std::string const& directory, DataAccounts const& owners, DataAccounts const& others) {
+    AccountMap const needed = map_of_owners(directory, owners);
+    // The kernel limits the size of a map, and some filesystems take none.
+    if (AccountMap const all = with_other_accounts(needed, {others, accounts_of_machine()}); all.stored != needed.stored)
+        if (UniqueFd mount = mount_with_accounts(directory, all)) return mount;
+    auto const [there, here] = std::ranges::mismatch(needed.stored, needed.local);
+    if (there == needed.stored.end()) return {};
+    UniqueFd mount = mount_with_accounts(directory, needed);
     if (mount) return mount;
     throw std::runtime_error(fmt::format(
         "the {0} {1} has the ID {2} in the data and {3} on this node, and an ID-mapped mount failed: {4}. Run '{0}mod -{5} "
         "{2} {1}' on this node",
-        noun(*here), here->name, there->id, here->id, errno_text(), here->is_group ? 'g' : 'u'));
+        noun_of(*here), here->name, there->id, here->id, errno_text(), here->is_group ? 'g' : 'u'));
 }
 
 std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {

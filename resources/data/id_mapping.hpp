@@ -15,9 +15,21 @@ procedures::DataAccounts local_accounts(procedures::DataAccounts accounts);
 // The text of uid_map or gid_map. It exchanges the stored ids for the local ones, and leaves all other ids as they are.
 std::string id_map_text(procedures::DataAccounts const& stored, procedures::DataAccounts const& local, bool of_groups);
 
+// The accounts in /etc/passwd and /etc/group, without root.
+procedures::DataAccounts accounts_of_machine();
+
+struct AccountMap {
+    procedures::DataAccounts stored = {}, local = {};
+};
+
+// Adds the accounts that both machines have, because they may get files later. The lists of `others` need not correspond. If only
+// system accounts without files differ, nothing is added, since the kernel's NFS server cannot export a mapped mount.
+AccountMap with_other_accounts(AccountMap const& owners, AccountMap const& others);
+
 // A detached bind mount of the directory that shows this node's ids. It is empty if the ids agree. Throws runtime_error if an
-// account is missing, or if the kernel or the filesystem cannot map ids.
-UniqueFd mapped_mount(std::string const& directory, procedures::DataAccounts const& stored);
+// owner is missing, or if the kernel or the filesystem cannot map ids.
+UniqueFd mapped_mount(std::string const& directory, procedures::DataAccounts const& owners,
+                      procedures::DataAccounts const& others);
 
 // Why ids cannot be mapped in that directory, or empty. Unless it `is_storage`, only the kernel is tested, and not the filesystem.
 std::string obstacle_to_mapping(std::string const& directory, bool is_storage);

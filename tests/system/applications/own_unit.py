@@ -27,6 +27,7 @@ else:
 
 class OwnUnit(Application):
     packages, units = ("python3",), ("shop",)
+    flushes = True
 
     def configure(self):
         unit = "[Service]\nUser=shop\nStateDirectory=shop\nExecStart=/opt/shop/server"
@@ -36,6 +37,8 @@ class OwnUnit(Application):
         self.alpha.write("/etc/systemd/system/report.timer",
                          "[Timer]\nOnCalendar=*:*:0/15\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
         shell(self.alpha, "useradd --system shop; systemctl daemon-reload; systemctl enable --now shop report.timer")
+        for node in (self.alpha, self.beta):
+            shell(node, "useradd clerk")  # It has another ID on each node, and no files yet.
 
     def write(self, word):
         fetch(self.address + ":8080", "/" + word)
@@ -46,3 +49,8 @@ class OwnUnit(Application):
     def check_jobs(self, owner, standby):
         wait_for("the job", lambda: "job-on-" + owner.name in self.read(), limit=60, every=1)
         expect(standby.systemctl("is-active", "report.timer", check=False).returncode != 0, "no timer on the standby", "a timer")
+        shell(owner, "install -o clerk -g clerk /dev/null /var/lib/shop/clerk")
+
+    def check_protected(self):
+        names = shell(self.alpha, "stat -c %U:%G /var/lib/shop/clerk")
+        expect(names == "clerk:clerk\n", "the owner that the file had on beta", names)

@@ -137,6 +137,26 @@ TEST(IdMapping, IsOneToOne) {
     EXPECT_EQ(id_map_text(stored, local, true), "0 0 4294967295\n");
 }
 
+TEST(IdMapping, IncludesAccountsThatHaveNoFilesYet) {
+    procedures::DataAccounts const owners{{false, "a", 101}, {false, "", 700}};
+    AccountMap const others{{{false, "a", 101}, {false, "system", 102}, {false, "gone", 1001}, {false, "clash", 1002}},
+                            {{false, "system", 103}, {false, "clash", 700}, {true, "gone", 1003}}};
+    EXPECT_EQ(with_other_accounts({owners, owners}, others).stored, owners);
+
+    AccountMap people = others;
+    people.stored.push_back({false, "bob", 1004});
+    people.local.push_back({false, "bob", 1005});
+    EXPECT_EQ(with_other_accounts({owners, owners}, people).local,
+              (procedures::DataAccounts{{false, "a", 101}, {false, "", 700}, {false, "system", 103}, {false, "bob", 1005}}));
+    EXPECT_EQ(with_other_accounts({owners, {{false, "a", 200}, {false, "", 700}}}, others).local.back().id, 103);
+}
+
+TEST_F(LocalCopyTest, ADeletedAccountMattersOnlyWhileItHasFiles) {
+    std::int64_t const own = geteuid();
+    EXPECT_FALSE(mapped_mount(real("source"), {{false, "no-such-account", own + 1}}, {}));
+    EXPECT_THROW(mapped_mount(real("source"), {{false, "no-such-account", own}}, {}), std::runtime_error);
+}
+
 bool may_adopt(DataFacts const& own, Result<DataPeer> const& peer) {
     return objection_to_adoption({"/srv/a", "/home"}, own, peer).empty();
 }
