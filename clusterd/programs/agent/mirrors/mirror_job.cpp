@@ -26,10 +26,10 @@ namespace {
 constexpr char const* drbd_directory = "/etc/drbd.d/";
 
 void load_drbd() {
-    if (find_program("drbdadm").empty()) throw std::runtime_error("drbdadm is missing. Install the package drbd-utils");
     if (!std::filesystem::exists("/proc/drbd") && !try_tool({"modprobe", "drbd"}))
         throw std::runtime_error(
             "the kernel module drbd cannot be loaded. Install the package that has it, until 'modprobe drbd' works");
+    if (find_program("drbdadm").empty()) throw std::runtime_error("drbdadm is missing. Install the package drbd-utils");
 }
 
 void load_loop() {
