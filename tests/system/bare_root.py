@@ -4,6 +4,7 @@ import fcntl
 import hashlib
 import os
 import pathlib
+import platform
 import re
 import shutil
 
@@ -19,6 +20,12 @@ PACKAGES = ("systemd systemd-sysv dbus openssh-server tzdata netbase iproute2 nf
 VERSIONED_LIBRARIES = re.compile(r"=> (/\S+/lib(?:boost_json|fmt|tinyxml2|sgutils2|prometheus-cpp-core)\S+)")
 APT = ["apt-get", "-qy", "--no-install-recommends", "-oDir::State::lists=/mnt/lists", "-oDir::Cache=/mnt/cache",
        "-oDir::Cache::archives=/mnt/pool", "-oDir::Cache::pkgcache=pkgcache.bin", "-oDebug::NoLocking=1", "-oAPT::Sandbox::User=root"]
+
+
+def own_release():
+    """The programs need a C library that is as new as that of the machine that has built them."""
+    name = platform.freedesktop_os_release().get("VERSION_CODENAME")
+    return name if name in RELEASES else RELEASES[-1]
 
 
 def digest(words):

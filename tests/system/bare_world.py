@@ -2,6 +2,7 @@
 import pathlib
 
 from package import ADDRESSES, PackageWorld
+from setup_world import TIMING
 from tools import run
 
 REPOSITORY = "/mnt/debs"
@@ -24,12 +25,14 @@ def differences_of_beta(root):
 
 
 class BareWorld(PackageWorld):
-    """`nodes` has alpha and beta. `workstation` is on their network, and is not booted."""
+    """`nodes` has alpha and beta. `workstation` is on their network, and is not booted. `applications` is their number."""
     addresses, revisions = {**ADDRESSES, "workstation": "10.0.0.13"}, (1,)
+    packages_of_nodes, loses_writes, timing = (), True, TIMING
+    usual_warnings = ("quorum-slow", "cpu-starved")  # The machine of the test causes these, so they count as "all well".
 
-    def __init__(self, bin_dir, package, root, *, storage, fanotify):
+    def __init__(self, bin_dir, package, root, applications, fanotify):
         super().__init__(bin_dir)
-        self.package, self.root, self.fanotify, self.storage = package, root, fanotify, storage
+        self.package, self.root, self.fanotify, self.applications = package, root, fanotify, applications
         self.workstation = None
 
     def build(self, revision):
@@ -53,8 +56,11 @@ class BareWorld(PackageWorld):
             node.boot()
             node.run(["sh", "-ec", "dpkg --install /root/clusterd.deb; apt-get update"], timeout=300)
 
+    def prepare(self, apps):
+        """It is called when the pair exists, before the first application is installed."""
+
     def prepare_storage(self, app):
-        app.options = (*app.options, "--storage", self.storage)
+        app.options = (*app.options, "--storage", "copy")
 
     def down(self):
         if self.workstation:

@@ -174,8 +174,12 @@ class Machine:
     def run(self, arguments, **options):
         if not self.on():
             raise LabError(f"{self.name} is off")
-        return run(["nsenter", "-t", self.init[0], "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
-                    "PATH=/usr/sbin:/usr/bin:/sbin:/bin", *arguments], **options)
+        return run([*self.entrance(), *arguments], **options)
+
+    def entrance(self):
+        """The words before a command that is to run in it."""
+        return ["nsenter", "-t", str(self.init[0]), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
+                "PATH=/usr/sbin:/usr/bin:/sbin:/bin"]
 
     def systemctl(self, *arguments, **options):
         return self.run(["systemctl", *arguments], **options)

@@ -5,11 +5,9 @@ import time
 
 from tools import wait_for
 
-INSIDE = "nsenter -t {} -m -u -i -n -p -C -r -w -- env -i HOME=/root LANG=C.UTF-8 TERM=dumb PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 
-
-def write_command(path, prefix):
-    path.write_text(f'#!/bin/sh\n[ $# -gt 0 ] || set -- bash\nexec {prefix} "$@"\n')
+def write_command(path, node):
+    path.write_text(f'#!/bin/sh\n[ $# -gt 0 ] || set -- bash\nexec {shlex.join(node.entrance())} "$@"\n')
     path.chmod(0o755)
 
 
@@ -20,7 +18,7 @@ def keep_open(world, folder, minutes):
         world.workstation.boot()
     machines = {node: folder / node.name for node in (*world.nodes.values(), world.workstation)}
     for node, command in machines.items():
-        write_command(command, INSIDE.format(node.init[0]))
+        write_command(command, node)
     (folder / "open").touch()
     shown = shlex.quote(str(folder))
     print(f"The pair stays up for {minutes:g} minutes, or until you remove {shown}/open.\n"
@@ -37,7 +35,7 @@ def keep_open(world, folder, minutes):
             elif is_wanted and not node.on():
                 node.down()
                 node.boot()
-                write_command(command, INSIDE.format(node.init[0]))
+                write_command(command, node)
         return time.monotonic() > end or not (folder / "open").exists()
     try:
         wait_for("the end", is_over, limit=60 * minutes + 60, every=0.5)

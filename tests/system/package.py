@@ -64,7 +64,7 @@ def lacks(shown, said):
 # ---- the world
 
 class PackageWorld(World):
-    addresses, revisions = ADDRESSES, (1, 2)
+    addresses, revisions, machine_class = ADDRESSES, (1, 2), Machine
 
     def up(self):
         os.mkdir(self.base, mode=0o700)
@@ -80,7 +80,7 @@ class PackageWorld(World):
         for number, (name, address) in enumerate(self.addresses.items(), 1):
             loops = {path: Loop(image) for path, image in images.items()}
             self.loops += loops.values()
-            node = self.nodes[name] = Machine(self.base, self.run_name, name, number, loops[QUORUM].device)
+            node = self.nodes[name] = self.machine_class(self.base, self.run_name, name, number, loops[QUORUM].device)
             node.devices = {path: loop.device for path, loop in loops.items()}
             node.address = address
             self.make_disk(node)

@@ -1,5 +1,7 @@
 """What tests/system/protect does to the applications and to their machines. An application that fails leaves the run."""
+import concurrent.futures
 import contextlib
+import http.client
 import imaplib
 import json
 import os
@@ -13,7 +15,7 @@ from setup_world import show
 from tools import LabError, wait_for
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
-BUSY_MACHINE = ("quorum-slow", "cpu-starved")  # These count as "all well".
+CLIENT_ERRORS = (OSError, imaplib.IMAP4.error, http.client.HTTPException)
 STARTED = time.monotonic()
 
 
@@ -29,7 +31,7 @@ def patiently(what, attempt):
     def once():
         try:
             return attempt()
-        except (OSError, imaplib.IMAP4.error) as error:
+        except CLIENT_ERRORS as error:
             raise LabError(str(error)) from error
     return wait_for(what, once, limit=120, every=1)
 
@@ -60,6 +62,17 @@ def store(app, word):
     audit(app)
 
 
+def write_while_on(app, node):
+    """Returns the number of acknowledged writes."""
+    number = 0
+    with contextlib.suppress(*CLIENT_ERRORS, LabError):
+        while node.on():
+            app.write(f"busy-{number}.")
+            app.words.append(f"busy-{number}.")
+            number += 1
+    return number
+
+
 def settle(node):
     def is_ready():
         node.run(["clusterctl", "check-standby"], timeout=120)
@@ -67,17 +80,20 @@ def settle(node):
     wait_for("the standby to be ready", is_ready, limit=240, every=2)
 
 
-def complaints(node):
+def complaints(node, usual):
     status = node.status()
     if not status:
         return {f"{node.name} gives no status"}
     diagnosis = status["diagnosis"]
     found = {f"{each['code']}: {each['message']}" for each in diagnosis["findings"]
-             if each["severity"] != "info" and each["code"] not in BUSY_MACHINE}
-    return found or (set() if diagnosis["code"] in ("ok", *BUSY_MACHINE) else {diagnosis["code"]})
+             if each["severity"] != "info" and each["code"] not in usual}
+    return found or (set() if diagnosis["code"] in ("ok", *usual) else {diagnosis["code"]})
 
 
 def install(app):
+    if app.words:
+        return
+    announce(f"{app.group}: installation")
     app.alpha.run(["debconf-set-selections"], input=getattr(app, "answers", ""))
     if app.clients and not app.workstation.on():
         app.workstation.boot()
@@ -179,7 +195,7 @@ class Trial:
 
         def is_calm():
             found.clear()
-            found.update(*(complaints(node) - self.warnings.keys() for node in self.world.nodes.values()))
+            found.update(*(complaints(node, self.world.usual_warnings) - self.warnings.keys() for node in self.world.nodes.values()))
             return not found
         try:
             wait_for("all to be well", is_calm, limit=self.calm_limit, every=2)
@@ -191,7 +207,6 @@ class Trial:
     def protect_all(self, is_short):
         for name, app in list(self.apps.items()):
             with self.judging(name, "protect"):
-                announce(f"{name}: installation")
                 install(app)
                 self.world.prepare_storage(app)
                 announce(f"{name}: protect")
@@ -210,9 +225,17 @@ class Trial:
             ages = [data["standby_age_ms"] for group in alpha.status()["groups"] for data in group.get("data", [])
                     if data["storage"] == "copy"]
             # Mosquitto saves once a second.
-            return all(age is not None and 0 <= age < 1000 * (time.monotonic() - written - 5) for age in ages)
+            return all(age is not None and 0 <= age < 1000 * (time.monotonic() - written - 5) for age in [0, *ages])
         wait_for("the copies to have the words", is_copied, limit=120, every=1)
-        alpha.power_cut()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            busy = [app for app in self.apps.values() if app.flushes and not self.world.loses_writes]
+            writers = [pool.submit(write_while_on, app, alpha) for app in busy]
+            try:
+                wait_for("the clients to write", lambda: all("busy-5." in app.words for app in busy), limit=120)
+            finally:
+                alpha.power_cut()
+            for app, writer in zip(busy, writers):
+                announce(f"{app.group} has acknowledged {writer.result()} writes of a client that was busy at the power cut")
         self.for_each("power_cut", lambda app: (audit(app), store(app, "after-the-power-cut")))
         alpha.boot()
         settle(self.world["beta"])

@@ -20,6 +20,8 @@ def fetch(address, path, form=None):
 class Application:
     """`write` stores a word, and `read` returns a text with every stored word. The workstation gets the `clients`."""
     packages, clients, units = (), (), ()
+    available = ()  # Further packages of the repository, which `protect` may install.
+    flushes = False  # Whether a word is on the disk when `write` returns.
     options = ()  # Further arguments of `protect`.
 
     def __init__(self, world, address):

@@ -4,16 +4,23 @@ import smtplib
 
 from .base import Application, shell
 
+DOVECOT = {
+    "2.3": ("disable_plaintext_auth = no",
+            "passdb {\n  driver = passwd-file\n  args = /etc/dovecot/users\n}\nuserdb {\n  driver = passwd\n}\n"),
+    "2.4": ("auth_allow_cleartext = yes", "passdb passwd-file {\n  passwd_file_path = /etc/dovecot/users\n}\nuserdb passwd {\n}\n"),
+}
+
 
 class Mail(Application):
     packages, units = ("postfix", "dovecot-imapd"), ("postfix", "dovecot")
+    flushes = True
     answers = "postfix postfix/main_mailer_type select Internet Site\npostfix postfix/mailname string site.test\n"
 
     def configure(self):
         self.alpha.write("/etc/dovecot/users", "ann:{PLAIN}secret\n")
-        self.alpha.write("/etc/dovecot/local.conf", "disable_plaintext_auth = no\nlisten = *\n")
-        self.alpha.write("/etc/dovecot/conf.d/auth-system.conf.ext",
-                         "passdb {\n  driver = passwd-file\n  args = /etc/dovecot/users\n}\nuserdb {\n  driver = passwd\n}\n")
+        cleartext, accounts = DOVECOT[shell(self.alpha, "dovecot --version")[:3]]
+        self.alpha.write("/etc/dovecot/conf.d/99-site.conf", cleartext + "\nlisten = *\n")
+        self.alpha.write("/etc/dovecot/conf.d/auth-system.conf.ext", accounts)
         shell(self.alpha, "useradd --home-dir /var/mail/homes/ann ann; install -d -o ann /var/mail/homes/ann\n"
               "postconf mydestination=site.test myhostname=mail.site.test smtpd_peername_lookup=no inet_protocols=ipv4\n"
               "cd /etc/dovecot/private; rm -f dovecot.*\n"

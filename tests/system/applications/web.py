@@ -17,6 +17,7 @@ foreach (get_posts(['numberposts' => -1]) as $post) echo @file_get_contents("$up
 class WordPress(Application):
     """A word is read only if it has both its post and its upload."""
     packages, units = ("wordpress", "apache2", "libapache2-mod-php", "mariadb-server", "cron"), ("apache2",)
+    available = ("mariadb-backup",)
 
     def configure(self):
         settings = {"DB_NAME": "wordpress", "DB_USER": "wordpress", "DB_PASSWORD": "secret", "DB_HOST": "localhost",
