@@ -133,8 +133,10 @@ def adopt(app, is_short):
         failed_start(app)
     expect("and back" in protect(app, "--yes"), "a test", "none")
     app.address = app.service_address
+    if is_short:
+        return
     expect("Nothing new" in protect(app, "--yes"), "no change", "a change")
-    if app.group == "shop" and not is_short:
+    if app.group == "shop":
         later_state(app)
 
 

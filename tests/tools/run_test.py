@@ -20,7 +20,8 @@ class Run(unittest.TestCase):
         self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
         self.addCleanup(shutil.rmtree, self.tree)
         for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync", "tests/servers/with",
-                     "tests/system/containers.sh", "tests/system/first_year", "tests/system/update_apt", "tests/uml/run"):
+                     "tests/system/containers.sh", "tests/system/first_year", "tests/system/update_apt", "tests/uml/run",
+                     "tests/system/protect"):
             self.script(name, "exit 0")
         self.script("tests/tools/build-older", 'echo "$PWD/bin/$1"')
         for name in ("tests/run", "tests/suites.txt", "tests/tools/summary.py"):
