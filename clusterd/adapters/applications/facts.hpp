@@ -48,6 +48,9 @@ struct PathFacts {
     std::string obstacle = {};                        // To a <data>.
     FilesSpec files = {};                             // How `add service` would copy it.
     std::set<std::uint32_t> users = {}, groups = {};  // The owners of its files.
+
+    // It then counts as data even among the logs.
+    bool is_data_by_profile() const { return is_hinted && clue == Clue::written; }
 };
 
 struct UnitFacts {

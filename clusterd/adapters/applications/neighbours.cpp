@@ -77,7 +77,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
     if (uses(unit) && !serves_the_machine(unit) && !has_other_client(unit)) return "the application uses it";
     for (auto const& [path, found] : facts.paths)
         if (found.clue >= Clue::used && treatment_of(path, found) == Treatment::data && !path.starts_with("/var/lib/misc") &&
-            std::ranges::any_of(activity.written, [&path = path](std::string const& file) { return lies_within(file, path); }))
+            !file_written_in(activity, path).empty())
             return "it writes in " + path;
     if (unit.find('@') != std::string::npos) return {};
     auto properties = properties_of(unit);
@@ -106,8 +106,7 @@ std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Na
 
 std::string Neighbours::writer_in(std::string const& directory) const {
     for (auto const& [unit, activity] : scene_.activities)
-        if (is_other(unit) &&
-            std::ranges::any_of(activity.written, [&](std::string const& file) { return lies_within(file, directory); }) &&
+        if (is_other(unit) && !file_written_in(activity, directory).empty() &&
             properties_of(unit)["TriggeredBy"].find(".timer") == std::string::npos)
             return unit;
     return {};

@@ -347,11 +347,6 @@ std::unique_ptr<Observer> observer_with_companions(Scene const& scene, Texts uni
     }
 }
 
-// The machine's DHCP client shares its directory with the DHCP server, and keeps using the file below the mount.
-bool is_dhcp_client(std::string const& unit) {
-    return matches_any({"ifup@*", "networking.service"}, unit);
-}
-
 bool waits_on_a_socket(Properties& properties) {
     return std::ranges::any_of(words_between(properties["TriggeredBy"], " "), [](std::string const& trigger) {
         return trigger.ends_with(".socket") && properties_of(trigger)["ActiveState"] == "active";
@@ -405,9 +400,8 @@ std::string other_writer_in(Texts const& directories, Names const& units) {
     Activities activities;
     look_at_processes(activities);
     for (auto const& [unit, activity] : activities)
-        for (std::string const& file : activity.written)
-            if (!units.contains(unit) && !is_dhcp_client(unit) &&
-                std::ranges::any_of(directories, [&file](std::string const& each) { return lies_within(file, each); }))
+        for (std::string const& directory : directories)
+            if (std::string const file = file_written_in(activity, directory); !file.empty() && !units.contains(unit))
                 return fmt::format("{} is writing to {}", unit.empty() ? "a program" : unit, file);
     return {};
 }

@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "config/file_sets.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -94,6 +95,13 @@ Names files_written_by(std::string const& process) {
     Activity activity;
     look_at_descriptors("/proc/" + process, activity);
     return std::move(activity.written);
+}
+
+std::string file_written_in(Activity const& activity, std::string const& directory) {
+    auto const file = std::ranges::find_if(activity.written, [&directory](std::string const& each) {
+        return lies_within(each, directory) && !each.starts_with("/var/lib/dhcp/dhclient");
+    });
+    return file == activity.written.end() ? "" : *file;
 }
 
 void look_at_processes(Activities& activities) {

@@ -1,4 +1,5 @@
 // A plan as a screen and as JSON.
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/wire/api.hpp"
@@ -28,6 +29,7 @@ Texts each_of(std::vector<Item> const& items, Member member) {
 
 Texts jobs_of(Plan const& plan) {
     Texts jobs = plan.timers;
+    std::erase_if(jobs, applications::is_cron_unit);
     jobs.insert(jobs.end(), plan.cron_files.begin(), plan.cron_files.end());
     return jobs;
 }
@@ -74,7 +76,9 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
-    add("Jobs", "", listed(plan.timers), ": on the owner only");
+    Texts timers = plan.timers;
+    std::erase_if(timers, applications::is_cron_unit);
+    add("Jobs", "", listed(timers), ": on the owner only");
     add("Jobs", "", listed(plan.cron_files), ": edited to run on the owner only");
     std::string const peer = "On " + surroundings.peer;
     auto const& equipment = surroundings.equipment;
