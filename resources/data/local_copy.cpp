@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mounts.hpp"
+#include "config/resource_types/data_bystanders.hpp"
 
 #include <fmt/format.h>
 
@@ -450,6 +451,7 @@ std::string writer_below(std::string const& path) {
     guard::for_each_process([&](int pid) {
         for_each_written_file(pid, [&](auto const& link, auto const& file) {
             std::error_code error;
+            if (is_bystanders_file(file.string())) return;
             if (!writer.empty() || !file.string().starts_with(path + "/") || !std::filesystem::equivalent(link, file, error))
                 return;
             std::getline(std::ifstream(fmt::format("/proc/{}/comm", pid)), writer);

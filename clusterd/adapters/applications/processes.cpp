@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
+#include "config/resource_types/data_bystanders.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -99,7 +100,7 @@ Names files_written_by(std::string const& process) {
 
 std::string file_written_in(Activity const& activity, std::string const& directory) {
     auto const file = std::ranges::find_if(activity.written, [&directory](std::string const& each) {
-        return lies_within(each, directory) && !each.starts_with("/var/lib/dhcp/dhclient");
+        return lies_within(each, directory) && !is_bystanders_file(each);
     });
     return file == activity.written.end() ? "" : *file;
 }

@@ -15,8 +15,7 @@ struct Activity {
     Names sockets = {};      // Their inode numbers.
 };
 
-// A file that the processes write in the directory, or an empty text. The leases of the machine's DHCP client do not count: it shares
-// its directory with the DHCP server, and keeps using its file below the mount.
+// A file that the processes write in the directory, or an empty text. The machine's own files there do not count.
 std::string file_written_in(Activity const& activity, std::string const& directory);
 
 // By unit. The processes outside any service have the name "", and those of a <process> have that of process_unit().

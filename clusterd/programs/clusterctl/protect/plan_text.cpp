@@ -38,6 +38,7 @@ std::string check_in_words(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "http") return "GET " + given.text("url");
     if (check.type == "tcp") return "a connection to port " + given.text("port");
+    if (check.type == "process") return "a count of its processes";
     return fmt::format("a check of the type {}", check.type);
 }
 
