@@ -8,7 +8,7 @@ SHARE = "[office]\n  path = /srv/office\n  read only = no\n  valid users = @staf
 
 class Samba(Application):
     """ann stores the words. bob reads them and owns no file, and each word also becomes his password."""
-    packages, clients, units = ("samba",), ("smbclient",), ("smbd", "nmbd")
+    packages, clients, units = ("samba",), ("smbclient", "samba-common-bin"), ("smbd", "nmbd")
 
     def configure(self):
         shell(self.alpha, "useradd -G staff ann; useradd -G staff,sudo -s /bin/bash bob; echo bob:unix | chpasswd\n"
