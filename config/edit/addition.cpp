@@ -75,7 +75,8 @@ std::vector<std::string> health_lines(ServiceElement const& service) {
     if (service.port == 0 && service.has_processes) lines.push_back(start_tag("health", {{"type", "process"}}, true));
     if (service.port != 0)
         lines.push_back(start_tag(
-            "health", {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}}, true));
+            "health", {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}},
+            true));
     return lines;
 }
 
@@ -456,8 +457,9 @@ private:
 std::vector<std::string> service_lines(ServiceElement const& service) {
     Attributes attributes{{"name", service.name}, {"unit", service.unit}};
     Profile const& profile = service.profile;
-    for (auto const& [name, value] : Attributes{
-             {"stop-signal", profile.stop_signal}, {"online-timeout", profile.start_timeout}, {"offline-timeout", profile.stop_timeout}})
+    for (auto const& [name, value] : Attributes{{"stop-signal", profile.stop_signal},
+                                                {"online-timeout", profile.start_timeout},
+                                                {"offline-timeout", profile.stop_timeout}})
         if (!value.empty() && std::ranges::count(service.attributes, name, &Attributes::value_type::first) == 0)
             attributes.emplace_back(name, value);
     std::ranges::copy(service.attributes, std::back_inserter(attributes));

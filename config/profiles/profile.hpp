@@ -19,8 +19,8 @@ inline constexpr std::string_view address_placeholder = "{address}";
 struct ProfileCheck {
     std::vector<std::pair<std::string, std::string>> attributes = {};  // Those of a <health> element.
     int port = 0;                                                      // Its TCP port at the group's address, if any.
-    bool selects_port = true;  // Otherwise it only replaces the plain check of that port.
-    std::string note = {};     // A comment for the configuration.
+    bool selects_port = true;                                          // Otherwise it only replaces the plain check of that port.
+    std::string note = {};                                             // A comment for the configuration.
 };
 
 // The test starts nothing, and fails if the configuration is invalid.
@@ -51,8 +51,8 @@ struct Profile {
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
     std::vector<std::string> losses = {};  // What a failover can cost if the data is copied.
-    int port = 0;               // That of a check that selects its port.
-    bool is_stateless = false;  // Only what it is seen to write is state, and not everything that its account owns.
+    int port = 0;                          // That of a check that selects its port.
+    bool is_stateless = false;             // Only what it is seen to write is state, and not everything that its account owns.
 
     std::vector<std::string> sources = {};  // The operator's files that it was read from.
     std::vector<std::string> programs = {};

@@ -110,8 +110,9 @@ private:
     }
 
     void read_advice(Element& element) {
-        auto const given = attributes_of(element, {profile_row("text", Kind::text, true),
-                                                   {.name = "storage", .kind = Kind::choice, .description = {}, .choices = {"copy"}}});
+        auto const given =
+            attributes_of(element, {profile_row("text", Kind::text, true),
+                                    {.name = "storage", .kind = Kind::choice, .description = {}, .choices = {"copy"}}});
         (given.text("storage").empty() ? profile_.advice : profile_.losses).push_back(given.text("text"));
     }
 
@@ -135,8 +136,9 @@ private:
 
     void read_reload(Element& element) {
         allow_once(element);
-        auto const given = attributes_of(element, {profile_row("closes-connections", Kind::yes_no),
-                                                   {.name = "signal", .kind = Kind::choice, .description = {}, .choices = {"HUP"}}});
+        auto const given =
+            attributes_of(element, {profile_row("closes-connections", Kind::yes_no),
+                                    {.name = "signal", .kind = Kind::choice, .description = {}, .choices = {"HUP"}}});
         profile_.reload = ProfileReload{given.yes("closes-connections"), given.given("signal")};
     }
 

@@ -136,8 +136,8 @@ void FoundPaths::read_texts(Names const& files) {
 
 void FoundPaths::examine_one(std::string const& path, PathFacts& found, Ownership const& ownership) {
     Zone const zone = zone_of(path);
-    bool const is_local =
-        found.is_local || found.is_remote || (zone == Zone::log && !found.is_data_by_profile()) || (zone == Zone::cache && found.clue != Clue::written);
+    bool const is_local = found.is_local || found.is_remote || (zone == Zone::log && !found.is_data_by_profile()) ||
+                          (zone == Zone::cache && found.clue != Clue::written);
     if (is_skipped(path) || (is_local && !found.is_wanted)) return;
     std::set<std::uint32_t> users = ownership.users;
     users.erase(0);

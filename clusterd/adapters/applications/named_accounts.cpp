@@ -100,7 +100,8 @@ private:
             matches_any({"*[Uu]ser*", "*[Gg]roup*", "*[ug]id", "*[ug]id *", "*[Oo]wner*"}, std::string(line.substr(0, end)));
         for_each_account_name(line.substr(std::min(end, line.size())), [&](std::string const& name) {
             if (is_about_accounts && users_.contains(name)) found_.users.insert(users_.at(name).id);
-            bool const is_marked = line.find("@" + name) != std::string_view::npos || line.find("+" + name) != std::string_view::npos;
+            bool const is_marked =
+                line.find("@" + name) != std::string_view::npos || line.find("+" + name) != std::string_view::npos;
             if ((is_about_accounts || is_marked) && groups_.contains(name)) add_group(groups_.at(name));
         });
     }

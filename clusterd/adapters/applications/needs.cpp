@@ -30,7 +30,9 @@ Names places_for(Facts const& facts, Texts const& paths) {
     Names places = facts.places;
     for (auto const& [path, found] : facts.paths) {
         Zone const zone = zone_of(path);
-        if (found.clue == Clue::suspected || found.is_data_by_profile() || !(found.is_local || zone == Zone::log || zone == Zone::cache)) continue;
+        if (found.clue == Clue::suspected || found.is_data_by_profile() ||
+            !(found.is_local || zone == Zone::log || zone == Zone::cache))
+            continue;
         // systemd makes these for a unit with DynamicUser=.
         if (path.find("/private/") != std::string::npos || (zone != Zone::log && !std::filesystem::is_directory(path))) continue;
         places.insert(path);

@@ -187,7 +187,8 @@ Treatment treatment_of(std::string const& path, PathFacts const& facts) {
     Zone const zone = zone_of(path);
     if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
     if (zone == Zone::machine) return none;
-    if (facts.is_local || (zone == Zone::log && !facts.is_data_by_profile()) || (zone == Zone::cache && facts.clue < Clue::configured))
+    if (facts.is_local || (zone == Zone::log && !facts.is_data_by_profile()) ||
+        (zone == Zone::cache && facts.clue < Clue::configured))
         return facts.clue >= Clue::used ? local : none;
     if (facts.is_remote) return facts.clue >= Clue::mentioned ? local : none;
     if (facts.clue == Clue::mentioned && !facts.other_user.empty()) return none;

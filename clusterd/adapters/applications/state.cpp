@@ -30,7 +30,8 @@ std::string file_of_state_in(std::string const& path, PathFacts const& found, Fa
         found.is_hinted || (found.clue >= Clue::used && (lies_within(path, "/var/lib") || lies_within(path, "/var/spool")));
     Names const files = files_in_tree(path, covered, [&](std::string const& file, struct stat const& status) {
         bool const is_new_of_roots = facts.users.empty() && facts.started != 0 && status.st_mtime > facts.started;
-        return status.st_size > 0 && (found.is_hinted ? !file.ends_with(".log") || zone_of(file) != Zone::log : !is_scratch(file)) &&
+        return status.st_size > 0 &&
+               (found.is_hinted ? !file.ends_with(".log") || zone_of(file) != Zone::log : !is_scratch(file)) &&
                (is_for_state || is_new_of_roots || facts.users.contains(status.st_uid));
     });
     auto const packages = machine::packages_of_files(files);

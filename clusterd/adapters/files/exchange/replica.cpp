@@ -2,8 +2,8 @@
 
 #include "clusterd/adapters/files/disk/tree_writer.hpp"
 #include "clusterd/adapters/files/model/pem.hpp"
-#include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/adapters/files/model/ties.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
 #include "config/file_sets.hpp"
 
 #include <algorithm>

@@ -71,7 +71,8 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     };
     for (UnitFacts const& unit : plan.services) {
         auto const check = surroundings.checks.find(unit.name);
-        add("Services", "", unit.name, check == surroundings.checks.end() ? ", watched by systemd" : ", checked with " + check->second);
+        add("Services", "", unit.name,
+            check == surroundings.checks.end() ? ", watched by systemd" : ", checked with " + check->second);
     }
     add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));

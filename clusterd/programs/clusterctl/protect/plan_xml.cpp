@@ -98,7 +98,8 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
 }  // namespace
 
 Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address) try {
-    std::string const addressed = address.subject.empty() ? xml : value_or_stop(editing::with_addition(xml, spec_or_stop(xml), address)).xml;
+    std::string const addressed =
+        address.subject.empty() ? xml : value_or_stop(editing::with_addition(xml, spec_or_stop(xml), address)).xml;
     if (plan.files.empty()) return addressed;
     Names taken = names_in_use(spec_or_stop(addressed));
     Texts lines;

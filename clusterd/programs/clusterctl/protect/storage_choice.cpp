@@ -89,9 +89,10 @@ void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
         "loses the last writes, of at most 5 s.",
         trim_end(obstacle, ". "));
     if (!pair.dialog.asks())
-        throw data_refusal(fmt::format("no {} To accept that, run:\n  {} --storage copy", facts,
-                                       command_line_of(own_command_without_storage())));
-    for (std::string const text = "No " + facts; std::string_view const line : split_lines(text)) pair.dialog.say(std::string(line));
+        throw data_refusal(
+            fmt::format("no {} To accept that, run:\n  {} --storage copy", facts, command_line_of(own_command_without_storage())));
+    for (std::string const text = "No " + facts; std::string_view const line : split_lines(text))
+        pair.dialog.say(std::string(line));
     if (!pair.dialog.ask_yes_or_no("Use copies?")) throw Stop{exit_failed, "the command was cancelled"};
 }
 
@@ -114,10 +115,12 @@ std::string obstacle_to_directory(TerminalPair& pair, std::string const& path) {
     return pair.obstacle_to([&] { pair.nodes[0]->perform(procedures::MeasureData{path}); });
 }
 
-StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts, Plan& plan) {
+StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts,
+                             Plan& plan) {
     if (plan.data.empty()) return {};
     StorageChoice choice{.name = storage_of_group(find_group(spec, plan.group), wish)};
-    if (std::string const obstacle = choice.name.empty() || choice.name == "mirror" ? obstacle_to_volume(pair) : ""; !obstacle.empty()) {
+    if (std::string const obstacle = choice.name.empty() || choice.name == "mirror" ? obstacle_to_volume(pair) : "";
+        !obstacle.empty()) {
         settle_for_copies(pair, obstacle);
         choice.name = wish = copy_storage;
     }
