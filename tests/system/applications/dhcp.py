@@ -11,7 +11,8 @@ ExecStart=/sbin/dhclient -d -lf /var/lib/dhcp/dhclient.up0.leases up0
 WantedBy=multi-user.target
 """
 ASK = """ip link add {0} link eth0 address {1} up type macvlan; rm -f /run/{0}.lease; touch /run/{0}.lease
-timeout 15 dhclient -1 -sf /bin/true -lf /run/{0}.lease -pf /run/{0}.pid {0} && dhclient -x -sf /bin/true -pf /run/{0}.pid {0} || true
+timeout 15 dhclient -1 -sf /bin/true -lf /run/{0}.lease -pf /run/{0}.pid {0} &&
+  dhclient -x -sf /bin/true -pf /run/{0}.pid {0} || true
 ip link delete {0}; sed -n 's/ *fixed-address //p' /run/{0}.lease"""
 
 

@@ -11,8 +11,8 @@ class OpenLdap(Application):
         """The package's questions have done that."""
 
     def client(self, program, *arguments, **options):
-        return self.workstation.run([program, "-x", "-H", "ldap://" + self.address, "-D", "cn=admin,dc=example,dc=org", "-w", "secret",
-                                     *arguments], **options).stdout
+        return self.workstation.run([program, "-x", "-H", "ldap://" + self.address, "-D", "cn=admin,dc=example,dc=org",
+                                     "-w", "secret", *arguments], **options).stdout
 
     def write(self, word):
         self.client("ldapadd", input=f"dn: ou={word},dc=example,dc=org\nobjectClass: organizationalUnit\n")

@@ -18,7 +18,8 @@ SITE = f"""server {{
 }}
 """
 CERTIFICATE = f"""mkdir -p {LIVE} /etc/letsencrypt/archive/site.test; cd /etc/letsencrypt/archive/site.test
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=site.test -keyout privkey1.pem -out cert1.pem
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=site.test \\
+  -keyout privkey1.pem -out cert1.pem
 cp cert1.pem chain1.pem; cp cert1.pem fullchain1.pem
 for name in cert chain fullchain privkey; do ln -s ../../archive/site.test/${{name}}1.pem {LIVE}/$name.pem; done"""
 RENEWAL = ("".join(f"{name} = {LIVE}/{name}.pem\n" for name in ("cert", "chain", "fullchain", "privkey")) +
@@ -73,7 +74,7 @@ class SiteWithJobs(Application):
         self.check_lost_guard()
         for package, word in (("python3-certbot-nginx", "plugin nginx"), ("certbot", "certbot.timer")):
             shell(self.beta, "dpkg --remove " + package)
-            print(wait_for("check-standby to miss " + package, lambda word=word: self.report(["check-standby"], word), limit=120, every=2))
+            print(wait_for(word + " to be missed", lambda word=word: self.report(["check-standby"], word), limit=120, every=2))
         shell(self.beta, "SYSTEMD_OFFLINE=1 apt-get install -y --no-install-recommends python3-certbot-nginx\n"
               "systemctl daemon-reload; systemctl disable --now certbot.timer")
 
@@ -86,4 +87,5 @@ class SiteWithJobs(Application):
         print(wait_for("status to name the job", lambda: self.report(["status"], "lost its guard"), limit=60, every=1))
         expect("job-replaced" not in shell(self.beta, "cat " + TABLE), "the standby's previous file", "the new one")
         self.alpha.run(["clusterctl", "protect", "nginx", "--address", self.address, "--yes", "--no-test"], timeout=600)
-        wait_for("the guarded copy", lambda: succeeds(self.beta, ["grep", "-z", "cron-shell.*job-replaced", TABLE]), limit=60, every=1)
+        wait_for("the guarded copy", lambda: succeeds(self.beta, ["grep", "-z", "cron-shell.*job-replaced", TABLE]),
+                 limit=60, every=1)
