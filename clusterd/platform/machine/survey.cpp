@@ -66,8 +66,8 @@ public:
     }
 
     Survey run() {
-        for (char const* const path :
-             {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group", "/etc/systemd/system", profile_directory})
+        for (char const* const path : {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group",
+                                       "/etc/systemd/system", profile_directory})
             watch_path(survey_, path);
         survey_network(spec_, survey_);
         std::vector<Subject> subjects = find_subjects();

@@ -35,20 +35,20 @@ TEST(ApplicationProfile, EveryShippedOneIsValid) {
 
 TEST(ApplicationProfile, AMistakeIsNamedWithItsLine) {
     EXPECT_EQ(profile_error("<data path='/srv/a'/>"), "");
-    for (auto const& [element, cause] : std::map<std::string, std::string>{
-             {"<data path='srv'/>", "absolute path"},
-             {"<data path='/srv/a' size='1'/>", "size"},
-             {"<data path='/srv/a'>b</data>", "only attributes"},
-             {"<date path='/srv/a'/>", "unknown element"},
-             {"<health port='0'/>", "65535"},
-             {"<health type='htp'/>", "unknown type"},
-             {"<health type='http' url='http://{address}/' staus='200'/>", "staus"},
-             {"<health type='http' url='http://{address}/' user='a'/>", "password-file"},
-             {"<health port='1' note='a -- b'/>", "comment"},
-             {"<stop signal='STOP'/>", "TERM"},
-             {"<stop timeout='soon'/>", "timeout"},
-             {"<stop/><stop/>", "only one"},
-             {"<test command='shop -t'/>", "absolute path"}})
+    for (auto const& [element, cause] :
+         std::map<std::string, std::string>{{"<data path='srv'/>", "absolute path"},
+                                            {"<data path='/srv/a' size='1'/>", "size"},
+                                            {"<data path='/srv/a'>b</data>", "only attributes"},
+                                            {"<date path='/srv/a'/>", "unknown element"},
+                                            {"<health port='0'/>", "65535"},
+                                            {"<health type='htp'/>", "unknown type"},
+                                            {"<health type='http' url='http://{address}/' staus='200'/>", "staus"},
+                                            {"<health type='http' url='http://{address}/' user='a'/>", "password-file"},
+                                            {"<health port='1' note='a -- b'/>", "comment"},
+                                            {"<stop signal='STOP'/>", "TERM"},
+                                            {"<stop timeout='soon'/>", "timeout"},
+                                            {"<stop/><stop/>", "only one"},
+                                            {"<test command='shop -t'/>", "absolute path"}})
         EXPECT_THAT(profile_error(element), testing::AllOf(testing::StartsWith("line 2: "), HasSubstr(cause))) << element;
     EXPECT_THAT(profile_error("", "units='a'"), HasSubstr("a.service"));
     EXPECT_THAT(profile_error("", "units='a.service' wram='yes'"), HasSubstr("wram"));
@@ -66,7 +66,8 @@ TEST(ApplicationProfile, ACheckSelectsItsPortUnlessTheServiceListensElsewhere) {
 TEST(ApplicationProfile, AllThatMatchAreCombinedAndTheLaterWins) {
     Profiles const profiles{
         *parse_profile(profile_text("<log path='/a'/><stop signal='INT' timeout='5s'/>", "units='a*.service' warm='yes'")),
-        *parse_profile(profile_text("<log path='/b'/><stop signal='TERM'/><program path='/opt/b'/>", "units='ab.service' warm='no'"))};
+        *parse_profile(
+            profile_text("<log path='/b'/><stop signal='TERM'/><program path='/opt/b'/>", "units='ab.service' warm='no'"))};
     Profile const both = profile_of_unit(profiles, "ab.service");
     EXPECT_THAT(both.logs, ElementsAre("/a", "/b"));
     EXPECT_EQ(both.stop_signal + " " + both.stop_timeout, "TERM 5s");

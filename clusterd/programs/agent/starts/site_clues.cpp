@@ -74,14 +74,16 @@ std::vector<std::string> site_clues(Profile const& profile) {
             clues.push_back("the server last logged: " + error);
     if (!profile.site) return clues;
     for (std::string const& root : roots_of_enabled_sites(*profile.site))
-        if (std::string const flaw = flaw_of_document_root(root, profile.site->placeholder); !flaw.empty() && clues.size() < most_site_clues)
+        if (std::string const flaw = flaw_of_document_root(root, profile.site->placeholder);
+            !flaw.empty() && clues.size() < most_site_clues)
             clues.push_back(fmt::format("the document root {} {}{}", root, flaw, remark_on_mount_over(root)));
     return clues;
 }
 
 void run_clues_job(JobChannel& channel) {
     std::string text;
-    for (std::string const& clue : site_clues(machine::unit_profile(channel.receive()))) text.append(text.empty() ? "" : "; ").append(clue);
+    for (std::string const& clue : site_clues(machine::unit_profile(channel.receive())))
+        text.append(text.empty() ? "" : "; ").append(clue);
     channel.send(one_line(text, 1000));
 }
 

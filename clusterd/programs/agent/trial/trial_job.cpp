@@ -25,7 +25,8 @@ void watch_what_it_needs(trial::ChangeWatch& watch, GroupSpec const& group) {
         if (unit.empty()) continue;
         for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/share/"})
             watch.add_named_path(parent + unit.substr(0, unit.find_first_of("@.")));
-        for (std::string const& path : machine::expand_paths(machine::unit_profile(unit).configuration)) watch.add_paths_named_in(path);
+        for (std::string const& path : machine::expand_paths(machine::unit_profile(unit).configuration))
+            watch.add_paths_named_in(path);
     }
     for (FilesSpec const& files : group.files) watch.add_paths_named_in(files.path);
 }

@@ -62,8 +62,10 @@ std::vector<std::string> test_of_command(std::string const& command, Profile con
 
 Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, std::string const& node) {
     Attributes const given(resource.attributes);
-    Candidate candidate{.resource = resource, .needs = with_dependencies(group, resource.name), .profile = machine::resource_profile(resource)};
-    candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit"), candidate.profile) : test_of_command(given.text("command"), candidate.profile);
+    Candidate candidate{
+        .resource = resource, .needs = with_dependencies(group, resource.name), .profile = machine::resource_profile(resource)};
+    candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit"), candidate.profile)
+                                                        : test_of_command(given.text("command"), candidate.profile);
     candidate.is_known_server = !candidate.test.empty();
     for (FilesSpec const& files : group.files)
         if (files.reload == resource.name && !files.validate.empty() && only_root_can_write(files.path))

@@ -160,6 +160,13 @@ void complete_from_installed_redis(Addition& addition) {
     }
 }
 
+Profile profile_to_add(Addition const& addition) {
+    if (addition.kind != Addition::Kind::service) return {};
+    auto const profiles = machine::installed_profiles();
+    if (!profiles) throw Stop{exit_failed, profiles.error()};
+    return profile_of_unit(*profiles, editing::unit_name(addition.subject));
+}
+
 int add_resource(Options const& options, EditRequest const& request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
@@ -169,11 +176,7 @@ int add_resource(Options const& options, EditRequest const& request) {
         if (!port) throw Stop{exit_usage, "--port needs a number from 1 to 65535, or 'none'"};
         addition.port = *port;
     }
-    if (addition.kind == Addition::Kind::service) {
-        auto const profiles = machine::installed_profiles();
-        if (!profiles) throw Stop{exit_failed, profiles.error()};
-        addition.profile = profile_of_unit(*profiles, editing::unit_name(addition.subject));
-    }
+    addition.profile = profile_to_add(addition);
     if (request.read_only) addition.attributes.emplace_back("read-only", "yes");
     for (std::string const& setting : request.settings) {
         std::size_t const equals = setting.find('=');

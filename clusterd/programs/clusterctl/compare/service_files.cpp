@@ -60,8 +60,7 @@ Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spe
     // An older peer would refuse the attribute.
     bool const may_try = nodes_respond_ && addition.profile.safe_for_trial.value_or(false);
     auto const decides_trial = [](auto const& attribute) { return attribute.first == "trial" || attribute.first == "runs"; };
-    if (may_try && std::ranges::none_of(addition.attributes, decides_trial))
-        addition.attributes.emplace_back("trial", "yes");
+    if (may_try && std::ranges::none_of(addition.attributes, decides_trial)) addition.attributes.emplace_back("trial", "yes");
     addition.files = copy_.sets;
     if (!copy_.sets.empty()) addition.preferred = source_;
     edit = editing::with_addition(xml, spec, addition);

@@ -34,7 +34,8 @@ std::string without_warm_starts(std::string const& xml, std::string const& group
     return editor.result();
 }
 
-std::string with_reloads(std::string const& xml, applications::Plan const& plan, Profile const& profile, std::string const& resource) {
+std::string with_reloads(std::string const& xml, applications::Plan const& plan, Profile const& profile,
+                         std::string const& resource) {
     editing::TextEditor editor(xml);
     for (editing::ElementText const& each : elements_of_group(xml, plan.group)) {
         std::string const path = each.value("path");

@@ -13,6 +13,7 @@ bool starts_warm(applications::Plan const& plan, GroupSpec const& group, Profile
 std::string without_warm_starts(std::string const& xml, std::string const& group);
 
 // Makes the plan's new <files> elements that hold the profile's configuration reload `resource`.
-std::string with_reloads(std::string const& xml, applications::Plan const& plan, Profile const& profile, std::string const& resource);
+std::string with_reloads(std::string const& xml, applications::Plan const& plan, Profile const& profile,
+                         std::string const& resource);
 
 }  // namespace clusterd::tool::protect

@@ -32,9 +32,9 @@ struct Plan {
     IpPrefix address;
     std::array<std::string, 2> interfaces;
     std::vector<std::string> units;
-    Profiles profiles = {};   // Those of the machine on which setup runs.
-    machine::FirstCopy copy;  // The units' configuration files.
-    int port = 0;             // The first unit is checked on this port. It is 0 if there is no health check.
+    Profiles profiles = {};                         // Those of the machine on which setup runs.
+    machine::FirstCopy copy;                        // The units' configuration files.
+    int port = 0;                                   // The first unit is checked on this port. It is 0 if there is no health check.
     std::map<std::string, int> further_ports = {};  // Those of the other units, from their profiles.
     bool shares_data = false;
     Duration finish_connections{0};  // Unless it is 0, the units are warm.
@@ -77,7 +77,8 @@ Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const&
 
 // The port on which its profile checks the unit with this index, or 0.
 int port_of_profile(PairFacts const& facts, Plan const& plan, std::size_t unit);
-// The port of the first unit's profile, or else the lowest port on which clients could reach the first unit at the virtual address, or 0.
+// The port of the first unit's profile, or else the lowest port on which clients could reach the first unit at the virtual address,
+// or 0.
 int proposed_port(PairFacts const& facts, Plan const& plan);
 
 // The units that become resources. A service that gets its clients from a socket unit on both machines is represented by that

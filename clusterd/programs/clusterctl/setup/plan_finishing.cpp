@@ -26,7 +26,8 @@ std::vector<std::string> usual_services(Profiles const& profiles) {
 
 bool proposes_finishing(Answers const& answers, PairFacts const& facts, Profiles const& profiles) {
     auto const is_suitable = [&profiles](MachineFacts const& machine) {
-        return !machine.units.empty() && std::ranges::all_of(machine.units, [&](UnitFacts const& unit) { return is_running_warm(unit, profiles); });
+        return !machine.units.empty() &&
+               std::ranges::all_of(machine.units, [&](UnitFacts const& unit) { return is_running_warm(unit, profiles); });
     };
     return answers.finish_connections.empty() && answers.shares_data != "yes" && std::ranges::all_of(facts, is_suitable);
 }

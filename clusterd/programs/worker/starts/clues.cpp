@@ -66,14 +66,16 @@ private:
     // Only a unit with a profile can have clues, so the search goes on until one has.
     void examine(std::size_t index) {
         if (index == suspects_.size()) return post_.report({});
-        job_ = context_.jobs.run("clues", suspects_[index].unit, std::chrono::minutes(1), [this, index](Result<std::string> const& clues) {
-            auto const finished = std::move(job_);
-            Suspect const& suspect = suspects_[index];
-            if (!clues || clues->empty() || !units_.contains(suspect.resource)) return examine(index + 1);
-            std::string const message = fmt::format("A possible cause for {} on {}: {}.", suspect.resource,
-                                                    name_of(context_.node.spec(), context_.self), *clues);
-            post_.report({Finding{.cause = Cause::resource_message, .message = message, .group = suspect.group, .resource = suspect.resource}});
-        });
+        job_ = context_.jobs.run(
+            "clues", suspects_[index].unit, std::chrono::minutes(1), [this, index](Result<std::string> const& clues) {
+                auto const finished = std::move(job_);
+                Suspect const& suspect = suspects_[index];
+                if (!clues || clues->empty() || !units_.contains(suspect.resource)) return examine(index + 1);
+                std::string const message = fmt::format("A possible cause for {} on {}: {}.", suspect.resource,
+                                                        name_of(context_.node.spec(), context_.self), *clues);
+                post_.report({Finding{
+                    .cause = Cause::resource_message, .message = message, .group = suspect.group, .resource = suspect.resource}});
+            });
     }
 
     DutyContext context_;
