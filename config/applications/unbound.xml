@@ -4,5 +4,5 @@
   <test command="/usr/sbin/unbound-checkconf"/>
   <reload/>
   <!-- Each node keeps its trust anchor up to date by itself. -->
-  <local path="/var/lib/unbound/root.key"/>
+  <local path="/var/lib/unbound"/>
 </application>

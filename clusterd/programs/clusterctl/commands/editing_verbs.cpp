@@ -160,6 +160,13 @@ void complete_from_installed_redis(Addition& addition) {
     }
 }
 
+std::optional<int> port_to_add(std::string const& text) {
+    if (text.empty()) return std::nullopt;
+    auto const port = setup::parse_service_port(text);
+    if (!port) throw Stop{exit_usage, "--port needs a number from 1 to 65535, or 'none'"};
+    return *port;
+}
+
 Profile profile_to_add(Addition const& addition) {
     if (addition.kind != Addition::Kind::service) return {};
     auto const profiles = machine::installed_profiles();
@@ -171,11 +178,7 @@ int add_resource(Options const& options, EditRequest const& request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
         if (!value.empty()) addition.attributes.emplace_back(name, value);
-    if (!request.port.empty()) {
-        auto const port = setup::parse_service_port(request.port);
-        if (!port) throw Stop{exit_usage, "--port needs a number from 1 to 65535, or 'none'"};
-        addition.port = *port;
-    }
+    addition.port = port_to_add(request.port);
     addition.profile = profile_to_add(addition);
     if (request.read_only) addition.attributes.emplace_back("read-only", "yes");
     for (std::string const& setting : request.settings) {
