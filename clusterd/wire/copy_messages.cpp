@@ -4,7 +4,7 @@
 
 namespace clusterd::copying {
 
-BOOST_DESCRIBE_STRUCT(CopiedDirectory, (), (resource, path))
+BOOST_DESCRIBE_STRUCT(CopiedDirectory, (), (resource, path, has_numeric_owners))
 BOOST_DESCRIBE_STRUCT(CopiedGroup, (), (name, directories, programs))
 BOOST_DESCRIBE_STRUCT(CopySetup, (), (run_directory, store_directory, node, peer, groups))
 BOOST_DESCRIBE_ENUM(CopyPart, none, sender, receiver)

@@ -15,6 +15,7 @@ inline constexpr char parcel_tag = 'P';
 
 struct CopiedDirectory {
     std::string resource = {}, path = {};
+    bool has_numeric_owners = false;
     bool operator==(CopiedDirectory const&) const = default;
 };
 

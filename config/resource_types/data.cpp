@@ -186,6 +186,10 @@ std::string data_home_of(ResourceSpec const& data) {
     return files.substr(0, files.rfind('/'));
 }
 
+bool has_numeric_owners(ResourceSpec const& data) {
+    return Attributes(data.attributes).text("owners") == "numbers";
+}
+
 ResourceSpec const* data_at(Spec const& spec, std::string const& path) {
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources)
@@ -229,6 +233,11 @@ TypeInfo data_type() {
          .default_value = "30s",
          .min = "10s",
          .max = "24h"},
+        {.name = "owners",
+         .kind = AttributeKind::choice,
+         .description = "what the files' owners keep on the other node: their names (the default), or their numbers, which a "
+                        "container's volume needs",
+         .choices = {"names", "numbers"}},
     };
     return {
         .name = "data",

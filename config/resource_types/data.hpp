@@ -25,6 +25,7 @@ std::string data_home_on(std::string const& mount, std::string const& path);
 // These two take a <data> of a valid configuration.
 std::string const& data_path_of(ResourceSpec const& data);
 std::string data_home_of(ResourceSpec const& data);
+bool has_numeric_owners(ResourceSpec const& data);
 
 // Null if no <data> has that path.
 ResourceSpec const* data_at(Spec const& spec, std::string const& path);

@@ -58,6 +58,7 @@ public:
     DataDriver(ResourceSpec const& resource, DriverContext const& context)
         : name_(resource.name),
           place_{Attributes(resource.attributes).text("path"), data_home_of(resource)},
+          has_numeric_owners_(has_numeric_owners(resource)),
           guard_(context.guard),
           mount_(make_plain_mount_driver(as_bind_mount(resource), context)),
           renewals_(context.guard, context.events, context.changed) {
@@ -128,7 +129,7 @@ private:
         if (lease_)
             if (auto const begun = lease_->begin(before_deadline(deadline)); !begun) return failed(begun.error());
         UniqueFd const point = open_real_directory(place_.path, true);
-        UniqueFd const mapped = home.mapped_files();
+        UniqueFd const mapped = has_numeric_owners_ ? UniqueFd() : home.mapped_files();
         home.cover();
         if (mapped) {
             auto const known = guard_.track_object(name_, guard::ObjectAction::start, guard::ObjectKind::mount, place_.path);
@@ -180,6 +181,7 @@ private:
 
     std::string const name_;
     procedures::DataPlace const place_;
+    bool const has_numeric_owners_;
     GuardClient& guard_;
     DriverPtr const mount_;
     std::optional<CopyLease> lease_;  // Only a copy has one.
@@ -200,7 +202,7 @@ void check_data_readiness(ReadinessCheck& check) {
         return;
     }
     struct stat status{};
-    if (::lstat(path.c_str(), &status) != 0) return;
+    if (has_numeric_owners(check.resource) || ::lstat(path.c_str(), &status) != 0) return;
     for (procedures::DataAccount const& account : accounts_of({.users = {status.st_uid}, .groups = {status.st_gid}}))
         if (!account.name.empty())
             check.found.settings.push_back(

@@ -30,6 +30,11 @@ std::set<std::string> homes_of(CopiedGroup const& group) {
     return homes;
 }
 
+std::set<std::string> numeric_homes_of(CopiedGroup group) {
+    std::erase_if(group.directories, [](CopiedDirectory const& directory) { return !directory.has_numeric_owners; });
+    return homes_of(group);
+}
+
 bool lists(CopySituation const& situation, CopiedDirectory const& directory) {
     return std::ranges::count(situation.in_use, directory.resource) > 0;
 }
@@ -42,7 +47,7 @@ GroupKeeper::GroupKeeper(CopySetup const& setup, CopiedGroup group, Outputs outp
       node_(setup.node),
       peer_(setup.peer),
       outputs_(std::move(outputs)),
-      homes_(setup.store_directory),
+      homes_(setup.store_directory, numeric_homes_of(group_)),
       cgroups_(setup.run_directory, group_.programs),
       freezer_(setup.run_directory + "/paused-" + group_.name),
       receiver_(homes_, group_.name, homes_of(group_), receiver_outputs()) {

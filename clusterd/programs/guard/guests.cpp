@@ -1,17 +1,15 @@
 // Finds and kills containers and virtual machines without asking the daemons that started them. See objects.hpp.
+#include "clusterd/platform/os/container_ids.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/objects.hpp"
 
 #include <sys/stat.h>
 #include <algorithm>
 #include <csignal>
-#include <initializer_list>
 
 namespace clusterd::guard {
 namespace {
 
-constexpr int deepest_container_cgroup = 6;
-constexpr std::size_t container_id_length = 64;
 // On some kernels, a listing can skip a cgroup if the cgroup before it is removed at that moment. One search therefore does not
 // prove that a container has gone.
 constexpr int confirming_searches = 2;
@@ -28,20 +26,10 @@ bool is_newly_missing_container(OwnedObject const& guest) {
     return !guest.resource.empty() && guest.kind == ObjectKind::container && !guest.present && !known_to_be_gone;
 }
 
-// The engines name a container's cgroup ID, docker-ID.scope, libpod-ID or libpod-ID.scope. The group libpod-conmon-ID.scope holds
-// podman's monitor, which must survive to record the exit. The result is null for any other name.
-char const* container_id_in(char const* group) {
-    for (char const* prefix : {"docker-", "libpod-"})
-        if (std::strncmp(group, prefix, std::strlen(prefix)) == 0) group += std::strlen(prefix);
-    if (std::strspn(group, "0123456789abcdef") != container_id_length) return nullptr;
-    char const* const suffix = group + container_id_length;
-    return *suffix == 0 || std::strcmp(suffix, ".scope") == 0 ? group : nullptr;
-}
-
 void visit_container_cgroup(char const* path, char const* id, GuestSearch const& search) {
     for (OwnedObject* guest = search.begin; guest != search.end; ++guest) {
         if (guest->resource.empty() || guest->kind != ObjectKind::container || (search.only_missing && guest->present)) continue;
-        if (std::strncmp(guest->name.s, id, container_id_length) != 0 || !cgroup_populated(path)) continue;
+        if (std::strncmp(guest->name.s, id, os::container_id_length) != 0 || !cgroup_populated(path)) continue;
         guest->present = true;
         if (search.must_die(*guest)) kill_cgroup(path);
     }
@@ -57,9 +45,10 @@ void search_cgroups(char const* directory, int depth, GuestSearch const& search)
         path.add("%s/%s", directory, entry->d_name);
         if (path.cut) continue;
         struct stat status{};
-        if (char const* const id = container_id_in(entry->d_name))
+        if (char const* const id = os::container_id_in(entry->d_name))
             visit_container_cgroup(path.s, id, search);
-        else if (depth < deepest_container_cgroup && fstatat(dirfd(listing), entry->d_name, &status, 0) == 0 && status.st_nlink > 2)
+        else if (depth < os::deepest_container_cgroup && fstatat(dirfd(listing), entry->d_name, &status, 0) == 0 &&
+                 status.st_nlink > 2)
             search_cgroups(path.s, depth + 1, search);  // A directory with only two links has no subdirectory.
     }
     closedir(listing);

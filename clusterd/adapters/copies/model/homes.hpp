@@ -22,9 +22,12 @@ BOOST_DESCRIBE_STRUCT(HomeState, (), (origin, moment_wall_ms))
 // All functions throw Failure.
 class Homes {
 public:
-    explicit Homes(std::string directory) : directory_(std::move(directory)) {}
+    explicit Homes(std::string directory, std::set<std::string> numeric = {})
+        : directory_(std::move(directory)), numeric_(std::move(numeric)) {}
 
     std::string const& directory() const { return directory_; }
+    // The homes whose files keep their owners' ids, whatever the names are.
+    std::set<std::string> const& numeric() const { return numeric_; }
     std::string path_of(std::string const& home) const { return directory_ + "/" + home; }
     // The inode of the folder `files`, or 0 if there is none.
     std::uint64_t root_inode(std::string const& home) const;
@@ -48,6 +51,7 @@ private:
     void copy_files(std::string const& home, std::string const& target) const;
 
     std::string directory_;
+    std::set<std::string> numeric_;
 };
 
 void make_private_directories(std::string const& path);

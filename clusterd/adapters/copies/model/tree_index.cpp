@@ -28,8 +28,12 @@ bool is_copied_kind(struct stat const& status) {
 
 }  // namespace
 
-TreeIndex::TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs)
-    : tree_(directory), seed_(seed), outputs_(std::move(outputs)), reader_(seed, outputs_.proceed) {
+TreeIndex::TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs, std::set<std::string> numeric_homes)
+    : tree_(directory),
+      seed_(seed),
+      outputs_(std::move(outputs)),
+      reader_(seed, outputs_.proceed),
+      numeric_homes_(std::move(numeric_homes)) {
     struct stat status{};
     if (::stat(tree_.real_path().c_str(), &status) != 0) files::fail_to("open", directory);
     device_ = status.st_dev;
@@ -79,7 +83,8 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
     file_devices_.insert(status.st_dev);
     if (!files::is_confined(path)) throw Failure(shown(path) + " has a name that is too long or reserved; rename it");
 
-    Item item{metadata_.read_any(fd.get(), shown(path)), S_ISFIFO(status.st_mode), nanoseconds_of(status.st_mtim)};
+    files::Metadata& metadata = numeric_homes_.contains(path.substr(0, path.find('/'))) ? numeric_metadata_ : metadata_;
+    Item item{metadata.read_any(fd.get(), shown(path)), S_ISFIFO(status.st_mode), nanoseconds_of(status.st_mtim)};
     item.entry.modified_s = 0;
     Record set{.kind = RecordKind::set, .path = path, .bytes = files::packed(item)};
     ObjectPtr const object = object_for(path, status, item.entry.kind, item.has_content());

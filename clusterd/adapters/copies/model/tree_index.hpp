@@ -25,7 +25,7 @@ public:
         std::function<void(int fd, std::string const& path)> directory;  // It is called before a directory is listed.
         Proceed proceed;
     };
-    TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs);
+    TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs, std::set<std::string> numeric_homes = {});
 
     void refresh(std::string const& path, Depth depth);
     // Call it after a series of refreshes. It examines the files that may have been written through a name that is gone, and
@@ -80,7 +80,8 @@ private:
     std::uint64_t seed_;
     Outputs outputs_;
     BlockReader reader_;
-    files::Metadata metadata_;
+    files::Metadata metadata_, numeric_metadata_{true};
+    std::set<std::string> numeric_homes_;
     Paths paths_;
     std::unordered_map<ino_t, std::weak_ptr<Object>> inodes_;
     std::vector<ObjectPtr> numbered_;

@@ -46,7 +46,7 @@ void MomentReceiver::open(OpenCall const& call) {
     if (!std::ranges::includes(known_homes_, call.homes)) throw Interrupted("another configuration is active");
     make_private_directories(homes_.directory());
     listing_.emplace(homes_.directory(), call.seed,
-                     TreeIndex::Outputs{[](Record const&) {}, [](int, std::string const&) {}, outputs_.proceed});
+                     TreeIndex::Outputs{[](Record const&) {}, [](int, std::string const&) {}, outputs_.proceed}, homes_.numeric());
     for (std::string const& home : call.homes) {
         roots_[home] = homes_.root_inode(home);
         if (roots_[home] != 0) listing_->refresh(root_of_home(home), Depth::tree);

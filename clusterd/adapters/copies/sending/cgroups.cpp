@@ -1,6 +1,7 @@
 #include "clusterd/adapters/copies/sending/cgroups.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/container_cgroups.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 
@@ -54,10 +55,17 @@ std::string Cgroups::of_process(pid_t process) const {
 CgroupSet Cgroups::of_resources() const {
     std::string const guard = line_after(run_directory_ + "/guard.cgroup", "");
     CgroupSet found;
+    std::set<std::string> objects;
     for (std::string const& resource : resources_) {
+        std::string const record = fmt::format("{}/owned/res-{}", run_directory_, resource);
         found.insert(fmt::format("{}/res-{}", guard, resource));
-        found.insert(directory_of(line_after(fmt::format("{}/owned/res-{}", run_directory_, resource), "cgroup ")));
+        found.insert(directory_of(line_after(record, "cgroup ")));
+        if (std::string const object = line_after(record, "object "); !object.empty())
+            objects.insert(object.substr(object.rfind(' ') + 1));
     }
+    if (!objects.empty())
+        for (auto const& [container, cgroup] : os::container_cgroups())
+            if (objects.contains(container)) found.insert(cgroup);
     std::erase_if(found, [](std::string const& cgroup) { return ::access((cgroup + "/cgroup.freeze").c_str(), W_OK) != 0; });
     return found;
 }

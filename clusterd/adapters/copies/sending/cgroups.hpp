@@ -14,7 +14,7 @@ class Cgroups {
 public:
     Cgroups(std::string run_directory, std::vector<std::string> resources);
 
-    // Those that the guard knows for the resources: its own, and those of units.
+    // Those that the guard knows for the resources: its own, and those of units and containers.
     CgroupSet of_resources() const;
     // It leaves out the cgroups that also hold init or clusterd itself.
     CgroupSet of_processes(std::set<pid_t> const& processes) const;

@@ -40,7 +40,8 @@ MomentSender::MomentSender(Means means, std::set<std::string> const& homes)
       outbox_(means_.homes.directory(), [this](RecordsCall const& call) { ask(call); }),
       index_(means_.homes.directory(), seed_,
              {[this](Record const& record) { outbox_.add(record); },
-              [this](int fd, std::string const& path) { watch_.watch(fd, path); }, means_.proceed}) {
+              [this](int fd, std::string const& path) { watch_.watch(fd, path); }, means_.proceed},
+             means_.homes.numeric()) {
     ask(OpenCall{homes, seed_});
     for (auto part = ask(ListCall{}); !part.empty(); part = ask(ListCall{})) index_.receive(part);
     for (std::string const& home : homes) {

@@ -132,6 +132,7 @@ void Metadata::check_accounts(Entry const& entry, std::string const& shown, Unna
 std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
     std::string& name = names_[{is_group, id}];
     if (!name.empty()) return name;
+    if (by_number_) return name = fmt::format("#{}", id);
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
     ::group group{}, *found_group = nullptr;

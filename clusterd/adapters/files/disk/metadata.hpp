@@ -14,6 +14,10 @@ enum class UnnamedIds : std::uint8_t { refused, allowed };
 // It caches the accounts, so use one object for one scan or one change. Descriptors may be opened with O_PATH.
 class Metadata {
 public:
+    Metadata() = default;
+    // With `by_number`, every id is read as if it had no name.
+    explicit Metadata(bool by_number) : by_number_(by_number) {}
+
     // Everything but a file's content. The entry of a device, socket or FIFO is absent. An id without a name becomes "#ID".
     Entry read(int fd, std::string const& shown);
     // The same, but a device, socket or FIFO is described like a file.
@@ -28,6 +32,7 @@ private:
     std::string acl_with_names(std::string_view acl);
     std::string acl_with_ids(std::string_view acl, std::string const& shown);
 
+    bool by_number_ = false;
     std::map<std::pair<bool, std::uint32_t>, std::string> names_;
     std::map<std::pair<bool, std::string>, std::uint32_t> ids_;
 };

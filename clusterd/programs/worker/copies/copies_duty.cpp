@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/operations/operation_driver.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
+#include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/types.hpp"
 
@@ -34,7 +35,9 @@ std::vector<CopiedGroup> copied_groups(Spec const& spec) {
     for (GroupSpec const& group : spec.groups) {
         CopiedGroup copied{.name = group.name};
         for (ResourceSpec const& resource : group.resources) {
-            if (resource.traits.copied) copied.directories.push_back({resource.name, plain_path(resource.attributes.at("path"))});
+            if (resource.traits.copied)
+                copied.directories.push_back(
+                    {resource.name, plain_path(resource.attributes.at("path")), has_numeric_owners(resource)});
             if (descriptor_of(resource).runs_program && !resource.traits.replicated) copied.programs.push_back(resource.name);
         }
         if (!copied.directories.empty()) groups.push_back(std::move(copied));
