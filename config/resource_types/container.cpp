@@ -36,6 +36,9 @@ void validate_container(ElementValidation const& element) {
     if (element.given.written("container") == element.given.written("image"))
         return element.error("set exactly one of the attributes 'container' (an existing container) and 'image'");
     validate_object_name(element, "container", "_.-");
+    validate_object_name(element, "former-restart", "-:");
+    element.require_with("former-unit", "container");
+    element.require_with("former-restart", "container");
     element.require_with("options", "image");
     element.require_with("command", "image");
     validate_container_options(element);
@@ -74,6 +77,13 @@ TypeInfo container_type() {
          .default_value = "10s",
          .min = "1s",
          .max = "1h"},
+        {.name = "former-unit",
+         .kind = AttributeKind::unit,
+         .description = "the unit that ran the container before; it cannot start until a hand-back returns the container to it"},
+        {.name = "former-restart",
+         .kind = AttributeKind::text,
+         .description = "the container's earlier restart policy, which a hand-back restores; Docker's policy is switched off "
+                        "whenever it returns"},
     };
     return {
         .name = "container",
@@ -84,6 +94,7 @@ TypeInfo container_type() {
         .max_per_node = most_containers,
         .runs_program = true,
         .may_use_storage = true,
+        .has_settings = true,
         .is_guest = true,
         .server_units = {"docker.service", "containerd.service"},
         .may_repeat_stop = [](ResourceSpec const&) { return true; },

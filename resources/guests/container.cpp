@@ -1,5 +1,9 @@
 // The driver and the readiness check of <container>. podman and Docker take the same commands. See docs/types/container.md.
+#include "clusterd/platform/os/container_cgroups.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/wire/actions/containers.hpp"
 #include "config/text/words.hpp"
+#include "resources/commands/unit_condition.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_records.hpp"
 #include "resources/guests/guest_driver.hpp"
@@ -10,6 +14,8 @@
 
 namespace clusterd {
 namespace {
+
+constexpr Duration stray_container_interval = std::chrono::seconds(1);
 
 // The guard can kill only a container on this node, whatever context root has chosen for the docker command.
 std::vector<std::string> engine_environment() {
@@ -57,9 +63,23 @@ std::optional<Finding> existing_container_problem(ToolRunner const& tool, std::s
     return std::nullopt;
 }
 
-Finding missing_container(std::string const& engine, std::string const& name) {
+Finding missing_container(ResourceSpec const& resource) {
+    std::string const engine = Attributes(resource.attributes).text("engine"), name = container_name(resource);
     return {.message = fmt::format("{} has no container {} on this node", engine, name),
-            .next = fmt::format("create the container on both nodes with {} create --name {}", engine, name)};
+            .next = resource.attributes.contains("former-restart")
+                        ? fmt::format("run 'clusterctl protect {}' on the node where the container runs", name)
+                        : fmt::format("create the container on both nodes with {} create --name {}", engine, name)};
+}
+
+// The nodes differ once someone has created the container again on one of them.
+void report_origin(ReadinessCheck& check, ToolRunner const& tool, std::string const& id) {
+    constexpr std::size_t short_id_length = 12;
+    auto const output = tool({check.attribute("engine"), "container", "inspect", "--format",
+                              fmt::format(R"(origin|{{{{index .Config.Labels "{}"}}}}|)", procedures::container_origin_label), id});
+    auto const rows = tool_records(output ? *output : "", '|', "origin", 3);
+    if (rows.empty()) return;
+    std::string const& origin = rows.front()[1].empty() ? id : rows.front()[1];
+    check.found.settings.push_back({Setting::container, check.attribute("container"), origin.substr(0, short_id_length)});
 }
 
 class ContainerDriver final : public GuestDriver {
@@ -73,6 +93,8 @@ public:
         set_environment(engine_environment());
     }
 
+    ~ContainerDriver() override { unwatch(); }
+
     // Docker's daemon may start later than clusterd.
     std::string obstacle(Instant deadline) override {
         std::string old_guard = ToolDriver::obstacle(deadline);
@@ -84,12 +106,58 @@ public:
 private:
     Result<std::string> identify(Instant deadline) override { return read_container_id(status_tools(deadline), engine_, name_); }
 
+    Result<Done> confine(Instant deadline) override {
+        if (auto blocked = block_former_unit(deadline); !blocked) return blocked;
+        // A missing container is reported by create().
+        if (switches_policy_off()) [[maybe_unused]]
+            auto const updated = run("status", {engine_, "update", "--restart=no", name_}, deadline);
+        return Done{};
+    }
+
+    // Compose gives the policy to each container that it creates again.
+    bool switches_policy_off() const { return engine_ == "docker" && !attributes().text("former-restart").empty(); }
+
+    // Only the marker of maintenance ever meets the condition.
+    Result<Done> block_former_unit(Instant deadline) const {
+        std::string const unit = attributes().text("former-unit");
+        if (unit.empty()) return Done{};
+        auto const changed = UnitCondition(resource().name, unit, "This unit cannot start, because clusterd runs its containers.")
+                                 .install_on_triggered(unit);
+        if (!changed) return changed.failure();
+        if (!*changed) return Done{};
+        auto const systemd = SystemdManager::connect(deadline);
+        return systemd ? (*systemd)->reload() : systemd.failure();
+    }
+
+    // The guard bans an id, but a container that someone creates again has a new one. The engine is asked only when some
+    // container has started.
+    void watch_offline() override {
+        if (attributes().text("container").empty()) return;
+        online(stray_container_interval, [this, seen = std::map<std::string, std::string>()](OneShot& shot) mutable {
+            auto const running = os::container_cgroups();
+            if (std::ranges::includes(seen, running) || ban_successor(shot, running)) seen = running;
+            return still_online();
+        });
+    }
+
+    // False if the engine did not answer. During maintenance, the guard lets the container run on the owner.
+    bool ban_successor(OneShot& shot, std::map<std::string, std::string> const& running) const {
+        ToolRunner const tool = [&](std::vector<std::string> argv) {
+            return run_with(shot, "status", std::move(argv), boot_now() + readiness_query_timeout);
+        };
+        auto const id = read_container_id(tool, engine_, name_);
+        if (!id || !running.contains(*id)) return static_cast<bool>(id);
+        if (switches_policy_off()) [[maybe_unused]]
+            auto const updated = tool({engine_, "update", "--restart=no", *id});
+        return track(guard::ObjectAction::found, guard::ObjectKind::container, *id) && track(guard::ObjectAction::stopped);
+    }
+
     Result<std::string> create(Instant deadline) override {
         auto id = identify(deadline);
         if (!id) return id;
         if (attributes().text("image").empty()) {
-            auto const problem = id->empty() ? missing_container(engine_, name_)
-                                             : existing_container_problem(status_tools(deadline), engine_, name_);
+            auto const problem =
+                id->empty() ? missing_container(resource()) : existing_container_problem(status_tools(deadline), engine_, name_);
             return problem ? Error{problem->message + "; " + problem->next} : id;
         }
         if (!id->empty())
@@ -139,14 +207,18 @@ void check_container_readiness(ReadinessCheck& check) {
     std::string const engine = check.attribute("engine");
     std::string const image = check.attribute("image");
     std::string const name = container_name(check.resource);
+    bool const is_copied = check.resource.attributes.contains("former-restart");
+    if (check.request.runs_here && !is_copied) return;
     std::size_t const problems_before = check.found.lacks.size();
     check.require_program(engine, engine == "docker" ? "docker.io" : "podman");
     if (check.found.lacks.size() > problems_before) return;
     ToolRunner const tool = inspecting_tools(engine_environment());
     auto const id = read_container_id(tool, engine, name);
     if (!id) return check.doubt(id.error(), engine == "docker" ? "systemctl enable --now docker" : "see podman info");
+    if (is_copied && !id->empty()) report_origin(check, tool, *id);
+    if (check.request.runs_here) return;
     if (image.empty()) {
-        if (auto problem = id->empty() ? missing_container(engine, name) : existing_container_problem(tool, engine, name))
+        if (auto problem = id->empty() ? missing_container(check.resource) : existing_container_problem(tool, engine, name))
             check.found.lacks.push_back(std::move(*problem));
     } else if (!tool({engine, "image", "inspect", "--format", "{{.Id}}", image})) {
         check.doubt("the image " + image + " is not on this node, so a failover would depend on the registry",

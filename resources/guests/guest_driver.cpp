@@ -36,17 +36,20 @@ DriverOutcome GuestDriver::probe(Instant deadline) {
     auto status = track(guard::ObjectAction::query);
     if (!status) return unknown(status.error());
     if (!status->supported) return offline();
+    [[maybe_unused]] auto const confined =
+        confine(std::min(deadline, boot_now() + identify_timeout));  // A start reports a failure.
     auto const identity = identify(std::min(deadline, boot_now() + identify_timeout));
     bool const exists = identity && !identity->empty();
     status = exists ? track(guard::ObjectAction::found, kind_, *identity) : track(guard::ObjectAction::query);
     if (!status) return unknown(status.error());
-    return status->present && !status->banned ? watch() : offline();
+    return status->present && !status->banned ? watch() : stay_offline();
 }
 
 DriverOutcome GuestDriver::start(Instant deadline) {
     unwatch();
     is_tracked_ = true;
     if (is_running()) return watch();
+    if (auto const confined = confine(deadline); !confined) return failed(confined.error());
     auto const identity = create(deadline);
     if (!identity) return failed(identity.error());
     auto status = track(guard::ObjectAction::start, kind_, *identity);
@@ -79,12 +82,18 @@ DriverOutcome GuestDriver::stop(Instant deadline) {
     Instant const latest = deadline - time_to_kill_a_guest;
     Instant const until = std::min(boot_now() + attributes().duration("stop-timeout", identify_timeout), latest);
     if (is_running()) shut_down(until, std::min(deadline, until + time_to_kill_a_guest / 2));
-    return offline();
+    return stay_offline();
 }
 
 DriverOutcome GuestDriver::kill(Instant /*deadline*/) {
     unwatch();
-    return offline();
+    return stay_offline();
+}
+
+DriverOutcome GuestDriver::stay_offline() {
+    DriverOutcome const outcome = offline();
+    if (outcome.state == ResourceState::offline) watch_offline();
+    return outcome;
 }
 
 DriverOutcome GuestDriver::watch() {

@@ -30,9 +30,15 @@ protected:
     // Asks the guest to exit, and waits for the exit until `until`. Whatever remains is killed afterwards.
     virtual void shut_down(Instant until, Instant deadline) = 0;
 
+    // Keeps everything but the cluster from starting the guest.
+    virtual Result<Done> confine(Instant /*deadline*/) { return Done{}; }
+    // It is called whenever the resource has been found or made offline.
+    virtual void watch_offline() {}
+
     bool is_running() const;
 
 private:
+    DriverOutcome stay_offline();
     Result<Done> launch(std::string const& identity, Instant deadline);
     DriverOutcome watch();
 

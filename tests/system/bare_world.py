@@ -42,6 +42,10 @@ class BareWorld(PackageWorld):
         node.make_disk(str(self.root.path))
         node.write("/etc/apt/sources.list", APT_SOURCES)
         node.devices |= {REPOSITORY: str(self.root.pool)}
+        node.system_calls += ["bpf", "@keyring"]
+        for engine in ("containers", "docker"):  # The engines cannot keep their overlays on an overlay.
+            node.devices[f"/var/lib/{engine}"] = f"{node.directory}/{engine}"
+            pathlib.Path(node.directory, engine).mkdir()
         if self.fanotify:
             node.system_calls += ["fanotify_init", "fanotify_mark"]
         if node.name == "beta":

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/actions/applications.hpp"
+#include "clusterd/wire/actions/containers.hpp"
 
 #include <map>
 #include <set>
@@ -48,6 +49,9 @@ struct PathFacts {
     std::string obstacle = {};                        // To a <data>.
     FilesSpec files = {};                             // How `add service` would copy it.
     std::set<std::uint32_t> users = {}, groups = {};  // The owners of its files.
+    bool is_of_container = false;
+    bool is_volume = false;   // A container keeps state there, so the owners are only numbers.
+    std::string volume = {};  // The engine's name for it.
 
     // It then counts as data even among the logs.
     bool is_data_by_profile() const { return is_hinted && clue == Clue::written; }
@@ -63,6 +67,15 @@ struct UnitFacts {
     bool runs_containers = false;
     std::string reason = {};  // Why it belongs to the application, if the user has not named it.
     Texts needs = {};         // The other units that it is a client of. They come earlier in Facts::units.
+};
+
+struct ContainerFacts {
+    procedures::ContainerDefinition definition = {};
+    std::vector<std::pair<std::string, int>> listeners = {};
+    std::string image = {};
+    std::int64_t image_bytes = 0;
+    int stop_seconds = 0;
+    bool is_managed = false;  // It is a <container> already.
 };
 
 struct JobFacts {
@@ -97,6 +110,8 @@ struct Facts {
     Texts advice = {};
     bool is_stateless = false;  // The profiles of all its units say so.
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.
+    std::vector<ContainerFacts> containers = {};                   // In the order of their start.
+    std::vector<std::pair<std::string, std::string>> doubts = {};  // What may be state of a container, and why.
 };
 
 }  // namespace clusterd::applications

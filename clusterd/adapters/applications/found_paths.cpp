@@ -16,16 +16,6 @@ namespace {
 
 constexpr std::size_t most_read_texts = 3000;
 
-// The mount table tells this without touching a server that may hang.
-bool is_on_network_filesystem(std::string const& path) {
-    static auto const mounts = os::read_mount_table();
-    return mounts && std::ranges::any_of(*mounts, [&path](os::MountEntry const& mount) {
-               return mount.mount_point != "/" && lies_within(path, mount.mount_point) &&
-                      matches_any({"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.sshfs", "gfs2", "ocfs2"},
-                                  mount.type);
-           });
-}
-
 // An application in /opt has its settings beside its code, which may name directories too. Its libraries name those of any machine.
 bool may_name_paths(std::string const& file, std::string const& top) {
     std::string const below = file.substr(top.size());
@@ -48,6 +38,16 @@ bool root_may_write(std::string const& path, PathFacts const& found, bool has_fi
 }
 
 }  // namespace
+
+// The mount table tells this without touching a server that may hang.
+bool is_on_network_filesystem(std::string const& path) {
+    static auto const mounts = os::read_mount_table();
+    return mounts && std::ranges::any_of(*mounts, [&path](os::MountEntry const& mount) {
+               return mount.mount_point != "/" && lies_within(path, mount.mount_point) &&
+                      matches_any({"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.sshfs", "gfs2", "ocfs2"},
+                                  mount.type);
+           });
+}
 
 std::string root_of_path(std::string const& path) {
     std::string root = application_root(path);

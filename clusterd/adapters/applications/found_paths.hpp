@@ -6,6 +6,8 @@
 
 namespace clusterd::applications {
 
+bool is_on_network_filesystem(std::string const& path);
+
 // What the examination has to know about the rest of the application.
 struct Ownership {
     std::set<std::uint32_t> users = {};  // Those of its processes.

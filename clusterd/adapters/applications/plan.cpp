@@ -30,6 +30,11 @@ Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
     return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
 }
 
+Treatment treatment_of_mounted(Zone zone, PathFacts const& facts) {
+    if (facts.is_local || facts.is_remote) return Treatment::local;
+    return facts.is_volume ? Treatment::data : treatment_of_own(zone, facts);
+}
+
 class Planner {
 public:
     Planner(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group)
@@ -38,6 +43,9 @@ public:
     Plan run() {
         for (UnitFacts const& unit : facts_.units) plan_unit(unit);
         for (ServerFacts const& server : facts_.servers) plan_server(server);
+        for (ContainerFacts const& container : facts_.containers)
+            if (!container.is_managed) plan_.containers.push_back(container);
+        for (auto const& [name, reason] : facts_.doubts) doubt(name, reason);
         // A directory comes before what is in it.
         for (auto const& [path, found] : facts_.paths) plan_path(path, found);
         for (JobFacts const& job : facts_.jobs) plan_job(job);
@@ -56,7 +64,7 @@ public:
 private:
     bool is_left_out(std::string const& name) {
         auto const given = std::ranges::find_if(wishes_.without, [&name](std::string const& each) {
-            return each.starts_with('/') ? lies_within(name, each) : editing::unit_name(each) == name;
+            return each.starts_with('/') ? lies_within(name, each) : editing::unit_name(each) == editing::unit_name(name);
         });
         if (given != wishes_.without.end()) matched_.insert(*given);
         return given != wishes_.without.end();
@@ -156,6 +164,7 @@ private:
         if (treatment == Treatment::files) return plan_files(path, found.files);
         if (std::string const obstacle = obstacle_to_data(path, found); !obstacle.empty()) return leave(path, obstacle);
         plan_.data.push_back(path);
+        if (found.is_of_container) plan_.volumes[path] = found.volume;
     }
 
     void plan_job(JobFacts const& job) {
@@ -185,6 +194,7 @@ private:
 Treatment treatment_of(std::string const& path, PathFacts const& facts) {
     using enum Treatment;
     Zone const zone = zone_of(path);
+    if (facts.is_of_container) return treatment_of_mounted(zone, facts);
     if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
     if (zone == Zone::machine) return none;
     if (facts.is_local || (zone == Zone::log && !facts.is_data_by_profile()) ||
@@ -208,6 +218,16 @@ Texts places_that_follow(Spec const& spec) {
             if (place.starts_with('/')) places.push_back(place);
         }
     return places;
+}
+
+GroupSpec const* group_of_container(Spec const& spec, std::string const& name) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (Attributes const given(resource.attributes);
+                resource.type == "container" &&
+                (group.name == name || given.text("container") == name || given.text("former-unit") == editing::unit_name(name)))
+                return &group;
+    return nullptr;
 }
 
 GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit) {

@@ -22,9 +22,13 @@ struct Plan {
     Texts local = {};                   // Logs and caches.
     std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
     Texts notes = {};
+    std::vector<ContainerFacts> containers = {};
+    Texts images = {};                                // Those that the other node lacks, for the screen.
+    Texts renewed = {};                               // These managed containers are copied again.
+    std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
 
-    bool restarts() const { return !services.empty() || !timers.empty() || !data.empty(); }
-    bool changes() const { return restarts() || !databases.empty() || !files.empty() || !cron_files.empty(); }
+    bool restarts() const { return !containers.empty() || !services.empty() || !timers.empty() || !data.empty(); }
+    bool changes() const { return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty(); }
 };
 
 enum class Treatment : std::uint8_t { none, local, doubt, files, data };
@@ -37,6 +41,9 @@ Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::
 
 // The directories of all filesystems, <data> and replicated databases.
 Texts places_that_follow(Spec const& spec);
+
+// The group with a <container> of this name or former unit, or the group of this name if it has a <container>. Otherwise null.
+GroupSpec const* group_of_container(Spec const& spec, std::string const& name);
 
 // The group that has the unit, or null.
 GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/state.hpp"
 
+#include "clusterd/adapters/applications/containers/containers.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
@@ -20,7 +21,7 @@ bool may_be_mounted_by(GroupSpec const* group, std::string const& path) {
     };
     if (group == nullptr || std::ranges::none_of(group->resources, may_mount)) return false;
     std::set<dev_t> const devices = boot_devices();
-    struct stat status {};
+    struct stat status{};
     return ::stat(path.c_str(), &status) == 0 && !devices.contains(status.st_dev);
 }
 
@@ -95,8 +96,11 @@ Texts services_behind(Texts const& units) {
 std::vector<LeftBehind> state_left_behind(Texts const& units, Spec const& spec, std::string const& group) {
     Texts const services = services_behind(units);
     if (services.empty()) return {};
-    return state_among(observe_state(look_at_machine(2), services, {.unreplicated = {services.begin(), services.end()}}, spec),
-                       spec, group);
+    std::vector<LeftBehind> state = state_among(
+        observe_state(look_at_machine(2), services, {.unreplicated = {services.begin(), services.end()}}, spec), spec, group);
+    for (LeftBehind& volume : volumes_left_behind(services, spec, group))
+        if (std::ranges::count(state, volume.name, &LeftBehind::name) == 0) state.push_back(std::move(volume));
+    return state;
 }
 
 }  // namespace clusterd::applications

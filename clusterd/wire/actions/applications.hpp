@@ -80,7 +80,8 @@ struct ApplicationAddition {
     std::vector<ProtectedUnit> units = {};  // They are new in the cluster, in the order of their start.
     Texts serving = {};                     // The group's resources that were online, and restart.
     Duration timeout = {};
-    Texts wrappers = {};  // They only start the units, and are disabled with them.
+    Texts wrappers = {};                                          // They only start the units, and are disabled with them.
+    std::optional<std::vector<HandedContainer>> containers = {};  // Each is also in `units`, without a unit.
 };
 
 }  // namespace clusterd::procedures

@@ -3,6 +3,7 @@
 
 #include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
+#include "clusterd/wire/actions/containers.hpp"
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/actions/journal.hpp"
 #include "clusterd/wire/actions/units.hpp"
@@ -53,6 +54,19 @@ CLUSTERD_MESSAGE(RestoreUnitLinks, (units, links));
 CLUSTERD_MESSAGE(QueryDaemon, (path));
 CLUSTERD_MESSAGE(PushFiles, (set, from));
 
+BOOST_DESCRIBE_STRUCT(HandedContainer, (), (engine, name, former_unit, former_restart))
+BOOST_DESCRIBE_STRUCT(EngineObject, (), (kind, name, options, addresses, path))
+BOOST_DESCRIBE_STRUCT(ContainerDefinition, (),
+                      (container, origin, image, image_names, request, connections, arguments, objects, directories,
+                       must_be_replaced, has_own_files))
+CLUSTERD_MESSAGE(PreviewContainers, (definitions, starts_engines));
+CLUSTERD_MESSAGE(PreviewContainers::Reply, (missing_images, missing, foreign));
+CLUSTERD_MESSAGE(StoreImagePart, (offset, base64));
+CLUSTERD_MESSAGE(LoadImage, (engine, image));
+CLUSTERD_MESSAGE(CreateContainers, (definitions));
+CLUSTERD_MESSAGE(SeizeContainers, (definitions));
+CLUSTERD_MESSAGE(ReleaseContainers, (containers, is_holder));
+
 CLUSTERD_PACKABLE(std::int64_t);
 BOOST_DESCRIBE_ENUM(DataContents, missing, empty, filled)
 BOOST_DESCRIBE_STRUCT(DataAccount, (), (is_group, name, id))
@@ -75,7 +89,7 @@ CLUSTERD_MESSAGE(DataRequest, (id, action));
 CLUSTERD_MESSAGE(DataPeer, (node, owns_group, facts));
 BOOST_DESCRIBE_STRUCT(HandedData, (), (resource, place))
 CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout));
-CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, job_units));
+CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, job_units, containers));
 CLUSTERD_MESSAGE(ReleaseJobs, (unit));
 
 CLUSTERD_MESSAGE(RehearsedStart, (obstacle, has_started, read, written));
@@ -96,7 +110,7 @@ CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, remove
 CLUSTERD_MESSAGE(Equip, (equipment));
 CLUSTERD_MESSAGE(ReloadUnitFiles, ());
 BOOST_DESCRIBE_STRUCT(ProtectedUnit, (), (resource, unit))
-CLUSTERD_MESSAGE(ApplicationAddition, (command, group, source, directories, units, serving, timeout, wrappers));
+CLUSTERD_MESSAGE(ApplicationAddition, (command, group, source, directories, units, serving, timeout, wrappers, containers));
 CLUSTERD_MESSAGE(FindLeftState, (units));
 
 }  // namespace clusterd::procedures

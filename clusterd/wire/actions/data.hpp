@@ -1,7 +1,9 @@
 // The actions on data directories, and what the journals store about their addition and hand-back. The duty "data" performs them.
 #pragma once
 
-#include "clusterd/wire/actions/call.hpp"
+#include "clusterd/wire/actions/containers.hpp"
+
+#include <optional>
 
 namespace clusterd::procedures {
 
@@ -157,6 +159,7 @@ struct DataHandBack {
     Texts units = {};  // They leave the cluster, and then run under systemd.
     Duration timeout = {};
     Texts job_units = {};  // The cron jobs that follow these lose their condition. Their files are no longer copied.
+    std::optional<std::vector<HandedContainer>> containers = {};
 };
 
 }  // namespace clusterd::procedures

@@ -43,10 +43,13 @@ std::string obstacle_to_application(MachinePair& pair, ApplicationAddition const
 }
 
 void await_application(MachinePair& pair, ApplicationAddition const& plan) {
+    // A container may exit until an earlier one is ready.
+    bool const may_retry = plan.containers && plan.containers->size() > 1;
+    Instant const patient_until = pair.now() + std::chrono::seconds(may_retry ? 30 : 0);
     pair.await(plan.timeout, [&] {
         bool has_failed = false;
         std::string obstacle = obstacle_to_application(pair, plan, has_failed);
-        if (has_failed) throw Stop{exit_failed, obstacle};
+        if (has_failed && pair.now() >= patient_until) throw Stop{exit_failed, obstacle};
         return obstacle;
     });
 }
@@ -61,6 +64,7 @@ void activate_application(MachinePair& pair, ApplicationAddition const& plan, Ap
 
 void retire_application_units(MachinePair& pair, ApplicationAddition const& plan) {
     for (ProtectedUnit const& each : plan.units) {
+        if (each.unit.empty()) continue;
         ResourceAddition const addition{
             .resource = each.resource, .unit = each.unit, .retiring = {pair.nodes[0]->name, pair.nodes[1]->name}};
         for (ProcedureStep const& step : addition_procedure(addition).final_steps) step.run(pair);
@@ -98,7 +102,9 @@ void restart_withdrawn_application(MachinePair& pair, ApplicationAddition const&
     for (std::string const& resource : plan.serving)
         if (std::string const why = pair.obstacle_to([&] { pair.give({.verb = Verb::online, .target = resource}); }); !why.empty())
             pair.warn(why);
-    for (ProtectedUnit const& each : plan.units) holder.perform(StartReleasedUnit{each.unit});
+    if (plan.containers) release_containers(pair, holder.name, *plan.containers);
+    for (ProtectedUnit const& each : plan.units)
+        if (!each.unit.empty()) holder.perform(StartReleasedUnit{each.unit});
 }
 
 }  // namespace

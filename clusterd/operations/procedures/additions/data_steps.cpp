@@ -149,10 +149,18 @@ void release_data_users(MachinePair& pair, DataHandBack const& plan) {
     for (std::string const& unit : plan.units)
         if (std::string const why = pair.obstacle_to([&] { pair.node(plan.owner).perform(StartReleasedUnit{unit}); }); !why.empty())
             pair.warn(fmt::format("{0} was not started: {1}. Run 'systemctl enable --now {0}' on {2}.", unit, why, plan.owner));
+    if (plan.containers) release_containers(pair, plan.owner, *plan.containers);
     for (std::string const& unit : plan.job_units) pair.node(plan.owner).perform(ReleaseJobs{unit});
 }
 
 }  // namespace
+
+void release_containers(MachinePair& pair, std::string const& holder, std::vector<HandedContainer> const& containers) {
+    for (auto const& node : pair.nodes)
+        if (std::string const why = pair.obstacle_to([&] { node->perform(ReleaseContainers{containers, node->name == holder}); });
+            !why.empty())
+            pair.warn(fmt::format("The containers were not all released: {}. Start them or their unit on {}.", why, holder));
+}
 
 void withdraw_data(MachinePair& pair, DataAddition const& plan) {
     if (is_configured(pair, plan.data.resource)) take_data_out(pair, plan);
@@ -214,10 +222,12 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
     }
     procedure.steps.push_back({"apply the configuration", fmt::format("Remove from the cluster: {}.", listed(means.removed)), "",
                                [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
-    procedure.final_steps.push_back({"start the programs",
-                                     plan.units.empty() ? "Start the group's programs again."
-                                                        : fmt::format("Enable and start {} on {}.", listed(plan.units), plan.owner),
-                                     "", [=](MachinePair& pair) { release_data_users(pair, plan); }});
+    procedure.final_steps.push_back(
+        {"start the programs",
+         plan.units.empty() && plan.containers ? fmt::format("Start the containers on {}, as they were started before.", plan.owner)
+         : plan.units.empty()                  ? "Start the group's programs again."
+                                               : fmt::format("Enable and start {} on {}.", listed(plan.units), plan.owner),
+         "", [=](MachinePair& pair) { release_data_users(pair, plan); }});
     procedure.final_steps.push_back({"set the copies aside", "", "", [=](MachinePair& pair) {
                                          for (HandedData const& each : plan.directories)
                                              if (!is_configured(pair, each.resource)) retire_data(pair, each);
@@ -225,6 +235,7 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
     // Another command may have removed the group before its data was back.
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
+        if (plan.directories.empty() && plan.containers) return owner_of_data(pair, plan.group).empty();
         if (plan.directories.empty()) return !has_any_unit(pair, plan.units);
         return std::ranges::all_of(plan.directories, [&](HandedData const& each) {
             DataFacts const facts = pair.node(plan.owner).perform(LookAtData{each.place});

@@ -18,4 +18,7 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
 // Makes an added directory an ordinary one again. The node that has its newest data stays marked as prepared.
 void withdraw_data(MachinePair& pair, DataAddition const& plan);
 
+// Starts containers that have left the configuration on the node that has their data. A failure is only a warning.
+void release_containers(MachinePair& pair, std::string const& holder, std::vector<HandedContainer> const& containers);
+
 }  // namespace clusterd::procedures

@@ -1,5 +1,6 @@
 #include "clusterd/programs/agent/jobs/data_job.hpp"
 
+#include "clusterd/adapters/actions/applications/container_actions.hpp"
 #include "clusterd/adapters/actions/applications/equipment.hpp"
 #include "clusterd/adapters/actions/server_units.hpp"
 #include "clusterd/adapters/actions/units.hpp"
@@ -43,6 +44,7 @@ std::string perform_data_action(procedures::PackedAction const& wanted) {
     performer.offer<UncoverData>([](auto const& action) { DataHome(action.place).lock().uncover(); });
     performer.offer<StartReleasedUnit>(start_released_unit);
     performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
+    offer_container_actions(performer);
     offer_equipment_actions(performer);
     offer_unit_actions(performer);
     return performer.perform({wanted});

@@ -1,3 +1,4 @@
+#include "clusterd/adapters/applications/containers/containers.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/seen_writes.hpp"
@@ -37,6 +38,7 @@ public:
     }
 
     void add_to(StateReport& report, Scene const& scene, std::vector<SeenWrite> const& writes) {
+        add_volumes_to(report);
         if (main_ == nullptr) return;
         for (SeenWrite const& write : writes)
             if (write.group == group_.name) wishes_.written.push_back(write.path);
@@ -61,6 +63,18 @@ public:
 private:
     static bool lies_in(std::string const& name, Texts const& places) {
         return std::ranges::any_of(places, [&name](std::string const& place) { return lies_within(name, place); });
+    }
+
+    void add_volumes_to(StateReport& report) {
+        auto const container = std::ranges::find(group_.resources, "container", &ResourceSpec::type);
+        ResourceSpec const* const named = container != group_.resources.end() ? &*container : main_;
+        if (named == nullptr) return;
+        std::string const command = join_words({"clusterctl", "protect", Attributes(named->attributes).text("unit", group_.name)});
+        for (LeftBehind const& each : volumes_left_behind(units_, spec_, group_.name)) {
+            if (lies_in(each.name, wishes_.without)) continue;
+            report.states.push_back({group_.name, named->name, each.name, each.reason, command});
+            wishes_.without.push_back(each.name);
+        }
     }
 
     bool is_protectable() const { return Attributes(main_->attributes).text("unit").ends_with(".service"); }

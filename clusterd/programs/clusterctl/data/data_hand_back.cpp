@@ -5,6 +5,7 @@
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "config/attributes.hpp"
 #include "config/parse.hpp"
 #include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
@@ -60,6 +61,11 @@ procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string
             throw data_refusal(
                 fmt::format("{} would be removed too. Hand back only the <data>, or the whole group", resource.name));
         if (resource.type == "service" && is_online) plan.units.push_back(resource.attributes.at("unit"));
+        if (Attributes const given(resource.attributes); !given.text("former-restart").empty()) {
+            if (!plan.containers) plan.containers.emplace();
+            plan.containers->push_back(
+                {given.text("engine"), given.text("container"), given.text("former-unit"), given.text("former-restart")});
+        }
         if (!is_data(resource)) continue;
         if (!is_online)
             throw data_refusal(

@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
 #include "clusterd/wire/actions/applications.hpp"
+#include "clusterd/wire/actions/containers.hpp"
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/actions/units.hpp"
 
@@ -22,7 +23,8 @@ std::string perform_on_data(std::string const& socket, std::string const& node, 
     using namespace procedures;
     Instant const began = boot_now();
     std::string const request = pack(DataRequest{fmt::format("{}-{}", ::getpid(), began.ns), action});
-    bool const follows_removal = action.name == RetireData::name || action.name == StartReleasedUnit::name;
+    bool const follows_removal =
+        action.name == RetireData::name || action.name == StartReleasedUnit::name || action.name == ReleaseContainers::name;
     for (Daemon daemon(socket);; throw_if_interrupted()) {
         Reply const reply = try_duty(daemon, "data/perform", request, node);
         if (reply.status == 409 && follows_removal && boot_now() < began + activation_patience) {
@@ -48,6 +50,8 @@ void offer_each(procedures::Performer& performer, std::string const& socket, std
 
 void offer_data_duty(procedures::Performer& performer, std::string const& socket, std::string const& node) {
     using namespace procedures;
+    offer_each<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, ReleaseContainers>(performer,
+                                                                                                                   socket, node);
     offer_each<LookAtData, ResolveDataPath, MeasureData, InspectDataTarget, PrepareData, RetireData, CopyDataBack, DiscardCopyBack,
                UncoverData, StartReleasedUnit, ReleaseJobs>(performer, socket, node);
     offer_each<PreviewEquipment, Equip, ReloadUnitFiles, ChangeUnits>(performer, socket, node);

@@ -53,7 +53,7 @@ MirrorReply ask_mirror_job(MirrorRequest const& request) {
 
 void offer_job_actions(procedures::Performer& performer) {
     using namespace procedures;
-    offer_data_job<LookAtData, MeasureData, InspectDataTarget, PreviewEquipment>(performer);
+    offer_data_job<LookAtData, MeasureData, InspectDataTarget, PreviewEquipment, PreviewContainers>(performer);
     performer.offer<ReadMirror>([](auto const& given) { return ask_mirror_job({MirrorStep::look, {.name = given.mirror}}); });
     performer.offer<InspectMirrorRoom>([](auto const& given) { ask_mirror_job({MirrorStep::inspect_room, given.record}); });
     performer.offer<InspectDatabases>([](auto const& given) {

@@ -31,7 +31,7 @@ Texts databases_in(GroupSpec const& group) {
 bool is_application(DaemonPair const& pair, GroupSpec const& group) {
     std::set<std::string> services;
     for (ResourceSpec const& each : group.resources)
-        if (each.type == "service") services.insert(each.name);
+        if (each.type == "service" || each.attributes.contains("former-restart")) services.insert(each.name);
     Status const status = pair.nodes[0]->status();
     auto const running = std::ranges::find(status.groups, group.name, &GroupStatus::name);
     return std::ranges::any_of(group.resources, is_data) || databases_in(group).size() > 1 ||
@@ -57,7 +57,8 @@ public:
         for (ResourceSpec const& each : group_.resources)
             if (each.type == "service" && applications::is_cron_unit(each.attributes.at("unit")))
                 plan_.job_units.push_back(each.attributes.at("unit"));
-        procedures::Procedure const first = data_hand_back_procedure(plan_, {before_.xml, rest.xml, {removed.begin(), removed.end()}});
+        procedures::Procedure const first =
+            data_hand_back_procedure(plan_, {before_.xml, rest.xml, {removed.begin(), removed.end()}});
         procedures::Procedure const outline = with_databases(removed.empty() ? procedures::Procedure() : first, rest);
         for (std::string const& note : whole.notes) pair_.dialog.say(note, "Note: ");
         pair_.dialog.print("The steps are:\n");
@@ -74,7 +75,7 @@ private:
     std::string without_programs() const {
         Texts names;
         for (ResourceSpec const& each : group_.resources)
-            if (each.type == "service" || is_data(each)) names.push_back(each.name);
+            if (each.type == "service" || each.type == "container" || is_data(each)) names.push_back(each.name);
         for (FilesSpec const& files : group_.files)
             if (files.path.starts_with("/etc/cron") || files.path.starts_with("/var/spool/cron")) names.push_back(files.name);
         std::string xml = before_.xml;
@@ -138,6 +139,7 @@ private:
         std::string text = paths.empty() ? "" : fmt::format("The newest data is in {} on {}. ", listed(paths), plan_.owner);
         if (!units.empty())
             text += fmt::format("systemd on {} now runs {}. Point the clients to that machine. ", plan_.owner, listed(units));
+        if (plan_.containers) text += fmt::format("The containers now run on {}. Point the clients to that machine. ", plan_.owner);
         return text + fmt::format("The group {} has left the cluster.", group_.name);
     }
 
@@ -161,7 +163,8 @@ std::optional<int> hand_back_application(Options const& options, std::string con
         return find_group(spec, name) != nullptr && is_application(pair, *find_group(spec, name));
     };
     auto const head = unfinished_procedure(pair);
-    bool const has_begun = head && head->kind == "hand back data" && procedures::unpack<procedures::DataHandBack>(head->plan).name == name &&
+    bool const has_begun = head && head->kind == "hand back data" &&
+                           procedures::unpack<procedures::DataHandBack>(head->plan).name == name &&
                            procedures::unpack<procedures::DataHandBack>(head->plan).group == name;
     if (!has_begun && !finds_application()) return std::nullopt;
     settle_addition(pair, dry_run);

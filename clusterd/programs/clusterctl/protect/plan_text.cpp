@@ -34,6 +34,12 @@ Texts jobs_of(Plan const& plan) {
     return jobs;
 }
 
+Texts containers_of(Plan const& plan) {
+    Texts names;
+    for (ContainerFacts const& each : plan.containers) names.push_back(each.definition.container.name);
+    return names;
+}
+
 std::string check_in_words(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "http") return "GET " + given.text("url");
@@ -55,6 +61,9 @@ std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan)
         Texts words;
         for (HealthSpec const& check : resource.health) words.push_back(check_in_words(check));
         std::string const unit = Attributes(resource.attributes).text("unit");
+        if (std::string const name = Attributes(resource.attributes).text("container");
+            !words.empty() && std::ranges::count(containers_of(plan), name) > 0)
+            checks[name] = listed(words);
         if (!words.empty() && std::ranges::count(plan.services, unit, &UnitFacts::name) > 0) checks[unit] = listed(words);
     }
     return checks;
@@ -74,6 +83,16 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
         add("Services", "", unit.name,
             check == surroundings.checks.end() ? ", watched by systemd" : ", checked with " + check->second);
     }
+    Names former_units;
+    for (ContainerFacts const& each : plan.containers) {
+        procedures::HandedContainer const& container = each.definition.container;
+        auto const check = surroundings.checks.find(container.name);
+        add("Services", container.engine + " container ", container.name,
+            check == surroundings.checks.end() ? "" : ", checked with " + check->second);
+        if (!container.former_unit.empty()) former_units.insert(container.former_unit);
+    }
+    add("Services", "The cluster starts the containers itself, so no command of ",
+        listed(Texts(former_units.begin(), former_units.end())), " will run.");
     add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
@@ -87,6 +106,8 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     add(peer, "create the accounts ", first_few(equipment.accounts), ", without passwords");
     add(peer, "add the account ", first_few(equipment.memberships));
     add(peer, "install ", first_few(equipment.installed));
+    add(peer, "load the image ", listed(plan.images));
+    add(peer, "create again the container ", listed(plan.renewed));
     add(peer, "upgrade ", listed(equipment.upgraded));
     add(peer, "stop and disable ", listed(equipment.running));
     add(peer, "replace or remove ", first_few(surroundings.replaced));
@@ -105,10 +126,10 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
     Texts checks;
     for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
     return fmt::format(
-        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{},"checks":{{{}}})",
+        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{},"checks":{{{}}},"containers":{})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","));
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)));
 }
 
 }  // namespace clusterd::tool::protect

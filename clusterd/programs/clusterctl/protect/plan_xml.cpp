@@ -2,6 +2,7 @@
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/programs/clusterctl/protect/container_stages.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/programs/clusterctl/protect/profile_settings.hpp"
 #include "config/edit/files_element.hpp"
@@ -64,6 +65,31 @@ std::string fixed_udp_ports(UnitFacts const& unit) {
     return fmt::format("{}", fmt::join(ports, " "));
 }
 
+void add_containers_to(ApplicationEdit& edit, Plan const& plan, std::string const& address, Texts const& needed) {
+    if (plan.containers.empty()) return;
+    Names taken = names_in_use(spec_or_stop(edit.xml));
+    Texts names;
+    for (ContainerFacts const& each : plan.containers) {
+        std::string const& name = each.definition.container.name;
+        names.push_back(take_name(taken, name, taken.contains(name) ? "-container" : ""));
+        edit.units.push_back({names.back(), ""});
+    }
+    editing::ElementText const root = editing::outline_of(edit.xml);
+    editing::TextEditor editor(edit.xml);
+    for (editing::ElementText const& each : root.children)
+        if (each.tag == "group" && each.value("name") == plan.group)
+            editor.append(each, container_elements(plan, names, needed, address));
+    edit.xml = editor.result();
+}
+
+// A volume's directory is called _data, and an anonymous volume has 64 digits as its name.
+std::string stem_of_data(Plan const& plan, std::string const& path) {
+    constexpr std::size_t longest_volume_name = 40;
+    auto const volume = plan.volumes.find(path);
+    if (volume == plan.volumes.end() || volume->second.empty()) return path;
+    return volume->second.size() > longest_volume_name ? plan.group : volume->second;
+}
+
 void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& address) {
     Spec const spec = spec_or_stop(edit.xml);
     Texts base, services;
@@ -72,6 +98,7 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
                                     each.attributes.at("address").starts_with(address.substr(0, address.find('/')) + "/");
         if (is_its_address || each.traits.replicated || each.type == "filesystem") base.push_back(each.name);
     }
+    add_containers_to(edit, plan, address, base);
     Profiles const profiles = machine::load_profiles().profiles;
     editing::Addition plain;
     plain.group = plan.group;
@@ -124,10 +151,10 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
     Names taken = names_in_use(spec_or_stop(edit.xml));
     taken.insert(marked.begin(), marked.end());
     for (std::string const& path : plan.data) {
-        edit.data[path] = take_name(taken, path, "-data");
-        edit.xml = value_or_stop(
-                       editing::with_data(edit.xml, plan.group, {{"name", edit.data[path]}, {"path", path}, {"storage", storage}}))
-                       .xml;
+        edit.data[path] = take_name(taken, stem_of_data(plan, path), "-data");
+        editing::Attributes attributes{{"name", edit.data[path]}, {"path", path}, {"storage", storage}};
+        if (plan.volumes.contains(path)) attributes.emplace_back("owners", "numbers");
+        edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, attributes)).xml;
     }
     spec_or_stop(edit.xml);
     return edit;

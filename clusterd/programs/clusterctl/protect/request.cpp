@@ -81,7 +81,8 @@ std::string command_line_of(Texts const& words) {
     Texts quoted;
     for (std::string const& word : words) {
         bool const is_plain = !word.empty() && std::ranges::all_of(word, [](unsigned char letter) {
-            return std::isalnum(letter) != 0 || std::string_view("/:.,=_-@+").find(static_cast<char>(letter)) != std::string_view::npos;
+            return std::isalnum(letter) != 0 ||
+                   std::string_view("/:.,=_-@+").find(static_cast<char>(letter)) != std::string_view::npos;
         });
         std::string text;
         for (char const letter : word) text += letter == '\'' ? std::string("'\\''") : std::string(1, letter);
@@ -137,6 +138,8 @@ std::string remembering_choices(std::string const& xml, Texts const& without) {
 GroupSpec const* group_of_application(Spec const& spec, Texts const& units) {
     for (std::string const& unit : units)
         if (GroupSpec const* const group = group_of_unit(spec, editing::unit_name(unit))) return group;
+    for (std::string const& unit : units)
+        if (GroupSpec const* const group = applications::group_of_container(spec, unit)) return group;
     for (std::string const& unit : units)
         for (GroupSpec const& group : spec.groups)
             if (std::ranges::count(group.resources, database_type_of(unit), &ResourceSpec::type) > 0) return &group;

@@ -10,6 +10,7 @@
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/protect/container_stages.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -29,6 +30,7 @@ public:
         in_stage("The application still runs as before.", [&] {
             equip_peer();
             lay_foundation(active);
+            copy_containers(*pair_, facts_, plan_);
             for (std::string const& unit : plan_.databases) adopt_database_of(unit);
         });
         in_stage("The group keeps its address, its copied files and any database.", [this] { adopt_application(); });
@@ -57,7 +59,8 @@ private:
     void lay_foundation(std::string const& active) {
         guard_cron_files(plan_.cron_files, plan_.group, std::ranges::any_of(plan_.timers, is_cron_unit));
         procedures::activate(*pair_, protection_.foundation, active);
-        pair_->await(std::chrono::seconds(60), [this] { return pair_->obstacle_to([this] { require_group_here(*pair_, plan_.group); }); });
+        pair_->await(std::chrono::seconds(60),
+                     [this] { return pair_->obstacle_to([this] { require_group_here(*pair_, plan_.group); }); });
         bool const is_first = plan_.services.size() == facts_.units.size();
         std::vector<FilesSpec> sets = find_group(parsed_configuration(protection_.foundation).spec, plan_.group)->files;
         std::erase_if(sets, [&](FilesSpec const& files) {
@@ -70,8 +73,7 @@ private:
         std::stable_partition(sets.begin(), sets.end(), [](FilesSpec const& files) { return files.validate.empty(); });
         for (FilesSpec const& files : sets) {
             auto const push = [&] { here().perform(procedures::PushFiles{files.name, here().name}); };
-            pair_->await(
-                std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
+            pair_->await(std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
         }
         peer().perform(procedures::ReloadUnitFiles{});
     }
@@ -112,11 +114,11 @@ private:
         for (JobFacts const& job : facts_.jobs)
             if (std::ranges::count(plan_.timers, job.name) > 0) units.push_back(job.service);
         change_units("stop", units);
+        seize_containers(*pair_, plan_);
         Names managed;
         for (UnitFacts const& unit : facts_.units)
             if (std::ranges::count(plan_.services, unit.name, &UnitFacts::name) == 0) managed.insert(unit.name);
-        pair_->await(
-            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {
@@ -136,6 +138,8 @@ private:
                                                  .units = edit.units,
                                                  .timeout = options_.timeout,
                                                  .wrappers = protection_.wrappers};
+        if (!plan_.containers.empty()) addition.containers.emplace();
+        for (ContainerFacts const& each : plan_.containers) addition.containers->push_back(each.definition.container);
         Spec const proposed = parsed_configuration(edit.xml).spec;
         Names users;
         for (auto const& [path, name] : edit.data) {

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/protect/survey.hpp"
 
+#include "clusterd/adapters/applications/containers/containers.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
@@ -13,6 +14,7 @@
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/protect/container_stages.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -58,6 +60,7 @@ public:
         complete_plan();
         found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
         found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise};
+        preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
         preview_equipment();
         preview_configuration();
@@ -84,7 +87,9 @@ private:
                                   std::back_inserter(names));
         // A further server of the same kind may be meant for another group.
         if (!found_.request.wishes.address.empty())
-            std::erase_if(names, [this](std::string const& name) { return group_of_unit(spec_, name) == nullptr; });
+            std::erase_if(names, [this](std::string const& name) {
+                return group_of_unit(spec_, name) == nullptr && group_of_container(spec_, name) == nullptr;
+            });
         return group_of_application(spec_, names);
     }
 
@@ -115,7 +120,8 @@ private:
             auto const known = editing::with_addition(site_.active.xml, spec_, address_);
             if (group_.empty()) group_ = known && known->xml == site_.active.xml ? known->group : proposed_group_of(wishes.units);
             address_.group = group_;
-            if (auto const edit = editing::with_addition(site_.active.xml, spec_, address_); !edit) throw data_refusal(edit.error());
+            if (auto const edit = editing::with_addition(site_.active.xml, spec_, address_); !edit)
+                throw data_refusal(edit.error());
         } else if (Texts const addresses = virtual_addresses(spec_, group_); !addresses.empty()) {
             found_.address = addresses.front();
         }
@@ -134,7 +140,8 @@ private:
         Texts units;
         if (GroupSpec const* const group = find_group(spec_, group_))
             for (ResourceSpec const& each : group->resources)
-                if (std::string const unit = Attributes(each.attributes).text("unit"); unit.ends_with(".service") && !is_cron_unit(unit))
+                if (std::string const unit = Attributes(each.attributes).text("unit");
+                    unit.ends_with(".service") && !is_cron_unit(unit))
                     units.push_back(unit);
         return units;
     }
@@ -147,9 +154,16 @@ private:
         return wishes;
     }
 
-    // The group's other services are observed too, because a test would move them.
     Facts observe_application() const {
         Texts names = named_units();
+        Facts containers = observe_containers(names, spec_, group_);
+        Facts facts = observe_units(std::move(names));
+        add_containers(facts, std::move(containers));
+        return facts;
+    }
+
+    // The group's other services are observed too, because a test would move them.
+    Facts observe_units(Texts names) const {
         GroupSpec const* const group = find_group(spec_, group_);
         std::erase_if(names, [group](std::string const& name) {
             return group != nullptr && std::ranges::count(group->resources, database_type_of(name), &ResourceSpec::type) > 0;
@@ -161,8 +175,8 @@ private:
         for (std::string const& unit : units)
             if (GroupSpec const* const other = group_of_unit(spec_, unit); other != nullptr && other != group)
                 throw data_refusal(fmt::format("{} is already in the group {}. Give that group's address", unit, other->name));
-        if (units.empty()) return {};
-        site_.pair.say(fmt::format("Watching {}.", listed(units)));
+        if (units.empty() && wishes_.with.empty()) return {};
+        if (!units.empty()) site_.pair.say(fmt::format("Watching {}.", listed(units)));
         return observe(units, wishes_, spec_);
     }
 
@@ -183,8 +197,9 @@ private:
                             unit, peer().name, here().name, group_));
         if (std::string const obstacle = adoption ? adoption->server.obstacle : "it is not a packaged server"; !obstacle.empty()) {
             request.wishes.unreplicated.insert(unit);
-            request.notes.push_back(fmt::format("{} is treated as an ordinary service with data, because it cannot be replicated: {}.",
-                                                unit, trim_end(obstacle, ". ")));
+            request.notes.push_back(
+                fmt::format("{} is treated as an ordinary service with data, because it cannot be replicated: {}.", unit,
+                            trim_end(obstacle, ". ")));
             return false;
         }
         adoption->refusal.clear();
@@ -206,7 +221,8 @@ private:
         if (site_.daemons == nullptr)
             return value_or_stop(machine::from_json<machine::Proposal>(peer().perform(procedures::ProposeFiles{to_json(order)})));
         Daemon daemon(site_.pair.options.socket);
-        return value_or_stop(machine::from_json<machine::Proposal>(ask_duty(daemon, "compare/propose", to_json(order), peer().name)));
+        return value_or_stop(
+            machine::from_json<machine::Proposal>(ask_duty(daemon, "compare/propose", to_json(order), peer().name)));
     }
 
     void preview_files() {
@@ -239,6 +255,7 @@ private:
     void preview_equipment() {
         Plan& plan = found_.plan;
         Texts paths = plan.data;
+        std::erase_if(paths, [&plan](std::string const& path) { return plan.volumes.contains(path); });
         for (FilesSpec const& files : plan.files) paths.push_back(files.path);
         if (!plan.cron_files.empty()) plan.packages.insert("cron");
         procedures::Equipment& equipment = found_.equipment = equipment_for(found_.facts, plan.packages, paths);
@@ -291,8 +308,8 @@ Protection survey_application(Site const& site, Request request, Facts const* ob
 void require_group_here(DaemonPair const& pair, std::string const& group) {
     Status const status = pair.nodes[0]->status();
     if (settled_group(pair, status, group).owner != status.self)
-        throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'", group,
-                                       pair.nodes[1]->name, pair.nodes[0]->name));
+        throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'",
+                                       group, pair.nodes[1]->name, pair.nodes[0]->name));
 }
 
 Texts new_units_of(Plan const& plan) {

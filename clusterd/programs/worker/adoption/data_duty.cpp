@@ -4,12 +4,24 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/wire/actions/containers.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 
+#include <algorithm>
 #include <list>
 
 namespace clusterd {
 namespace {
+
+bool has_container(Spec const& spec, procedures::HandedContainer const& container) {
+    return std::ranges::any_of(spec.groups, [&container](GroupSpec const& group) {
+        return std::ranges::any_of(group.resources, [&container](ResourceSpec const& each) {
+            Attributes const given(each.attributes);
+            return given.text("engine") == container.engine && given.text("container") == container.name;
+        });
+    });
+}
 
 class DataDuty final : public Duty {
 public:
@@ -61,6 +73,9 @@ private:
         Spec const& spec = context_.node.spec();
         if (action.name == RetireData::name) return data_at(spec, unpack<RetireData>(action.body).place.path) != nullptr;
         if (action.name == PrepareData::name) return data_at(spec, unpack<PrepareData>(action.body).place.path) != nullptr;
+        if (action.name == ReleaseContainers::name)
+            return std::ranges::any_of(unpack<ReleaseContainers>(action.body).containers,
+                                       [&spec](HandedContainer const& each) { return has_container(spec, each); });
         return action.name == StartReleasedUnit::name &&
                ops::manages_server(spec, {.unit = unpack<StartReleasedUnit>(action.body).unit});
     }

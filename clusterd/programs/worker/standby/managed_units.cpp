@@ -90,6 +90,8 @@ void ManagedUnits::update_drop_ins() {
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
             else if (resource.traits.replicated)
                 titles.insert(unit_files::drop_in_title(resource.name, server_instance(resource)));
+            else if (auto const former = resource.attributes.find("former-unit"); former != resource.attributes.end())
+                titles.insert(unit_files::drop_in_title(resource.name, former->second));
     if (!thread_) thread_ = std::make_unique<IoThread>("units", loop_);
     thread_->run([titles = std::move(titles), run_dir = run_dir_, config = config_] {
         as_any_thread();

@@ -40,6 +40,11 @@ Finding describe_account_difference(Setting const& here, std::string const& ther
 
 Finding describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
     if (is_account_setting(here)) return describe_account_difference(here, there, owner);
+    if (here.kind == Setting::container)
+        return {
+            .message = fmt::format("the container {} has been created again on one node, so it may differ from that on {}",
+                                   here.name, owner),
+            .next = fmt::format("run 'clusterctl protect {}' on {}, which copies the container and its image", here.name, owner)};
     if (here.kind == Setting::filesystem)
         return {.message = fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name,
                                        here.value, there, owner),

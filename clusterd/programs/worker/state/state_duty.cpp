@@ -27,7 +27,7 @@ constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_cr
 constexpr std::size_t most_state_findings = 10;
 
 bool is_watched_type(ResourceSpec const& resource) {
-    return resource.type == "service" || resource.type == "process";
+    return resource.type == "service" || resource.type == "process" || resource.type == "container";
 }
 
 // The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
