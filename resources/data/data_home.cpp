@@ -23,7 +23,7 @@ using procedures::DataContents;
 
 constexpr char prepared_mark[] = "prepared", covered_mark[] = "covered";
 constexpr char staging_folder[] = "adopting";
-constexpr char accounts_file[] = "accounts.json";  // The ids that the files on a filesystem have.
+constexpr char accounts_file[] = "accounts.json";              // The ids that the files on a filesystem have.
 constexpr char other_accounts_file[] = "other-accounts.json";  // The ids that later files get.
 
 // Only a missing entry counts as absent. An I/O error must not look like a home without files.
@@ -129,7 +129,8 @@ std::string DataHome::objection_to_files() const {
 
 UniqueFd DataHome::mapped_files() const {
     if (is_copy()) return {};
-    return mapped_mount(files(), accounts_in(place_.home + "/" + accounts_file), accounts_in(place_.home + "/" + other_accounts_file));
+    return mapped_mount(files(), accounts_in(place_.home + "/" + accounts_file),
+                        accounts_in(place_.home + "/" + other_accounts_file));
 }
 
 DataHome& DataHome::lock(Instant deadline) {

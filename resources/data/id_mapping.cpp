@@ -107,7 +107,8 @@ AccountMap map_of_owners(std::string const& directory, DataAccounts const& owner
             map.local.push_back(local);
             continue;
         }
-        if (!tree) tree = measure_local_tree(UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get(), directory);
+        if (!tree)
+            tree = measure_local_tree(UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get(), directory);
         if ((stored.is_group ? tree->groups : tree->users).contains(static_cast<std::uint32_t>(stored.id)))
             throw std::runtime_error(fmt::format("the {} {} owns some of the data, but does not exist on this node. Create it",
                                                  noun_of(stored), stored.name));
@@ -175,8 +176,8 @@ DataAccounts accounts_of_machine() {
 
 AccountMap with_other_accounts(AccountMap const& owners, AccountMap const& others) {
     auto const has_id = [](DataAccounts const& accounts, DataAccount const& wanted) {
-        return std::ranges::any_of(accounts,
-                                   [&](DataAccount const& each) { return each.is_group == wanted.is_group && each.id == wanted.id; });
+        return std::ranges::any_of(
+            accounts, [&](DataAccount const& each) { return each.is_group == wanted.is_group && each.id == wanted.id; });
     };
     AccountMap map = owners;
     bool is_needed = owners.stored != owners.local;

@@ -28,8 +28,7 @@ AccountMap with_other_accounts(AccountMap const& owners, AccountMap const& other
 
 // A detached bind mount of the directory that shows this node's ids. It is empty if the ids agree. Throws runtime_error if an
 // owner is missing, or if the kernel or the filesystem cannot map ids.
-UniqueFd mapped_mount(std::string const& directory, procedures::DataAccounts const& owners,
-                      procedures::DataAccounts const& others);
+UniqueFd mapped_mount(std::string const& directory, procedures::DataAccounts const& owners, procedures::DataAccounts const& others);
 
 // Why ids cannot be mapped in that directory, or empty. Unless it `is_storage`, only the kernel is tested, and not the filesystem.
 std::string obstacle_to_mapping(std::string const& directory, bool is_storage);

@@ -19,7 +19,8 @@ PACKAGES = ("systemd systemd-sysv dbus openssh-server tzdata netbase iproute2 nf
 # Their names change with the release, so the machine that has built the programs supplies them.
 VERSIONED_LIBRARIES = re.compile(r"=> (/\S+/lib(?:boost_json|fmt|tinyxml2|sgutils2|prometheus-cpp-core)\S+)")
 APT = ["apt-get", "-qy", "--no-install-recommends", "-oDir::State::lists=/mnt/lists", "-oDir::Cache=/mnt/cache",
-       "-oDir::Cache::archives=/mnt/pool", "-oDir::Cache::pkgcache=pkgcache.bin", "-oDebug::NoLocking=1", "-oAPT::Sandbox::User=root"]
+       "-oDir::Cache::archives=/mnt/pool", "-oDir::Cache::pkgcache=pkgcache.bin", "-oDebug::NoLocking=1",
+       "-oAPT::Sandbox::User=root"]
 
 
 def own_release():
@@ -80,7 +81,8 @@ class BareRoot:
         folder = next(root.glob("usr/lib/*/libc.so.6")).parent
         for library in self.libraries:
             shutil.copy(library, folder)
-        self._run(root, "sh", "-ec", "ldconfig; systemctl enable systemd-networkd; rm -f /var/lib/apt/lists/*_* /var/cache/apt/*.bin")
+        self._run(root, "sh", "-ec", "ldconfig; systemctl enable systemd-networkd\n"
+                  "rm -f /var/lib/apt/lists/*_* /var/cache/apt/*.bin")
 
     def download(self, packages):
         """Adds the packages to the pool, with all that they need beyond the root's."""
@@ -89,7 +91,8 @@ class BareRoot:
             return
         with self._locked():
             # The lists may be older than the mirror's packages.
-            self._run(self.path, "sh", "-ec", '"$@" install -d $0 || { "$@" update; "$@" install -d $0; }', " ".join(packages), *APT)
+            script = '"$@" install -d $0 || { "$@" update; "$@" install -d $0; }'
+            self._run(self.path, "sh", "-ec", script, " ".join(packages), *APT)
             self._index()
             mark.touch()
 

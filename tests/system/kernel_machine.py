@@ -24,14 +24,17 @@ ExecStart=sh -ec 'ip link set eth0 up; ip address add {{0}}/24 dev eth0; ip rout
 WantedBy=sysinit.target
 """
 UNUSED_UNITS = ("getty@.service getty-static.service serial-getty@.service systemd-logind.service systemd-networkd.service "
-                "systemd-networkd.socket systemd-networkd-wait-online.service dev-mqueue.mount modprobe@.service e2scrub_reap.service").split()
+                "systemd-networkd.socket systemd-networkd-wait-online.service dev-mqueue.mount modprobe@.service "
+                "e2scrub_reap.service").split()
 
 
 class KernelMachine(Machine):
     has_kernel, connection = False, None
 
     def get_kernel(self, folder, repository):
-        """`folder` has the site's ssh key and quorum disk, and gets this machine's disk. `repository` is a host's path and its mount point."""
+        """`folder` has the site's ssh key and quorum disk, and gets this machine's disk.
+
+        `repository` is a path of the host, and its mount point."""
         self.write("/etc/systemd/system/eth0.service", DEVICES_UNIT.format(self.address, *repository))
         self.write("/etc/systemd/system/clusterd.service.d/emulated.conf", "[Service]\nWatchdogSec=0\n")
         self.write("/etc/drbd.d/global_common.conf", "global { usage-count no; cmd-timeout-short 120; }\n")
@@ -40,7 +43,7 @@ class KernelMachine(Machine):
         self.power_off()
         self.down()
         run(["cp", "-a", MODULES, self.root + "/usr/lib/"])
-        self.image, self.key, self.quorum = (os.path.join(folder, name) for name in (f"{self.name}.img", "id", os.path.basename(QUORUM)))
+        self.image, self.key, self.quorum = f"{folder}/{self.name}.img", f"{folder}/id", f"{folder}/{os.path.basename(QUORUM)}"
         run(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", "-d", self.root, self.image, "8G"], timeout=600)
         self.has_kernel = True
 

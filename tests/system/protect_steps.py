@@ -140,11 +140,22 @@ def adopt(app, is_short):
         later_state(app)
 
 
+def move(app, node):
+    """The cluster notices the end of an obstacle only at its next look, and refuses until then."""
+    def is_accepted():
+        done = app.alpha.run(["clusterctl", "move", app.group, node.name], check=False, timeout=600)
+        show(done.stdout + done.stderr)
+        return done if done.returncode != 5 else None
+    print(f"   {clock()} alpha# clusterctl move {app.group} {node.name}", flush=True)
+    code = wait_for("the move to be accepted", is_accepted, limit=60, every=3).returncode
+    expect(code == 0, "exit code 0", code)
+
+
 def move_twice(app):
     for owner, standby in ((app.beta, app.alpha), (app.alpha, app.beta)):
         store(app, "before-the-move-to-" + owner.name)
         settle(app.alpha)
-        clusterctl(app.alpha, "move", app.group, owner.name)
+        move(app, owner)
         audit(app)
         clusterctl(owner, "is-owner", app.group)
         clusterctl(standby, "is-owner", app.group, code=1)
@@ -154,7 +165,7 @@ def move_twice(app):
 
 
 def hand_back(app):
-    owner = next(node for node in (app.alpha, app.beta) if node.run(["clusterctl", "is-owner", app.group], check=False).returncode == 0)
+    owner = app.owner()
     clusterctl(owner, "remove", app.group, "--hand-back")
     app.address = ADDRESSES[owner.name]
     audit(app)
@@ -197,7 +208,8 @@ class Trial:
 
         def is_calm():
             found.clear()
-            found.update(*(complaints(node, self.world.usual_warnings) - self.warnings.keys() for node in self.world.nodes.values()))
+            for node in self.world.nodes.values():
+                found.update(complaints(node, self.world.usual_warnings) - self.warnings.keys())
             return not found
         try:
             wait_for("all to be well", is_calm, limit=self.calm_limit, every=2)
