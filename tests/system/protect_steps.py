@@ -51,7 +51,8 @@ def protect(app, *options, code=0):
 def audit(app):
     def has_all():
         text = app.read()
-        expect(all(word in text for word in app.words), app.words, text[:500])
+        missing = [word for word in app.words if word not in text]
+        expect(not missing, f"also {missing}", text[-500:])
         return True
     patiently(f"{app.group} to have its state", has_all)
 

@@ -12,7 +12,7 @@ from tools import run
 class MirrorWorld(BareWorld):
     """`protect` gets no --storage, because a mirror is its default."""
     machine_class, packages_of_nodes, loses_writes, timing = KernelMachine, PACKAGES, False, "15s"
-    usual_warnings = (*BareWorld.usual_warnings, "realtime-not-granted", "gate-unavailable")
+    usual_warnings = (*BareWorld.usual_warnings, "start-warning", "address-gate")  # The kernel lacks SCHED_RR and nftables.
 
     def prepare(self, apps):
         """apt takes many minutes under emulation, so both nodes get their packages while they are still containers."""

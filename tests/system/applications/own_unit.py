@@ -8,6 +8,7 @@ SHOP = """#!/usr/bin/python3
 import http.server, os, socket, socketserver, sqlite3, sys
 def query(*statement):
     with sqlite3.connect(os.environ["STATE_DIRECTORY"] + "/shop.db") as db:
+        db.execute("pragma synchronous = extra")  # With the default, a power cut can undo the last commit.
         db.execute("create table if not exists words (word)")
         return db.execute(*statement).fetchall()
 class Handler(http.server.BaseHTTPRequestHandler):
