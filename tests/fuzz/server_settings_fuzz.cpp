@@ -19,7 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::nfsd_states_use_device(text, 8, 1);
     clusterd::mirror_obstacle(clusterd::read_mirror_state(text), "r0");
     clusterd::what_mirror_lacks(text);
-    if (auto const size = clusterd::parse_size(text); size && (*size <= 0 || *size % clusterd::mirror_file_unit != 0)) std::abort();
+    if (auto const bytes = clusterd::parse_size(text); bytes && (*bytes <= 0 || *bytes % clusterd::mirror_file_unit != 0))
+        std::abort();
     clusterd::MirrorReply used;
     clusterd::mirrors::note_used_by_drbd(text, used);
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
