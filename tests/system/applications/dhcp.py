@@ -50,3 +50,4 @@ class Dhcp(Application):
         before = owner.pids("dhcpd")
         owner.run(["kill", "-KILL", *before])
         wait_for("a new dhcpd", lambda: owner.pids("dhcpd") not in ([], before), limit=120, every=1)
+        wait_for("a reset", lambda: owner.run(["clusterctl", "reset", "isc-dhcp-server-server"]), limit=60, every=1)
