@@ -1,6 +1,7 @@
 """Redis in podman and Docker, started in the usual ways. The image is built on alpha, and is in no registry."""
 import socket
 from probe import expect
+from protect_steps import audit, settle
 from tools import LabError, wait_for
 
 from applications.base import Application, shell
@@ -100,6 +101,8 @@ class Contained(Application):
         crashed = self.inspect(self.alpha, ".State.Pid")
         self.alpha.run(["kill", "-KILL", crashed])
         wait_for("a restart", lambda: self.inspect(self.alpha, ".State.Pid") not in (crashed, "0", ""), limit=120, every=1)
+        audit(self)
+        settle(self.alpha)
         self.alpha.run(["clusterctl", "reset", self.group], timeout=120)
 
 
