@@ -156,6 +156,7 @@ private:
         auto id = identify(deadline);
         if (!id) return id;
         if (attributes().text("image").empty()) {
+            if (engine_ == "podman" && !id->empty()) clear_interrupted_start(*id, deadline);
             auto const problem =
                 id->empty() ? missing_container(resource()) : existing_container_problem(status_tools(deadline), engine_, name_);
             return problem ? Error{problem->message + "; " + problem->next} : id;
@@ -164,6 +165,15 @@ private:
             if (auto removed = run("start", {engine_, "rm", "--force", "--volumes", *id}, deadline); !removed) return removed;
         if (auto created = run("start", create_command(), deadline); !created) return created;
         return identify(deadline);
+    }
+
+    // podman 5 does not notice if a container is killed just before its program would run. The start reports what remains.
+    void clear_interrupted_start(std::string const& id, Instant deadline) const {
+        auto const state = run("status", {engine_, "container", "inspect", "--format", "state|{{.State.Status}}", id}, deadline);
+        auto const rows = tool_records(state ? *state : "", '|', "state", 2);
+        if (rows.empty() || rows.front()[1] != "initialized") return;
+        [[maybe_unused]] auto const stopped = run("stop", {engine_, "stop", "-t", "0", id}, deadline);
+        [[maybe_unused]] auto const cleaned = run("stop", {engine_, "container", "cleanup", id}, deadline);
     }
 
     // Validation has refused the attributes that cannot be split.
