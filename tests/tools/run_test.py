@@ -127,7 +127,7 @@ class Run(unittest.TestCase):
     def test_the_suites_name_only_scripts_that_exist(self):
         text = re.sub(r"\bvm (?=\w)", "tests/vm/", "\n".join(re.findall(r"(?m)^  .*", (TOP / "tests/suites.txt").read_text())))
         for path in re.findall(r"(?<= )(?:tests|packaging)/[\w./-]+", text):
-            self.assertTrue(os.access(TOP / path, os.X_OK), path)
+            self.assertTrue(os.access(TOP / path, os.R_OK if f"--from {path}" in text else os.X_OK), path)
 
     def test_the_summary_names_the_cause_of_each_failure(self):
         log = "seq -f '      alpha| event %g' 40"
