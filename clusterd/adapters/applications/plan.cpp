@@ -57,7 +57,7 @@ public:
                     leave(each.name, "this resource of the group is not a unit, so its state is not known");
         for (std::string const& name : wishes_.without)
             if (name.starts_with('/') && !matched_.contains(name) && !wishes_.remembered.contains(name))
-                plan_.notes.push_back(fmt::format("--without {} has no effect. Name a whole entry of this plan.", name));
+                plan_.notes.push_back(fmt::format("--without {} matches no entry of this plan.", name));
         return plan_;
     }
 

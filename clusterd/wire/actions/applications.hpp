@@ -62,7 +62,7 @@ struct ReloadUnitFiles {
     using Reply = NoReply;
 };
 
-// The state of running units that would not follow their group. Only setup's helper offers it.
+// The state of units that would not follow their group. Only setup's helper offers it.
 struct FindLeftState {
     static constexpr char const* name = "find_left_state";
     using Reply = Texts;

@@ -1,5 +1,4 @@
-// The units and directories leave first, and then each database. The application works after each of these procedures, and a
-// repeated command finds those that remain.
+// The units and directories leave first, and then the database. The application works after each of the two procedures.
 #include "clusterd/programs/clusterctl/protect/hand_back.hpp"
 
 #include "clusterd/adapters/applications/jobs.hpp"
@@ -9,6 +8,7 @@
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
+#include "clusterd/wire/actions/units.hpp"
 #include "config/profiles/database_type.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -21,11 +21,8 @@ namespace {
 
 using procedures::Texts;
 
-Texts databases_in(GroupSpec const& group) {
-    Texts names;
-    for (ResourceSpec const& each : group.resources)
-        if (!database_type_of(each.type).empty()) names.push_back(each.name);
-    return names;
+bool is_database(ResourceSpec const& resource) {
+    return !database_type_of(resource.type).empty();
 }
 
 bool is_application(DaemonPair const& pair, GroupSpec const& group) {
@@ -34,7 +31,7 @@ bool is_application(DaemonPair const& pair, GroupSpec const& group) {
         if (each.type == "service" || each.attributes.contains("former-restart")) services.insert(each.name);
     Status const status = pair.nodes[0]->status();
     auto const running = std::ranges::find(status.groups, group.name, &GroupStatus::name);
-    return std::ranges::any_of(group.resources, is_data) || databases_in(group).size() > 1 ||
+    return std::ranges::any_of(group.resources, is_data) ||
            (running != status.groups.end() && !online_among(*running, services).empty());
 }
 
@@ -44,13 +41,13 @@ public:
         : pair_(pair),
           before_(std::move(before)),
           group_(*find_group(before_.spec, name)),
-          databases_(databases_in(group_)),
+          has_database_(std::ranges::any_of(group_.resources, is_database)),
           dependents_(dependents) {}
 
     int run(bool dry_run) {
         editing::Edit const whole =
             procedures::value_or_stop(editing::with_removal(before_.xml, group_.name, dependents_), exit_refused);
-        CheckedFile const rest = parsed_configuration(databases_.empty() ? whole.xml : without_programs());
+        CheckedFile const rest = parsed_configuration(has_database_ ? without_programs() : whole.xml);
         std::set<std::string> const removed = compare(before_.spec, rest.spec).dropped;
         plan_ = plan_data_hand_back(pair_, group_.name, before_.spec, removed);
         std::erase_if(plan_.units, applications::is_cron_unit);
@@ -59,14 +56,14 @@ public:
                 plan_.job_units.push_back(each.attributes.at("unit"));
         procedures::Procedure const first =
             data_hand_back_procedure(plan_, {before_.xml, rest.xml, {removed.begin(), removed.end()}});
-        procedures::Procedure const outline = with_databases(removed.empty() ? procedures::Procedure() : first, rest);
+        procedures::Procedure const outline = with_database(first, rest);
         for (std::string const& note : whole.notes) pair_.dialog.say(note, "Note: ");
         pair_.dialog.print("The steps are:\n");
         pair_.list(changes_of(outline));
         if (dry_run) return pair_.finish_dry_run(outline);
         pair_.confirm();
-        if (!removed.empty()) run_procedure(pair_, first);
-        hand_back_databases();
+        run_procedure(pair_, first);
+        if (has_database_) hand_back_database();
         return pair_.finish(summary());
     }
 
@@ -84,37 +81,41 @@ private:
         return xml;
     }
 
-    // The group leaves with its last database.
-    PlannedHandBack plan_database(CheckedFile const& active, std::string const& name) const {
-        return name == databases_.back() ? plan_database_hand_back(pair_, active, group_.name, dependents_)
-                                         : plan_database_hand_back(pair_, active, name, editing::Dependents::keep);
-    }
-
-    procedures::Procedure with_databases(procedures::Procedure outline, CheckedFile active) const {
-        for (std::string const& name : databases_) {
-            PlannedHandBack const planned = plan_database(active, name);
-            for (auto const* const steps : {&planned.procedure.steps, &planned.procedure.final_steps})
-                std::ranges::copy(*steps, std::back_inserter(outline.final_steps));
-            active = planned.after;
-        }
+    procedures::Procedure with_database(procedures::Procedure outline, CheckedFile const& active) const {
+        if (!has_database_) return outline;
+        procedures::Procedure const second = plan_database_hand_back(pair_, active, group_.name, dependents_).procedure;
+        for (auto const* const steps : {&second.steps, &second.final_steps})
+            std::ranges::copy(*steps, std::back_inserter(outline.final_steps));
+        if (!plan_.units.empty())
+            outline.final_steps.push_back({"restart the units", fmt::format("Restart {}.", listed(plan_.units)), "", {}});
         return outline;
     }
 
-    void hand_back_databases() {
-        if (databases_.empty()) return;
-        auto failure = procedures::failure_from([this] {
-            for (std::string const& name : databases_) {
-                PlannedHandBack const planned = plan_database(parsed_configuration(pair_.nodes[0]->configuration()), name);
-                if (planned.plan.primary != plan_.owner)
-                    throw Stop{exit_failed, fmt::format("the group has just moved. First run 'clusterctl move {} {}'", group_.name,
-                                                        plan_.owner)};
-                perform_database_hand_back(pair_, planned);
-                servers_.push_back(planned.plan.release.server);
-            }
+    // A program may not connect to its database again. The units were not left stopped, because a repeated command would not
+    // know them.
+    void restart_units() const {
+        procedures::Machine& owner = pair_.node(plan_.owner);
+        pair_.attempt([&] {
+            owner.perform(procedures::ChangeUnits{procedures::UnitChange::stop, {plan_.units.rbegin(), plan_.units.rend()}});
         });
-        // A program may have ended while its database was away.
         for (std::string const& unit : plan_.units)
-            procedures::failure_from([&] { pair_.node(plan_.owner).perform(procedures::StartReleasedUnit{unit}); });
+            if (std::string const why = pair_.obstacle_to([&] { owner.perform(procedures::StartReleasedUnit{unit}); });
+                !why.empty())
+                pair_.warn(why);
+    }
+
+    void hand_back_database() {
+        auto failure = procedures::failure_from([this] {
+            PlannedHandBack const planned =
+                plan_database_hand_back(pair_, parsed_configuration(pair_.nodes[0]->configuration()), group_.name, dependents_);
+            if (planned.plan.primary != plan_.owner)
+                throw Stop{exit_failed,
+                           fmt::format("the group has just moved. First run 'clusterctl move {} {}'", group_.name, plan_.owner)};
+            perform_database_hand_back(pair_, planned);
+            server_ = planned.plan.release.server;
+        });
+        pair_.ignore_interruptions(true);
+        if (auto const second = procedures::failure_from([this] { restart_units(); })) pair_.warn(second->message);
         if (!failure) return;
         failure->message += fmt::format("\nThe units and directories are back on {}. Repeat the command to go on.", plan_.owner);
         throw Stop{*failure};
@@ -124,10 +125,10 @@ private:
         Texts units = plan_.units, paths, kept;
         for (procedures::HandedData const& each : plan_.directories) paths.push_back(each.place.path);
         for (FilesSpec const& files : group_.files) kept.push_back(files.path);
-        for (PackagedDatabase const& server : servers_) {
-            units.push_back(server.unit);
-            paths.push_back(server.data);
-            kept.push_back(server.data);
+        if (server_) {
+            units.push_back(server_->unit);
+            paths.push_back(server_->data);
+            kept.push_back(server_->data);
         }
         std::string const& peer = pair_.nodes[pair_.nodes[0]->name == plan_.owner ? 1 : 0]->name;
         pair_.say(fmt::format("{} keeps its packages and accounts{}. It runs none of the units and their jobs.", peer,
@@ -146,10 +147,10 @@ private:
     DaemonPair& pair_;
     CheckedFile const before_;
     GroupSpec const& group_;
-    Texts const databases_;
+    bool const has_database_;
     editing::Dependents const dependents_;
     procedures::DataHandBack plan_;
-    std::vector<PackagedDatabase> servers_;
+    std::optional<PackagedDatabase> server_;
 };
 
 }  // namespace
@@ -170,6 +171,7 @@ std::optional<int> hand_back_application(Options const& options, std::string con
     settle_addition(pair, dry_run);
     CheckedFile active = parsed_configuration(pair.nodes[0]->configuration());
     if (find_group(active.spec, name) == nullptr) return pair.finish(fmt::format("The group {} has left the cluster.", name));
+    if (!finds_application()) return std::nullopt;
     pair.require_revision(choices.revision);
     return ApplicationHandBack(pair, std::move(active), name, dependents).run(dry_run);
 }

@@ -6,7 +6,7 @@
 
 namespace clusterd::tool::protect {
 
-// Returns nothing unless `name` is a group with running units, with data, or with several databases. Throws Stop.
+// Returns nothing unless `name` is a group with running units or with data. Throws Stop.
 std::optional<int> hand_back_application(Options const& options, std::string const& name, editing::Dependents dependents,
                                          ApplyChoices const& choices, bool dry_run);
 

@@ -52,8 +52,9 @@ std::string state_warning(Texts const& units, Texts const& state, std::string co
 }
 
 bool accepts_protection(setup::Dialog const& dialog, std::string const& reason) {
-    dialog.say(reason +
-               " 'clusterctl protect' takes the whole application, with its packages, data, files and jobs. It shows a plan first.");
+    dialog.say(
+        reason +
+        " 'clusterctl protect' takes the whole application, with its packages, data, files and jobs. It shows a plan first.");
     return dialog.ask_yes_or_no("Protect the whole application?");
 }
 
@@ -82,8 +83,9 @@ std::optional<int> offer_for_addition(Options const& options, editing::Addition 
         pair.reset();
         return run_protect(options, {normalised_wishes({.units = units, .address = addition.address, .group = group})});
     }
-    std::string const warning = state.empty() ? fmt::format("{} To install it, run: {}", lack, protect_command(units, addition.address))
-                                              : state_warning(units, state, addition.address);
+    std::string const warning = state.empty()
+                                    ? fmt::format("{} To install it, run: {}", lack, protect_command(units, addition.address))
+                                    : state_warning(units, state, addition.address);
     fmt::print(stderr, "clusterctl: warning: {}\n", printable(warning));
     return std::nullopt;
 }

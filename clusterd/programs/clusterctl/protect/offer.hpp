@@ -7,8 +7,9 @@
 
 namespace clusterd::tool::protect {
 
-// What the running units of this machine would leave behind in a move. It is empty if they cannot be observed.
-std::vector<std::string> state_of_units(std::vector<std::string> const& units, Spec const& spec = {}, std::string const& group = {});
+// What these units of this machine would leave behind in a move. It is empty if they cannot be observed.
+std::vector<std::string> state_of_units(std::vector<std::string> const& units, Spec const& spec = {},
+                                        std::string const& group = {});
 
 // A sentence that names the state.
 std::string state_sentence(std::vector<std::string> const& units, std::vector<std::string> const& state);

@@ -27,7 +27,7 @@ struct Surroundings {
     std::string peer = {};
     std::string promise = {};  // Of the storage.
     procedures::PreviewEquipment::Reply equipment = {};
-    Texts replaced = {};  // The other node's files that the first copy changes or removes.
+    Texts replaced = {};                             // The other node's files that the first copy changes or removes.
     std::map<std::string, std::string> checks = {};  // The health checks of each new service, in words.
 };
 

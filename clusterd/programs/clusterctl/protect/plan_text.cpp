@@ -40,6 +40,14 @@ Texts containers_of(Plan const& plan) {
     return names;
 }
 
+// The application's own packages come first.
+std::string packages_in_words(Texts packages, Plan const& plan) {
+    std::ranges::stable_sort(packages, {}, [&plan](std::string const& name) {
+        return std::pair(name.starts_with("lib"), !plan.packages.contains(name));
+    });
+    return first_few(packages);
+}
+
 std::string check_in_words(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "http") return "GET " + given.text("url");
@@ -80,7 +88,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     };
     for (UnitFacts const& unit : plan.services) {
         auto const check = surroundings.checks.find(unit.name);
-        add("Services", "", unit.name,
+        add("Services", "", unit.sockets.empty() ? unit.name : unit.name + " with " + listed(unit.sockets),
             check == surroundings.checks.end() ? ", watched by systemd" : ", checked with " + check->second);
     }
     Names former_units;
@@ -98,14 +106,16 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     Texts timers = plan.timers;
-    std::erase_if(timers, applications::is_cron_unit);
+    std::erase_if(timers, is_cron_unit);
     add("Jobs", "", listed(timers), ": on the owner only");
     add("Jobs", "", listed(plan.cron_files), ": edited to run on the owner only");
     std::string const peer = "On " + surroundings.peer;
     auto const& equipment = surroundings.equipment;
-    add(peer, "create the accounts ", first_few(equipment.accounts), ", without passwords");
+    bool const is_one = equipment.accounts.size() == 1;
+    add(peer, is_one ? "create the account " : "create the accounts ", first_few(equipment.accounts),
+        is_one ? ", without a password" : ", without passwords");
     add(peer, "add the account ", first_few(equipment.memberships));
-    add(peer, "install ", first_few(equipment.installed));
+    add(peer, "install ", packages_in_words(equipment.installed, plan));
     add(peer, "load the image ", listed(plan.images));
     add(peer, "create again the container ", listed(plan.renewed));
     add(peer, "upgrade ", listed(equipment.upgraded));

@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace clusterd::tool::protect {
 namespace {
@@ -40,6 +41,13 @@ std::string take_name(Names& taken, std::string const& path, char const* suffix)
     std::string name = stem;
     for (int number = 2; !taken.insert(name).second; ++number) name = fmt::format("{}-{}", stem, number);
     return name;
+}
+
+// The directory's name, after that of its parent if another directory has the same.
+std::string distinct_name_of(std::filesystem::path const& path, Texts const& all) {
+    auto const has_same_name = [&path](std::filesystem::path const& other) { return other.filename() == path.filename(); };
+    std::string const name = path.filename();
+    return std::ranges::count_if(all, has_same_name) > 1 ? path.parent_path().filename().string() + "-" + name : name;
 }
 
 std::string add_unit_to(ApplicationEdit& edit, editing::Addition addition, std::string const& unit, Texts const& needed) {
@@ -151,7 +159,8 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
     Names taken = names_in_use(spec_or_stop(edit.xml));
     taken.insert(marked.begin(), marked.end());
     for (std::string const& path : plan.data) {
-        edit.data[path] = take_name(taken, stem_of_data(plan, path), "-data");
+        std::string const stem = plan.volumes.contains(path) ? stem_of_data(plan, path) : distinct_name_of(path, plan.data);
+        edit.data[path] = take_name(taken, stem, "-data");
         editing::Attributes attributes{{"name", edit.data[path]}, {"path", path}, {"storage", storage}};
         if (plan.volumes.contains(path)) attributes.emplace_back("owners", "numbers");
         edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, attributes)).xml;

@@ -10,7 +10,8 @@ namespace clusterd::tool::protect {
 namespace {
 
 std::string downtime_of(Protection const& protection) {
-    bool const restarts = protection.plan.restarts() || !protection.plan.databases.empty();
+    Plan const& plan = protection.plan;
+    bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty();
     if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
     return protection.tests() ? "The application will be down for one restart, and for two test moves."
                               : "The application will be down for one restart. No test move will be made.";
@@ -58,7 +59,8 @@ void confirm_protection(Site const& site, Protection& protection) {
     while (true) {
         std::string const answer(trim(dialog.read_answer("Continue? [y/N/edit]: ")));
         if (answer == "y" || answer == "Y" || answer == "yes") return;
-        if (answer.empty() || answer == "n" || answer == "N" || answer == "no") throw Stop{exit_failed, "the command was cancelled"};
+        if (answer.empty() || answer == "n" || answer == "N" || answer == "no")
+            throw Stop{exit_failed, "the command was cancelled"};
         if (answer == "e" || answer == "edit")
             edit_protection(site, protection, read_edits(dialog));
         else if (answer[0] == '+' || answer[0] == '-')

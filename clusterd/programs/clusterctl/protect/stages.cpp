@@ -11,6 +11,7 @@
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
+#include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -73,7 +74,8 @@ private:
         std::stable_partition(sets.begin(), sets.end(), [](FilesSpec const& files) { return files.validate.empty(); });
         for (FilesSpec const& files : sets) {
             auto const push = [&] { here().perform(procedures::PushFiles{files.name, here().name}); };
-            pair_->await(std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
+            pair_->await(
+                std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
         }
         peer().perform(procedures::ReloadUnitFiles{});
     }
@@ -107,18 +109,23 @@ private:
         auto const second = procedures::failure_from([this] { change_units("start", new_units_of(plan_)); });
         if (failure || second) throw Stop{failure ? *failure : *second};
         connect_to_pair(pair_, options_, true);
+        CheckedFile const active = parsed_configuration(here().configuration());
+        procedures::activate(*pair_, with_database_dependencies(active.xml, active.spec, plan_.group), active.xml);
     }
 
     void stop_application() {
         Texts units = new_units_of(plan_);
         for (JobFacts const& job : facts_.jobs)
             if (std::ranges::count(plan_.timers, job.name) > 0) units.push_back(job.service);
+        // A wrapper takes all its units with it.
+        if (plan_.services.size() == facts_.units.size()) std::ranges::copy(protection_.wrappers, std::back_inserter(units));
         change_units("stop", units);
         seize_containers(*pair_, plan_);
         Names managed;
         for (UnitFacts const& unit : facts_.units)
             if (std::ranges::count(plan_.services, unit.name, &UnitFacts::name) == 0) managed.insert(unit.name);
-        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(
+            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {

@@ -5,7 +5,7 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/group_volume.hpp"
-#include "clusterd/programs/clusterctl/protect/request.hpp"
+#include "clusterd/programs/clusterctl/protect/own_command.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
@@ -13,8 +13,6 @@
 #include "config/text/sizes.hpp"
 
 #include <fmt/format.h>
-
-#include <fstream>
 
 namespace clusterd::tool::protect {
 namespace {
@@ -71,17 +69,6 @@ std::int64_t check_directories(TerminalPair& pair, bool is_copy, Facts const& fa
     return bytes;
 }
 
-// The command that the user has typed, without the option --storage.
-Texts own_command_without_storage() {
-    Texts words{"clusterctl"};
-    std::ifstream line("/proc/self/cmdline");
-    std::string previous;
-    std::getline(line, previous, '\0');
-    for (std::string word; std::getline(line, word, '\0'); previous = word)
-        if (!word.starts_with("--storage") && previous != "--storage") words.push_back(word);
-    return words;
-}
-
 // The weaker promise is never chosen silently.
 void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
     std::string const facts = fmt::format(
@@ -89,8 +76,8 @@ void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
         "loses the last writes, of at most 5 s.",
         trim_end(obstacle, ". "));
     if (!pair.dialog.asks())
-        throw data_refusal(
-            fmt::format("no {} To accept that, run:\n  {} --storage copy", facts, command_line_of(own_command_without_storage())));
+        throw data_refusal(fmt::format("no {} To accept that, run:\n  {}\nOr remove that obstacle, and repeat the command", facts,
+                                       own_command_with("--storage", "copy", true)));
     for (std::string const text = "No " + facts; std::string_view const line : split_lines(text))
         pair.dialog.say(std::string(line));
     if (!pair.dialog.ask_yes_or_no("Use copies?")) throw Stop{exit_failed, "the command was cancelled"};

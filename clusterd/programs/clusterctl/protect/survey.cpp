@@ -15,6 +15,8 @@
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
+#include "clusterd/programs/clusterctl/protect/conversion.hpp"
+#include "clusterd/programs/clusterctl/protect/own_command.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -45,6 +47,12 @@ Texts wrappers_of(std::vector<UnitFacts> const& units) {
     return {wrappers.begin(), wrappers.end()};
 }
 
+void start_databases_first(std::vector<UnitFacts>& units, Names const& databases) {
+    auto const others = std::stable_partition(units.begin(), units.end(),
+                                              [&databases](UnitFacts const& unit) { return databases.contains(unit.name); });
+    for (auto unit = others; unit != units.end(); ++unit) unit->needs.insert(unit->needs.end(), databases.begin(), databases.end());
+}
+
 class Surveyor {
 public:
     Surveyor(Site const& site, Request request) : site_(site), spec_(site.active.spec), found_{.request = std::move(request)} {}
@@ -55,7 +63,7 @@ public:
             wishes_ = effective_wishes();
             found_.facts = observed != nullptr ? *std::exchange(observed, nullptr) : observe_application();
             found_.plan = make_plan(found_.facts, wishes_, spec_, group_);
-            if (std::ranges::all_of(found_.plan.databases, [this](std::string const& unit) { return can_replicate(unit); })) break;
+            if (keeps_one_database() && (found_.plan.databases.empty() || can_replicate(found_.plan.databases.front()))) break;
         }
         complete_plan();
         found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
@@ -166,7 +174,8 @@ private:
     Facts observe_units(Texts names) const {
         GroupSpec const* const group = find_group(spec_, group_);
         std::erase_if(names, [group](std::string const& name) {
-            return group != nullptr && std::ranges::count(group->resources, database_type_of(name), &ResourceSpec::type) > 0;
+            return group != nullptr && std::ranges::count(group->resources, database_type_of(name), &ResourceSpec::type) > 0 &&
+                   properties_of(editing::unit_name(name))["SubState"] != "running";
         });
         std::ranges::copy(managed_units(), std::back_inserter(names));
         std::ranges::copy(wishes_.unreplicated, std::back_inserter(names));
@@ -177,7 +186,43 @@ private:
                 throw data_refusal(fmt::format("{} is already in the group {}. Give that group's address", unit, other->name));
         if (units.empty() && wishes_.with.empty()) return {};
         if (!units.empty()) site_.pair.say(fmt::format("Watching {}.", listed(units)));
-        return observe(units, wishes_, spec_);
+        Facts facts = observe(units, wishes_, spec_);
+        start_databases_first(facts.units, wishes_.unreplicated);
+        return facts;
+    }
+
+    // A group has one replicated resource, and Redis is more often a cache than the others are. False if the wishes have changed.
+    bool keeps_one_database() {
+        Texts databases = found_.plan.databases;
+        std::stable_partition(databases.begin(), databases.end(),
+                              [](std::string const& unit) { return database_type_of(unit) != "redis"; });
+        GroupSpec const* const group = find_group(spec_, group_);
+        bool const has_one = group != nullptr &&
+                             std::ranges::any_of(group->resources, [](ResourceSpec const& each) { return each.traits.replicated; });
+        if (!has_one && !databases.empty()) databases.erase(databases.begin());
+        for (std::string const& unit : databases) {
+            found_.request.wishes.unreplicated.insert(unit);
+            found_.request.notes.push_back(
+                unit +
+                " is not replicated, because a group replicates only one database. It keeps what it saves to its directory.");
+        }
+        return databases.empty();
+    }
+
+    // The obstacle may be that a restart loses something, so the user decides.
+    bool takes_as_data(AdoptionPlan const& adoption) {
+        PackagedDatabase const& server = adoption.server;
+        if (server.obstacle.empty()) return false;
+        std::string const fact = fmt::format("{} cannot be replicated: {}.", server.unit, trim_end(server.obstacle, ". "));
+        if (!site_.pair.dialog.asks())
+            throw data_refusal(
+                fmt::format("{}\nTo protect it as an ordinary service with data, run:\n  {}\nIt is then restarted once", fact,
+                            own_command_with("--with", server.data, false)));
+        site_.pair.say(fact);
+        if (!site_.pair.dialog.ask_yes_or_no(fmt::format("Protect it as an ordinary service with the data in {}?", server.data)))
+            throw Stop{exit_failed, "the command was cancelled"};
+        found_.request.wishes.with.push_back(server.data);
+        return true;
     }
 
     // The other node may lack the server until it is equipped, so only what concerns the data is checked here.
@@ -189,23 +234,20 @@ private:
         AdoptionWish wish = adoption_wish(unit, here().name, request.root_password_file);
         if (!request.root_password.empty()) wish.root_password = request.root_password;
         auto adoption = survey_databases(wish, {here().name, peer().name}, ask);
-        auto const rival = adoption ? adoption->displaced : std::nullopt;
+        if (!adoption || std::ranges::count(request.wishes.with, adoption->server.data) > 0 || takes_as_data(*adoption)) {
+            request.wishes.unreplicated.insert(unit);
+            return false;
+        }
+        auto const& rival = adoption->displaced;
         if (rival && (adoption->sets_data_aside() || (rival->running && rival->content == DatabaseContent::unknown)))
             throw data_refusal(
                 fmt::format("{0} on {1} may have data of its own. If the data on {2} is the right one, first run 'clusterctl add "
                             "database {0} --primary {2} --group {3}', which keeps the other data. Or add '--without {0}'",
                             unit, peer().name, here().name, group_));
-        if (std::string const obstacle = adoption ? adoption->server.obstacle : "it is not a packaged server"; !obstacle.empty()) {
-            request.wishes.unreplicated.insert(unit);
-            request.notes.push_back(
-                fmt::format("{} is treated as an ordinary service with data, because it cannot be replicated: {}.", unit,
-                            trim_end(obstacle, ". ")));
-            return false;
-        }
         adoption->refusal.clear();
         require_adoptable(*adoption, wish, ask, site_.pair.dialog);
         request.root_password = wish.root_password;
-        warnings_[unit] = adoption->server.warnings;
+        warnings_ = adoption->server.warnings;
         return true;
     }
 
@@ -213,8 +255,8 @@ private:
         Plan& plan = found_.plan;
         for (std::string const& path : plan.data) found_.facts.paths.at(path).obstacle = obstacle_to_directory(site_.pair, path);
         plan = make_plan(found_.facts, wishes_, spec_, group_);
-        std::ranges::copy(found_.request.notes, std::back_inserter(plan.notes));
-        for (std::string const& unit : plan.databases) std::ranges::copy(warnings_[unit], std::back_inserter(plan.notes));
+        for (Texts const* const notes : {&found_.request.notes, &warnings_})
+            std::ranges::copy(*notes, std::back_inserter(plan.notes));
     }
 
     machine::Proposal files_of_peer(machine::ProposalOrder const& order) const {
@@ -278,7 +320,8 @@ private:
 
     void preview_configuration() {
         std::string const& active = site_.active.xml;
-        auto const founded = with_foundation(remembering_choices(active, wishes_.without), found_.plan, address_);
+        auto const founded =
+            with_foundation(without_finishing(remembering_choices(active, wishes_.without), found_.plan), found_.plan, address_);
         auto const whole = founded ? with_application(*founded, found_.plan, found_.address, copy_storage, {}) : founded.failure();
         if (!whole) throw data_refusal(whole.error());
         found_.foundation = *founded;
@@ -294,7 +337,7 @@ private:
     std::string group_;
     editing::Addition address_;  // Without a subject, the group keeps its addresses.
     Wishes wishes_;
-    std::map<std::string, Texts> warnings_;  // By database.
+    Texts warnings_;  // About the database.
 };
 
 }  // namespace

@@ -46,8 +46,7 @@ std::string obstacle_to_return(DaemonPair& pair, std::string const& name) {
     auto const group = std::ranges::find(status.groups, name, &GroupStatus::name);
     if (group == status.groups.end()) throw Stop{exit_failed, "another command has removed the group"};
     if (group->draining_to) return "the group is moving";
-    if (group->owner == status.self)
-        return group->state == GroupState::online ? "" : "the group is not online";
+    if (group->owner == status.self) return group->state == GroupState::online ? "" : "the group is not online";
     std::string const why = pair.obstacle_to([&] { pair.give({.verb = Verb::move, .target = name, .to = pair.nodes[0]->name}); });
     return why.empty() ? "the group is starting" : why;
 }
@@ -68,10 +67,11 @@ void test_by_moves(DaemonPair& pair, std::string const& group, std::int64_t data
     pair.ignore_interruptions(true);
     auto const second =
         procedures::failure_from([&] { pair.await(2 * patience_with_refusals, [&] { return obstacle_to_return(pair, group); }); });
-    std::string const state = second ? fmt::format("It could not be brought back to {}: {}", home, trim_end(second->message, ". \n"))
-                                     : "It runs on " + home;
+    std::string const state = second
+                                  ? fmt::format("It could not be brought back to {}: {}", home, trim_end(second->message, ". \n"))
+                                  : "It runs on " + home;
     throw Stop{failure->code,
-               fmt::format("the application is in the group {0}, but its test did not pass: {1}.\n{2}. See 'clusterctl why {0}', "
+               fmt::format("the application is in the group {0}, but its test did not pass ({1}).\n{2}. See 'clusterctl why {0}', "
                            "remove the cause, and try 'clusterctl move {0}'.",
                            group, trim_end(failure->message, ". \n"), state)};
 }

@@ -50,8 +50,8 @@ void offer_protection(Session& session) {
     if (answers.services.empty()) return;
     inspect_nodes(session, answers.units());
     // A service stays on the node where it runs.
-    std::size_t const home = running_units_of(session.facts[0]).empty() ? 1 : 0;
-    Texts const state = session.nodes[home]->perform(FindLeftState{running_units_of(session.facts[home])});
+    std::size_t const home = running_units_of(session.facts[0]).empty() && !running_units_of(session.facts[1]).empty() ? 1 : 0;
+    Texts const state = session.nodes[home]->perform(FindLeftState{answers.units()});
     Answers whole = answers;
     whole.protect = std::exchange(whole.services, {});
     std::string const reason = state.empty() ? lack_of_services(session.facts) : protect::state_sentence(answers.services, state);

@@ -13,7 +13,10 @@ namespace {
 Result<Done> check_unit(UnitFacts const& unit, std::string const& node) {
     if (unit.masked) return Error{fmt::format("{0} is masked on {1}. Run this there: systemctl unmask {0}", unit.name, node)};
     if (!unit.installed)
-        return Error{fmt::format("{} is not installed on {}. Install the service on both machines, or run setup where it runs, with --protect in place of --service", unit.name, node)};
+        return Error{
+            fmt::format("{} is not installed on {}. Install the service on both machines, or run setup where it runs, with "
+                        "--protect in place of --service",
+                        unit.name, node)};
     if (unit.real_name != unit.name)
         return Error{fmt::format("{} is an alias on {}. Use the unit's real name: --service {}", unit.name, node, unit.real_name)};
     if (!unit.wrapped_units.empty())

@@ -47,7 +47,7 @@ void print_plan(Session& session) {
     if (!session.answers.protect.empty()) changes.emplace_back("Protect the application, as follows.");
     session.list(changes);
     print_warnings(dialog, session.plan.warnings);
-    if (!session.plan.warnings.empty()) dialog.print("\n");
+    if (!session.plan.warnings.empty() && session.answers.protect.empty()) dialog.print("\n");
 }
 
 std::string first_copy_json(machine::FirstCopy const& copy) {

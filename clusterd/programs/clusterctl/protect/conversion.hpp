@@ -1,0 +1,14 @@
+// What changes in the elements that `setup` or `add service` has written, when their application is protected. Pure.
+#pragma once
+
+#include "clusterd/adapters/applications/plan.hpp"
+
+namespace clusterd::tool::protect {
+
+// Two servers that run at once cannot share state, so a group that gets some no longer lets connections finish. Adds a note.
+std::string without_finishing(std::string const& xml, applications::Plan& plan);
+
+// Makes the group's services start after its databases. `spec` is the parsed `xml`.
+std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& group);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,20 @@
+#include "clusterd/programs/clusterctl/protect/own_command.hpp"
+
+#include "clusterd/programs/clusterctl/protect/request.hpp"
+
+#include <fstream>
+
+namespace clusterd::tool::protect {
+
+std::string own_command_with(std::string const& option, std::string const& value, bool replaces) {
+    Texts words{"clusterctl"};
+    std::ifstream line("/proc/self/cmdline");
+    std::string previous;
+    std::getline(line, previous, '\0');
+    for (std::string word; std::getline(line, word, '\0'); previous = word)
+        if (!replaces || !(word == option || previous == option || word.starts_with(option + "="))) words.push_back(word);
+    words.insert(words.end(), {option, value});
+    return command_line_of(words);
+}
+
+}  // namespace clusterd::tool::protect
