@@ -167,6 +167,9 @@ private:
         Facts containers = observe_containers(names, spec_, group_);
         Facts facts = observe_units(std::move(names));
         add_containers(facts, std::move(containers));
+        // A database alone is no client of the other databases.
+        if (facts.units.empty() && facts.containers.empty())
+            std::erase_if(facts.servers, [](ServerFacts const& server) { return !server.is_used; });
         return facts;
     }
 
