@@ -25,5 +25,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     }
     for (std::string const& path : paths_in(text))
         if (application_root(path).size() > path.size()) std::abort();
+    for (int const port : local_ports_in(text))
+        if (port < 1 || port > 65535) std::abort();
+    if (commands_in(text).contains("")) std::abort();
     return 0;
 }

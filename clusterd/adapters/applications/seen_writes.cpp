@@ -26,7 +26,8 @@ std::vector<procedures::SeenWrite> add_seen_writes(std::string const& state_dire
     std::set<std::pair<std::string, std::string>> trees;
     std::erase_if(writes, [&trees](procedures::SeenWrite const& write) {
         std::string const root = root_of_path(write.path);
-        return trees.size() >= most_seen_writes || ::access(root.c_str(), F_OK) != 0 || !trees.emplace(write.group, root).second;
+        return trees.size() >= most_seen_writes || ::access(write.path.c_str(), F_OK) != 0 ||
+               !trees.emplace(write.group, root).second;
     });
     if (std::string const text = procedures::pack(writes); text != procedures::pack(stored))
         (void)os::replace_file(state_directory + seen_writes_name, text);

@@ -10,7 +10,7 @@ inline constexpr char const* usual_state_directory = "/var/lib/clusterd";
 // A missing or damaged file has no entries.
 std::vector<procedures::SeenWrite> seen_writes(std::string const& state_directory);
 
-// Keeps one file for each group and tree that still exists, and at most 1,000. It returns them, even if they cannot be stored.
+// Keeps one file that still exists for each group and tree, and at most 1,000. It returns them, even if they cannot be stored.
 std::vector<procedures::SeenWrite> add_seen_writes(std::string const& state_directory, std::vector<procedures::SeenWrite> writes);
 
 }  // namespace clusterd::applications

@@ -84,7 +84,7 @@ void ClosedFiles::take_events(std::function<Interest(Event const&)> const& take)
         if (allowance_ < 0 || !file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink == 0)
             continue;
         std::error_code error;
-        Event const event{events.at(index).pid, status.st_uid,
+        Event const event{events.at(index).pid, status.st_uid, status.st_ino,
                           std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.get()), error)};
         if (!error) drop_events(event, file.get(), take(event));
     }

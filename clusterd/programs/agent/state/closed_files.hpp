@@ -18,6 +18,7 @@ public:
     struct Event {
         pid_t process = 0;
         uid_t owner = 0;
+        ino_t inode = 0;
         std::string path = {};
     };
     // Whether later events of the file, or of its whole directory, can be dropped in the kernel.

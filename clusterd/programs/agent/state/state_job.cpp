@@ -1,4 +1,5 @@
 #include "clusterd/adapters/applications/containers/containers.hpp"
+#include "clusterd/adapters/applications/found_paths.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/seen_writes.hpp"
@@ -50,12 +51,17 @@ public:
                 report.states.push_back({group_.name, main_->name, each.name, each.reason, command_for(each.name, facts)});
             watched.settled.push_back(each.name);
         }
+        for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
             for (FilesSpec const& files : group.files) watched.settled.push_back(files.path);
         for (auto const& [path, found] : facts.paths) {
             if (found.is_local || found.is_remote) watched.settled.push_back(path);
             if (treatment_of(path, found) == Treatment::data && !lies_in(path, watched.settled)) watched.candidates.push_back(path);
+        }
+        if (facts.is_stateless) {
+            watched.users.clear();
+            watched.candidates.clear();
         }
         report.watch.groups.push_back(std::move(watched));
     }

@@ -41,6 +41,7 @@ public:
             while (auto const line = inputs[0].revents != 0 ? channel_.try_receive() : std::nullopt) {
                 order_ = procedures::unpack<procedures::WatchOrder>(*line);
                 closed_.forget();
+                told_.clear();
                 next_look = boot_now();
             }
             if (next_look == forever || ms_left(next_look) > 0) continue;
@@ -72,24 +73,38 @@ private:
     // A short-lived process is gone by now, and only the file's owner tells whose it was.
     ClosedFiles::Interest take(ClosedFiles::Event const& event) {
         using enum ClosedFiles::Interest;
-        if (!may_be_state(event.path))
-            return may_be_state(event.path.substr(0, event.path.rfind('/')) + "/file") ? none_in_file : none_in_directory;
+        std::string const directory = event.path.substr(0, event.path.rfind('/'));
+        if (!may_be_state(directory + "/file")) return none_in_directory;
         std::string const process = std::to_string(event.process);
-        if (WatchedGroup const* const group = group_of(unit_of_process(process))) {
-            note_write(*group, event.path);
-            return root_of_path(event.path) == event.path || order_.groups.size() > 1 ? none_in_file : none_in_directory;
+        WatchedGroup const* const group = group_of(unit_of_process(process));
+        if (group == nullptr) {
+            for (WatchedGroup const& each : order_.groups)
+                if (std::ranges::count(each.users, event.owner) > 0 && ::access(("/proc/" + process + "/exe").c_str(), F_OK) != 0)
+                    suspects_.insert(each.name);
+            return is_scratch(event.path) ? none_in_file : more;
         }
-        if (::access(("/proc/" + process + "/exe").c_str(), F_OK) != 0)
-            for (WatchedGroup const& group : order_.groups)
-                if (std::ranges::count(group.users, event.owner) > 0) look_in_directories(group);
-        return more;
+        if (lies_in_one_of(directory, group->settled)) return none_in_directory;
+        if (closed_files_.size() < 100) closed_files_[{group->name, directory}].insert(event.inode);
+        return none_in_file;
+    }
+
+    // A temporary file is gone by the next look, or has been renamed to what it replaces.
+    void confirm_closed_files() {
+        for (auto const& [place, inodes] : std::exchange(closed_files_, {})) {
+            auto const group = std::ranges::find(order_.groups, place.first, &WatchedGroup::name);
+            std::error_code error;
+            int count = 0;
+            for (std::filesystem::directory_iterator it(place.second + "/", error), end; !error && it != end && ++count < 5000;
+                 it.increment(error))
+                if (struct stat status{};
+                    group != order_.groups.end() && ::lstat(it->path().c_str(), &status) == 0 && inodes.contains(status.st_ino))
+                    note_write(*group, it->path());
+        }
     }
 
     // The survey decides whether the change is a sign of state.
     void look_in_directories(WatchedGroup const& group) {
-        auto& [last_look, known] = directories_[group.name];
-        if (boot_now() < last_look + between_looks_for_writes / 2) return;
-        last_look = boot_now();
+        auto& known = newest_files_[group.name];
         std::set<std::uint32_t> users;
         for (std::int64_t const user : group.users) users.insert(static_cast<std::uint32_t>(user));
         Names directories = directories_of_users(users);
@@ -122,21 +137,19 @@ private:
             for (std::string const& path : files_written_by(process)) note_write(*group, path);
         }
         closed_.watch(processes, order_.mounts);
-        if (!closed_.works())
-            for (WatchedGroup const& group : order_.groups) look_in_directories(group);
+        confirm_closed_files();
+        for (WatchedGroup const& group : order_.groups)
+            if (suspects_.erase(group.name) > 0 || !closed_.works()) look_in_directories(group);
     }
-
-    struct KnownDirectories {
-        Instant last_look = long_ago;
-        std::map<std::string, std::int64_t> newest_files = {};
-    };
 
     JobChannel& channel_;
     ClosedFiles closed_;
     procedures::WatchOrder order_;
     std::int64_t const began_ = std::time(nullptr);
-    std::set<std::pair<std::string, std::string>> told_;   // Groups and trees.
-    std::map<std::string, KnownDirectories> directories_;  // By group.
+    std::set<std::pair<std::string, std::string>> told_;                           // Groups and trees.
+    std::map<std::pair<std::string, std::string>, std::set<ino_t>> closed_files_;  // By group and directory.
+    Names suspects_;  // A file of these groups' accounts was written by an unknown process.
+    std::map<std::string, std::map<std::string, std::int64_t>> newest_files_;  // By group and directory.
 };
 
 }  // namespace

@@ -131,7 +131,10 @@ private:
     }
 
     void take_write(std::string const& line) try {
-        if (auto write = procedures::unpack<SeenWrite>(line); !write.path.empty()) writes_.push_back(std::move(write));
+        if (auto write = procedures::unpack<SeenWrite>(line); !write.path.empty()) {
+            writes_.push_back(std::move(write));
+            survey_at(now() + std::chrono::minutes(1));
+        }
         survey_soon();
     } catch (procedures::Stop const&) {
         survey_soon();
