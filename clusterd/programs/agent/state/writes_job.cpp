@@ -42,6 +42,7 @@ public:
                 order_ = procedures::unpack<procedures::WatchOrder>(*line);
                 closed_.forget();
                 told_.clear();
+                looks_ = 0;
                 next_look = boot_now();
             }
             if (next_look == forever || ms_left(next_look) > 0) continue;
@@ -138,12 +139,15 @@ private:
         }
         closed_.watch(processes, order_.mounts);
         confirm_closed_files();
+        // fanotify misses what is written before its marks are set, or beyond its allowance.
+        bool const is_thorough = !closed_.works() || looks_++ % 4 == 0;
         for (WatchedGroup const& group : order_.groups)
-            if (suspects_.erase(group.name) > 0 || !closed_.works()) look_in_directories(group);
+            if (suspects_.erase(group.name) > 0 || is_thorough) look_in_directories(group);
     }
 
     JobChannel& channel_;
     ClosedFiles closed_;
+    unsigned looks_ = 0;  // Since the last order.
     procedures::WatchOrder order_;
     std::int64_t const began_ = std::time(nullptr);
     std::set<std::pair<std::string, std::string>> told_;                           // Groups and trees.

@@ -6,6 +6,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/wire/application_state.hpp"
+#include "config/attributes.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -50,12 +51,16 @@ public:
         publish();
         survey_job_.reset();
         watch_job_.reset();
+        order_ = first_order();
         survey_at(now() + (is_reconfigured && !states_.empty() ? Duration{0} : state_survey_delay));
     }
 
     void see(Event const& event) override {
         auto const* const change = std::get_if<event::ResourceChanged>(&event);
-        if (change != nullptr && change->state == ResourceState::online && !groups_.empty()) survey_soon();
+        if (change == nullptr || change->state != ResourceState::online || groups_.empty()) return;
+        survey_soon();
+        // A service that has started may have new mounts.
+        watch_timer_ = context_.loop.at(now() + std::chrono::milliseconds(300), [this] { watch(); });
     }
 
     // A survey reads directories, which would keep a filesystem busy.
@@ -80,6 +85,21 @@ private:
                 groups.push_back(group.name);
         }
         return groups;
+    }
+
+    // It serves until a survey has found the rest.
+    procedures::WatchOrder first_order() const {
+        procedures::WatchOrder order;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            procedures::WatchedGroup watched{.name = group.name};
+            for (ResourceSpec const& each : group.resources) {
+                Attributes const given(each.attributes);
+                if (!given.text("mount").empty()) order.mounts.push_back(given.text("mount"));
+                if (each.type == "service" && given.text("runs") != "both") watched.units.push_back(given.text("unit"));
+            }
+            if (std::ranges::count(groups_, group.name) > 0) order.groups.push_back(std::move(watched));
+        }
+        return order;
     }
 
     void survey_at(Instant time) {
@@ -109,7 +129,8 @@ private:
         states_ = std::move(report.states);
         failures_ = 0;
         publish();
-        watch(report.watch);
+        order_ = std::move(report.watch);
+        watch();
         survey_at(now() + state_survey_interval);
         return true;
     } catch (procedures::Stop const& stop) {
@@ -120,14 +141,14 @@ private:
         return false;
     }
 
-    void watch(procedures::WatchOrder const& order) {
-        if (order.groups.empty()) return watch_job_.reset();
+    void watch() {
+        if (order_.groups.empty()) return watch_job_.reset();
         auto const ended = [this](std::string const&) {
             survey_soon();
             watch_job_.reset();
         };
         if (!watch_job_) watch_job_ = context_.jobs.start("writes", {[this](std::string const& line) { take_write(line); }, ended});
-        watch_job_->send(procedures::pack(order));
+        watch_job_->send(procedures::pack(order_));
     }
 
     void take_write(std::string const& line) try {
@@ -169,11 +190,12 @@ private:
     Texts groups_;
     std::vector<SeenWrite> writes_;  // No survey has stored them yet.
     std::vector<procedures::UnprotectedState> states_;
+    procedures::WatchOrder order_;
     int failures_ = 0;
     std::string failure_;
     Instant due_ = forever, paid_until_ = long_ago;
     std::unique_ptr<Job> survey_job_, watch_job_;
-    Loop::HandlePtr timer_;
+    Loop::HandlePtr timer_, watch_timer_;
 };
 
 }  // namespace
