@@ -7,4 +7,7 @@
   <health port="53"/>
   <reload/>
   <local path="/etc/bind/rndc.key"/>
+  <!-- A zone with a relative file name is in the cache. Its journal shows that it has been updated. -->
+  <unprotected path="/var/cache/bind/*.jnl"/>
+  <local path="/var/cache/bind/managed-keys.bind*"/>
 </application>

@@ -112,7 +112,7 @@ void FoundPaths::add_written(std::string const& file) {
     if (found == nullptr) return;
     if (!is_scratch(file)) found->written_file = file;
     // A log beside the files of other programs is no more state than one in /var/log.
-    if (is_scratch(file) && is_scratch(root_of_path(file)) && zone_of(file) != Zone::log) found->is_local = true;
+    if (zone_of(file) == Zone::state && is_scratch(file) && is_scratch(root_of_path(file))) found->is_local = true;
 }
 
 void FoundPaths::add_mentions(std::string_view text) {

@@ -81,6 +81,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
             return "it writes in " + path;
     if (unit.find('@') != std::string::npos) return {};
     auto properties = properties_of(unit);
+    if (properties["UnitFileState"] == "disabled") return {};
     std::string const package = package_of(properties[properties["SourcePath"].empty() ? "FragmentPath" : "SourcePath"]);
     if (packages.contains(package)) return "it comes from the package " + package;
     bool const has_own_account = std::ranges::all_of(activity.users, [&facts](std::uint32_t user) {

@@ -18,5 +18,9 @@ class Bind(Application):
     def write(self, word):
         run(["nsupdate", "-v"], input=f"server {self.address}\nzone site.test\nupdate add {word}.site.test 60 TXT a\nsend\n")
 
+    def check_protected(self):
+        """Zones with relative file names are kept there."""
+        shell(self.alpha, "mountpoint /var/cache/bind")
+
     def read(self):
         return run(["dig", "@" + self.address, "+time=2", "+tries=1", "site.test", "AXFR"]).stdout

@@ -91,7 +91,8 @@ private:
             return join_words({"clusterctl", "add", is_path ? "data" : "database", name, "--group", group_.name});
         std::string const unit = Attributes(main_->attributes).text("unit");
         Texts words{"clusterctl", "protect", unit.substr(0, unit.rfind('.'))};
-        if (is_path && treatment_of(name, facts.paths.at(name)) < Treatment::files) words.insert(words.end(), {"--with", name});
+        if (is_path && zone_of(name) != Zone::cache && treatment_of(name, facts.paths.at(name)) < Treatment::files)
+            words.insert(words.end(), {"--with", name});
         return join_words(words);
     }
 
