@@ -36,7 +36,7 @@ struct UnprotectedState {
     std::string group = {}, resource = {};
     std::string name = {};     // A path, or the unit of a database.
     std::string reason = {};   // A clause.
-    std::string command = {};  // It protects the state.
+    std::string command = {};  // It protects the state. If it is empty, the service needs a fixed name.
 };
 
 struct WatchOrder {

@@ -107,6 +107,7 @@ struct Facts {
     std::set<std::uint32_t> users = {};   // Those of its processes, except root.
     std::set<std::uint32_t> groups = {};  // Those that its units name.
     Names places = {};                    // Each node needs its own, such as a directory in /run.
+    Names named_after_host = {};          // Directories of its data that it would not look for on the other node.
     Texts advice = {};
     bool is_stateless = false;  // The profiles of all its units say so.
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/found_paths.hpp"
 
+#include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/scene.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
@@ -116,6 +117,7 @@ void FoundPaths::add_written(std::string const& file) {
 }
 
 void FoundPaths::add_mentions(std::string_view text) {
+    mentions_host_ = mentions_host_ || fixes_host_name(text, own_host_name());
     ports_.merge(local_ports_in(text));
     for (std::string const& path : paths_in(text)) {
         if (!mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path).second || zone_of(path) == Zone::settings)

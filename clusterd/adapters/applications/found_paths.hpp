@@ -35,6 +35,7 @@ public:
     std::set<int> const& mentioned_ports() const { return ports_; }
     // The packages of the directories in /usr/share that were added. A web application is such a package.
     Names const& shared_packages() const { return shared_packages_; }
+    bool mentions_host() const { return mentions_host_; }
     // The programs that its own scripts run.
     Names const& commands() const { return commands_; }
 
@@ -48,6 +49,7 @@ private:
     Texts skipped_;
     Names mentioned_, shared_packages_, commands_, read_;
     std::set<int> ports_;
+    bool mentions_host_ = false;
     std::map<std::string, std::string> packages_of_directories_;
     std::set<std::pair<std::string, Clue>> examined_;
 };

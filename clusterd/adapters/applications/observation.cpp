@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/observation.hpp"
 
+#include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/neighbours.hpp"
 #include "clusterd/adapters/applications/packages.hpp"
@@ -18,6 +19,7 @@
 #include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
+#include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
 
@@ -69,6 +71,7 @@ public:
 
     void complete() {
         observe_rehearsal();
+        packages_.add_files(own_.read);
         follow_clues(&ownership_.changed_files);
         observe_jobs();
         observe_what_jobs_run();
@@ -84,6 +87,7 @@ public:
         std::erase_if(facts_.paths, [this](auto const& entry) { return belongs_to_another_package(entry.first, entry.second); });
         for (auto& [path, found] : facts_.paths) found.other_user = around.writer_in(path);
         order_units();
+        if (!paths_.mentions_host()) observe_host_names();
         return std::move(facts_);
     }
 
@@ -185,6 +189,8 @@ private:
             zone_of(path) == Zone::cache && !application_root(path).empty() ? paths_.add_exactly(path, Clue::written)
                                                                             : paths_.add(path, Clue::used);
         own_.programs.insert(activity.programs.begin(), activity.programs.end());
+        std::ranges::copy_if(activity.read, std::inserter(own_.read, own_.read.end()),
+                             [](std::string const& path) { return zone_of(path) == Zone::software; });
         own_.sockets.insert(activity.sockets.begin(), activity.sockets.end());
     }
 
@@ -300,6 +306,20 @@ private:
             std::ranges::copy_if(named, std::inserter(facts_.places, facts_.places.end()),
                                  [](std::string const& path) { return std::filesystem::is_directory(path); });
         }
+    }
+
+    void observe_host_names() {
+        Names trees;
+        for (auto const& [path, found] : facts_.paths)
+            if (treatment_of(path, found) == Treatment::data) trees.insert(path);
+        for (std::string const& unit : units_)
+            if (GroupSpec const* const group = group_of_unit(spec_, unit))
+                for (ResourceSpec const& each : group->resources)
+                    if (is_data(each)) trees.insert(data_path_of(each));
+        // Elsewhere, people name the directories.
+        for (std::string const& tree : trees)
+            if (lies_within(tree, "/var/lib")) facts_.named_after_host.insert(directory_named_after_host(tree));
+        facts_.named_after_host.erase("");
     }
 
     // Many programs read what another package generates in /var/lib.

@@ -48,6 +48,10 @@ public:
         for (auto const& [name, reason] : facts_.doubts) doubt(name, reason);
         // A directory comes before what is in it.
         for (auto const& [path, found] : facts_.paths) plan_path(path, found);
+        for (std::string const& path : facts_.named_after_host)
+            doubt(path,
+                  "it has this node's name, so the application may start empty on the other node. Give the application a fixed "
+                  "name in its configuration");
         for (JobFacts const& job : facts_.jobs) plan_job(job);
         if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
             plan_.timers.push_back(cron_unit_of(plan_.group));

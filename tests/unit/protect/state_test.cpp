@@ -1,5 +1,6 @@
 // Which of the paths of an application status reports as state.
 #include "clusterd/adapters/applications/state.hpp"
+#include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "config/parse.hpp"
 
@@ -60,6 +61,16 @@ TEST_F(StateLeftBehind, ALocalDatabaseCountsIfItIsUsed) {
     facts.servers = {
         {"mariadb.service", "mariadb", true}, {"redis.service", "redis", false}, {"postgres.service", "postgres", true, "db"}};
     EXPECT_THAT(names(), ElementsAre("mariadb.service"));
+}
+
+TEST(HostNames, MarkStateThatTheOtherNodeWouldNotFind) {
+    for (char const* const name : {"rabbit@alpha", "rabbit@alpha.example.org", "alpha", "node-alpha"})
+        EXPECT_TRUE(is_named_after_host(name, "alpha")) << name;
+    for (char const* const name : {"rabbit@localhost", "alphabet", "rabbit@alpha2"})
+        EXPECT_FALSE(is_named_after_host(name, "alpha")) << name;
+    EXPECT_FALSE(is_named_after_host("db", "db"));
+    EXPECT_TRUE(fixes_host_name("VirtualHost \"alpha.example.org\"\n", "alpha"));
+    EXPECT_FALSE(fixes_host_name("# NODENAME=rabbit@alpha\nsort = alphabet\n", "alpha"));
 }
 
 TEST(Places, ANameCanMarkAFileAsScratch) {

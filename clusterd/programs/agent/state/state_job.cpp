@@ -51,6 +51,10 @@ public:
                 report.states.push_back({group_.name, main_->name, each.name, each.reason, command_for(each.name, facts)});
             watched.settled.push_back(each.name);
         }
+        for (std::string const& path : facts.named_after_host)
+            if (!lies_in(path, wishes_.without))
+                report.states.push_back({group_.name, main_->name, path,
+                                         "it has this node's name, so the service may start empty on the other node", ""});
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)

@@ -161,20 +161,24 @@ private:
         survey_soon();
     }
 
+    Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
+        std::string const remedy = state.command.empty() ? "Give the service a fixed name in its configuration"
+                                                         : fmt::format("Run '{}' on {}", state.command, node);
+        return {.cause = Cause::state_unprotected,
+                .message = fmt::format("{} has state in {} on {}, which would not follow the group {}: {}.", state.resource,
+                                       state.name, node, state.group, state.reason),
+                .next = fmt::format("{}. If the state does not matter, run: {}", remedy,
+                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                .group = state.group,
+                .resource = state.resource,
+                .hinders = other(context_.self)};
+    }
+
     void publish() {
         std::string const& node = name_of(context_.node.spec(), context_.self);
         std::vector<Finding> findings;
         for (procedures::UnprotectedState const& state : states_)
-            if (findings.size() < most_state_findings)
-                findings.push_back(
-                    {.cause = Cause::state_unprotected,
-                     .message = fmt::format("{} has state in {} on {}, which would not follow the group {}: {}.", state.resource,
-                                            state.name, node, state.group, state.reason),
-                     .next = fmt::format("Run '{}' on {}. If the state does not matter, run: {}", state.command, node,
-                                         join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                     .group = state.group,
-                     .resource = state.resource,
-                     .hinders = other(context_.self)});
+            if (findings.size() < most_state_findings) findings.push_back(describe(state, node));
         if (failures_ >= 3 && !groups_.empty())
             findings.push_back(
                 {.message =
