@@ -40,6 +40,7 @@ struct PathFacts {
     bool is_declared = false;       // Its unit says that it is state.
     bool is_hinted = false;         // A profile says that it may be state.
     bool is_mentioned = false;      // Its configuration or its code names it.
+    bool is_home = false;           // It may log in the person who has this home.
     bool is_remote = false;         // It is on a network filesystem.
     std::string written_file = {};  // The application was seen to write this file, which is no log or temporary file.
     bool is_writable = false;       // The application's accounts can change something in it.
@@ -108,6 +109,8 @@ struct Facts {
     std::set<std::uint32_t> groups = {};  // Those that its units name.
     Names places = {};                    // Each node needs its own, such as a directory in /run.
     Names named_after_host = {};          // Directories of its data that it would not look for on the other node.
+    std::string login_rules = {};         // Its file in /etc/pam.d, if there are people whom it may log in.
+    std::map<std::uint32_t, std::string> people = {};
     Texts advice = {};
     bool is_stateless = false;  // The profiles of all its units say so.
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.

@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/logins.hpp"
 #include "clusterd/adapters/applications/neighbours.hpp"
 #include "clusterd/adapters/applications/packages.hpp"
 #include "clusterd/adapters/applications/places.hpp"
@@ -57,6 +58,7 @@ public:
             if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
         for (std::string const& file : wishes_.written) paths_.add_written(file);
         observe_accounts();
+        observe_logins();
         packages_.add_programs(own_.programs);
         for (std::string const& path : wishes_.with)
             if (path.starts_with('/') && !path.starts_with("/etc/cron") && !path.starts_with("/var/spool/cron/")) add_wanted(path);
@@ -229,6 +231,20 @@ private:
         for (std::uint32_t const user : own_users_)
             if (passwd const* const entry = ::getpwuid(user))
                 paths_.add(std::string(entry->pw_dir), lies_within(entry->pw_dir, "/home") ? Clue::used : Clue::mentioned);
+    }
+
+    // Only root can check a password. No session need be open, so nothing else shows the homes.
+    void observe_logins() {
+        std::vector<Person> const people = ownership_.users.contains(0) ? people_with_passwords() : std::vector<Person>();
+        if (!people.empty()) facts_.login_rules = login_rules_of(packages_.own(), units_);
+        if (facts_.login_rules.empty()) return;
+        for (Person const& person : people) {
+            facts_.people[person.id] = person.name;
+            if (application_root(person.home).empty()) continue;
+            bool const are_many = people.size() > 5 && lies_within(person.home, "/home");
+            if (PathFacts* const found = paths_.add_exactly(are_many ? "/home" : person.home, Clue::suspected))
+                found->is_home = true;
+        }
     }
 
     procedures::RehearsedStart rehearse(Texts const& units) {

@@ -52,6 +52,13 @@ public:
             doubt(path,
                   "it has this node's name, so the application may start empty on the other node. Give the application a fixed "
                   "name in its configuration");
+        if (!facts_.people.empty())
+            doubt(facts_.login_rules,
+                  fmt::format("it can log in Unix users, such as {}, whose passwords do not follow. Set them on the other node too",
+                              facts_.people.begin()->second));
+        if (!plan_.services.empty() && plan_.data.empty() && plan_.databases.empty() && plan_.left.empty() && !has_data_ &&
+            !facts_.is_stateless)
+            plan_.notes.emplace_back("No data was found. If the application keeps any, add '--with PATH'.");
         for (JobFacts const& job : facts_.jobs) plan_job(job);
         if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
             plan_.timers.push_back(cron_unit_of(plan_.group));
@@ -152,6 +159,7 @@ private:
 
     void plan_path(std::string const& path, PathFacts const& found) {
         Treatment const treatment = treatment_of(path, found);
+        has_data_ = has_data_ || treatment == Treatment::data;
         if (treatment == Treatment::none || is_planned(path)) return;
         if (found.is_remote && !is_taken(path, treatment))
             plan_.notes.push_back(path + " is on a network filesystem. Mount it on the other node too.");
@@ -191,6 +199,7 @@ private:
     Spec const& spec_;
     Plan plan_;
     Names matched_;
+    bool has_data_ = false;  // It may be protected already.
 };
 
 }  // namespace

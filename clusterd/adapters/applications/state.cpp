@@ -41,6 +41,15 @@ std::string file_of_state_in(std::string const& path, PathFacts const& found, Fa
     return file == files.end() ? "" : *file;
 }
 
+// A home is full of its owner's own files, so only a new one tells of the service.
+std::string new_file_in_home(std::string const& path, Facts const& facts, Texts const& covered) {
+    Names const files = files_in_tree(path, covered, [&facts](std::string const& file, struct stat const& status) {
+        return facts.people.contains(status.st_uid) && status.st_mtime >= facts.started && file.find("/.") == std::string::npos &&
+               !is_scratch(file);
+    });
+    return files.empty() ? "" : "it can log in Unix users, and there is the new file " + *files.begin();
+}
+
 // As a clause. It is empty if there is none.
 std::string sign_of_state(std::string const& path, PathFacts const& found, Facts const& facts, Texts const& covered) {
     Zone const zone = zone_of(path);
@@ -48,6 +57,7 @@ std::string sign_of_state(std::string const& path, PathFacts const& found, Facts
         ((zone == Zone::log || zone == Zone::cache) && !found.is_hinted))
         return {};
     if (!found.written_file.empty()) return "it has written " + found.written_file;
+    if (found.is_home) return new_file_in_home(path, facts, covered);
     if (found.is_declared) return "its unit declares that directory for state";
     if (!found.is_hinted && (facts.is_stateless || treatment_of(path, found) != Treatment::data)) return {};
     if (std::string const file = file_of_state_in(path, found, facts, covered); !file.empty()) return "it has the file " + file;

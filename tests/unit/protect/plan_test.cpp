@@ -99,6 +99,13 @@ TEST_F(ProtectPlan, TheUserSettlesADoubt) {
     EXPECT_THAT(plan().data, ElementsAre("/srv/linked", "/var/lib/shop"));
 }
 
+TEST_F(ProtectPlan, PasswordsAndHomesOfUnixUsersAreAtRisk) {
+    facts.login_rules = "/etc/pam.d/shop";
+    facts.people = {{1001, "scanner"}};
+    facts.paths["/home/scanner"] = {.clue = Clue::suspected, .is_home = true};
+    EXPECT_THAT(at_risk(), ElementsAre("/home/scanner", "/etc/pam.d/shop"));
+}
+
 TEST_F(ProtectPlan, OnlyADatabaseThatIsUsedIsAdopted) {
     facts.servers = {{"mariadb.service", "mariadb", true}, {"redis-server.service", "redis", false}, {"php-fpm.service", "", true}};
     EXPECT_THAT(plan().databases, ElementsAre("mariadb.service"));

@@ -61,7 +61,8 @@ public:
             for (FilesSpec const& files : group.files) watched.settled.push_back(files.path);
         for (auto const& [path, found] : facts.paths) {
             if (found.is_local || found.is_remote) watched.settled.push_back(path);
-            if (treatment_of(path, found) == Treatment::data && !lies_in(path, watched.settled)) watched.candidates.push_back(path);
+            if ((found.is_home || treatment_of(path, found) == Treatment::data) && !lies_in(path, watched.settled))
+                watched.candidates.push_back(path);
         }
         if (facts.is_stateless) {
             watched.users.clear();
