@@ -65,9 +65,8 @@ struct UnitFacts {
     bool has_processes = true;
     Texts sockets = {};
     std::vector<int> udp_ports = {};  // It receives on them at the wildcard address.
-    bool runs_containers = false;
-    std::string reason = {};  // Why it belongs to the application, if the user has not named it.
-    Texts needs = {};         // The other units that it is a client of. They come earlier in Facts::units.
+    std::string reason = {};          // Why it belongs to the application, if the user has not named it.
+    Texts needs = {};                 // The other units that it is a client of. They come earlier in Facts::units.
 };
 
 struct ContainerFacts {

@@ -257,7 +257,6 @@ private:
     void observe_rehearsal() {
         Texts units;
         for (UnitFacts const& unit : facts_.units) {
-            if (unit.runs_containers) continue;
             units.insert(units.end(), unit.sockets.begin(), unit.sockets.end());
             units.push_back(unit.name);
         }
@@ -266,8 +265,7 @@ private:
         if (!start.obstacle.empty())
             facts_.advice.push_back(
                 fmt::format("Its start could not be watched, so check that the plan has all its files: {}.", start.obstacle));
-        for (UnitFacts& unit : facts_.units)
-            unit.has_processes = unit.has_processes || (start.has_started && !unit.runs_containers);
+        for (UnitFacts& unit : facts_.units) unit.has_processes = unit.has_processes || start.has_started;
     }
 
     void observe_jobs() {

@@ -165,8 +165,8 @@ private:
         std::string const remedy = state.command.empty() ? "Give the service a fixed name in its configuration"
                                                          : fmt::format("Run '{}' on {}", state.command, node);
         return {.cause = Cause::state_unprotected,
-                .message = fmt::format("{} has state in {} on {}, which would not follow the group {}: {}.", state.resource,
-                                       state.name, node, state.group, state.reason),
+                .message = fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
+                                       state.name, node, state.reason),
                 .next = fmt::format("{}. If the state does not matter, run: {}", remedy,
                                     join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
                 .group = state.group,
