@@ -9,6 +9,7 @@ import time
 import traceback
 
 from applications import shell
+from applications.untidy import await_state_finding
 from package import ADDRESSES
 from probe import expect
 from setup_world import show
@@ -124,6 +125,7 @@ def later_state(app):
     shell(app.alpha, "mkdir /srv/extra /srv/more; echo kept > /srv/extra/file; ln -s /srv/extra /var/lib/shop/extra")
     result = json.loads(protect(app, "--yes", "--json", "--with", "/srv/more"))
     expect(not result["tested"] and [each["name"] for each in result["at_risk"]] == ["/srv/extra"], "no test", result)
+    await_state_finding(app.alpha, "/srv/extra")
     expect(json.loads(protect(app, "--yes", "--json", "--with", "/srv/extra"))["tested"], "a test", "none")
 
 

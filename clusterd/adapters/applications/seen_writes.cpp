@@ -12,12 +12,30 @@ namespace {
 constexpr char seen_writes_name[] = "/seen-writes.json";
 constexpr std::size_t most_seen_writes = 1000;
 
-}  // namespace
+constexpr char planned_risks_name[] = "/planned-risks.json";
 
-std::vector<procedures::SeenWrite> seen_writes(std::string const& state_directory) try {
-    return procedures::unpack<std::vector<procedures::SeenWrite>>(machine::text_of_file(state_directory + seen_writes_name));
+std::vector<procedures::SeenWrite> entries_of_file(std::string const& path) try {
+    return procedures::unpack<std::vector<procedures::SeenWrite>>(machine::text_of_file(path));
 } catch (procedures::Stop const&) {
     return {};
+}
+
+}  // namespace
+
+std::vector<procedures::SeenWrite> seen_writes(std::string const& state_directory) {
+    return entries_of_file(state_directory + seen_writes_name);
+}
+
+std::vector<procedures::SeenWrite> planned_risks(std::string const& state_directory) {
+    return entries_of_file(state_directory + planned_risks_name);
+}
+
+Result<Done> replace_planned_risks(std::string const& state_directory, std::string const& group, procedures::Texts const& names) {
+    auto risks = planned_risks(state_directory);
+    if (std::erase_if(risks, [&group](procedures::SeenWrite const& each) { return each.group == group; }) == 0 && names.empty())
+        return Done{};
+    for (std::string const& name : names) risks.push_back({group, name});
+    return os::replace_file(state_directory + planned_risks_name, procedures::pack(risks));
 }
 
 std::vector<procedures::SeenWrite> add_seen_writes(std::string const& state_directory, std::vector<procedures::SeenWrite> writes) {

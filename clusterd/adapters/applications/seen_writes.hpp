@@ -1,4 +1,5 @@
-// The file in the state directory that remembers where the groups' programs were seen to write. It blocks.
+// The files in the state directory that remember where the groups' programs were seen to write, and what their plans left at risk.
+// All functions block.
 #pragma once
 
 #include "clusterd/wire/application_state.hpp"
@@ -12,5 +13,9 @@ std::vector<procedures::SeenWrite> seen_writes(std::string const& state_director
 
 // Keeps one file that still exists for each group and tree, and at most 1,000. It returns them, even if they cannot be stored.
 std::vector<procedures::SeenWrite> add_seen_writes(std::string const& state_directory, std::vector<procedures::SeenWrite> writes);
+
+// The paths and units that the last plan of each group has listed as at risk.
+std::vector<procedures::SeenWrite> planned_risks(std::string const& state_directory);
+Result<Done> replace_planned_risks(std::string const& state_directory, std::string const& group, procedures::Texts const& names);
 
 }  // namespace clusterd::applications

@@ -12,6 +12,7 @@
 #include "config/text/words.hpp"
 
 #include <sys/resource.h>
+#include <unistd.h>
 #include <algorithm>
 
 namespace clusterd {
@@ -71,6 +72,18 @@ public:
         report.watch.groups.push_back(std::move(watched));
     }
 
+    // An idle application may show no sign of these.
+    void add_risks_to(StateReport& report, std::vector<SeenWrite> const& risks) const {
+        Texts settled = places_that_follow(spec_);
+        settled.insert(settled.end(), wishes_.without.begin(), wishes_.without.end());
+        for (procedures::UnprotectedState const& each : report.states) settled.push_back(each.name);
+        for (auto const& [group, name] : risks) {
+            bool const remains = name.starts_with('/') ? ::access(name.c_str(), F_OK) == 0 : group_of_unit(spec_, name) != &group_;
+            if (group == group_.name && main_ != nullptr && is_protectable() && remains && !lies_in(name, settled))
+                report.states.push_back({group, main_->name, name, "its plan has listed that as at risk", command_for("", {})});
+        }
+    }
+
 private:
     static bool lies_in(std::string const& name, Texts const& places) {
         return std::ranges::any_of(places, [&name](std::string const& place) { return lies_within(name, place); });
@@ -114,9 +127,13 @@ StateReport survey_state(procedures::StateOrder const& order) try {
     auto const writes = add_seen_writes(order.state_directory, order.writes);
     Scene const scene = look_at_machine(1);
     StateReport report{.watch = {.mounts = places_that_follow(*parsed.spec)}};
-    for (std::string const& name : order.groups)
-        if (GroupSpec const* const group = find_group(*parsed.spec, name))
-            GroupStateSurvey(parsed, *parsed.spec, *group).add_to(report, scene, writes);
+    for (std::string const& name : order.groups) {
+        GroupSpec const* const group = find_group(*parsed.spec, name);
+        if (group == nullptr) continue;
+        GroupStateSurvey survey(parsed, *parsed.spec, *group);
+        survey.add_to(report, scene, writes);
+        survey.add_risks_to(report, planned_risks(order.state_directory));
+    }
     return report;
 } catch (procedures::Stop const& stop) {
     return {.error = stop.message};

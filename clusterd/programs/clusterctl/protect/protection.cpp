@@ -1,7 +1,9 @@
 #include "clusterd/programs/clusterctl/protect/protection.hpp"
 
+#include "clusterd/adapters/applications/seen_writes.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/protect/review.hpp"
@@ -33,6 +35,15 @@ std::string test_result(DaemonPair& pair, Protection const& protection) {
     return fmt::format("It has moved to {} and back.", pair.nodes[1]->name);
 }
 
+void tell_status_of_risks(DaemonPair& pair, Plan const& plan) {
+    Texts names;
+    for (LeftBehind const& each : plan.left)
+        if (each.name.starts_with('/') || each.name.ends_with(".service")) names.push_back(each.name);
+    if (auto const stored = replace_planned_risks(usual_state_directory, plan.group, names); !stored) pair.warn(stored.error());
+    Daemon daemon(pair.options.socket);
+    try_duty(daemon, "state/survey");
+}
+
 }  // namespace
 
 Outcome dry_run_of(Protection const& protection) {
@@ -47,6 +58,7 @@ Outcome protect_application(Options const& options, Request const& request, Prot
     Site const site{*pair, &*pair, parsed_configuration(pair->nodes[0]->configuration())};
     Protection protection = survey_application(site, request, agreed == nullptr ? nullptr : &agreed->facts);
     if (!protection.changes()) {
+        if (!request.wishes.dry_run) tell_status_of_risks(*pair, protection.plan);
         if (!protection.plan.left.empty()) show_plan_rows(pair->dialog, protection);
         return outcome_of(protection, {fmt::format("Nothing new can be added to the group {}.", protection.plan.group)});
     }
@@ -57,6 +69,7 @@ Outcome protect_application(Options const& options, Request const& request, Prot
     }
     run_stages(pair, protection, site.active.xml);
     pair->unlock();
+    tell_status_of_risks(*pair, protection.plan);
     std::string const result = test_result(*pair, protection);
     return outcome_of(protection, {fmt::format("The group {} runs on {}. {}", protection.plan.group, pair->nodes[0]->name, result),
                                    true, protection.tests()});

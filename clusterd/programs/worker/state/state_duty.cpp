@@ -71,6 +71,16 @@ public:
         survey_at(now() + state_survey_delay);
     }
 
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        return verb == "survey" ? std::optional(api::Access::all) : std::nullopt;
+    }
+
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb != "survey") return Duty::answer(request, reply);
+        survey_at(now());
+        reply(std::string("{}"));
+    }
+
 private:
     Instant now() const { return context_.loop.now().mono; }
 
