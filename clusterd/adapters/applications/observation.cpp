@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
+#include "clusterd/adapters/applications/late_settings.hpp"
 #include "clusterd/adapters/applications/logins.hpp"
 #include "clusterd/adapters/applications/neighbours.hpp"
 #include "clusterd/adapters/applications/packages.hpp"
@@ -75,6 +76,7 @@ public:
         observe_rehearsal();
         packages_.add_files(own_.read);
         follow_clues(&ownership_.changed_files);
+        observe_late_settings();
         observe_jobs();
         observe_what_jobs_run();
         observe_temporary_places();
@@ -266,6 +268,17 @@ private:
             facts_.advice.push_back(
                 fmt::format("Its start could not be watched, so check that the plan has all its files: {}.", start.obstacle));
         for (UnitFacts& unit : facts_.units) unit.has_processes = unit.has_processes || start.has_started;
+    }
+
+    void observe_late_settings() {
+        Names files = late_settings(paths_.mentioned(), own_.programs, own_users_);
+        std::erase_if(files, [this](std::string const& file) {
+            return std::ranges::any_of(facts_.paths, [&file](auto const& known) {
+                return lies_within(file, known.first) && treatment_of(known.first, known.second) != Treatment::none;
+            });
+        });
+        packages_.add_files(files);
+        paths_.examine(ownership_);
     }
 
     void observe_jobs() {

@@ -59,6 +59,8 @@ constexpr auto machine_settings = std::to_array<char const*>({"/etc/alternatives
                                                               "/etc/hostid",
                                                               "/etc/hostname",
                                                               "/etc/hosts",
+                                                              "/etc/hosts.*",
+                                                              "/etc/at.*",
                                                               "/etc/krb5.keytab",
                                                               "/etc/ld.so.*",
                                                               "/etc/locale.*",

@@ -50,8 +50,8 @@ public:
         for (auto const& [path, found] : facts_.paths) plan_path(path, found);
         for (std::string const& path : facts_.named_after_host)
             doubt(path,
-                  "it has this node's name, so the application may start empty on the other node. Give the application a fixed "
-                  "name in its configuration");
+                  "it has this node's name, so the application may start empty on the other node. Rename it as its manual "
+                  "describes, to a name that suits both nodes");
         if (!facts_.people.empty())
             doubt(facts_.login_rules,
                   fmt::format("it can log in Unix users, such as {}, whose passwords do not follow. Set them on the other node too",

@@ -172,8 +172,9 @@ private:
     }
 
     Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
-        std::string const remedy = state.command.empty() ? "Give the service a fixed name in its configuration"
-                                                         : fmt::format("Run '{}' on {}", state.command, node);
+        std::string const remedy = state.command.empty()
+                                       ? "Rename the service as its manual describes, to a name that suits both nodes"
+                                       : fmt::format("Run '{}' on {}", state.command, node);
         return {.cause = Cause::state_unprotected,
                 .message = fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
                                        state.name, node, state.reason),
