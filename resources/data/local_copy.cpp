@@ -128,7 +128,7 @@ bool examine_source(LocalEntry const& entry, std::string const& shown, int depth
 }
 
 void measure_entry(LocalEntry const& entry, std::string const& shown, int depth, TreeSummary& summary) {
-    struct stat status {};
+    struct stat status{};
     if (!examine_source(entry, shown, depth, status)) return;
     count_entry(status, extended_attributes(entry, shown), summary);
     if (!S_ISDIR(status.st_mode)) return;
@@ -145,7 +145,7 @@ void for_each_written_file(int pid, Visit visit) {
     std::error_code error;
     for (std::filesystem::directory_iterator link(fmt::format("/proc/{}/fd", pid), error), end; !error && link != end;
          link.increment(error)) {
-        struct stat status {};
+        struct stat status{};
         std::error_code ignored;
         if (::lstat(link->path().c_str(), &status) == 0 && (status.st_mode & S_IWUSR) != 0)
             visit(link->path(), std::filesystem::read_symlink(link->path(), ignored));
@@ -187,7 +187,7 @@ bool same_time(timespec const& first, timespec const& second) {
 void copy_metadata(struct stat const& source, ExtendedAttributes const& wanted, LocalEntry const& target,
                    std::string const& shown) {
     std::string const path = target.path();
-    struct stat present {};
+    struct stat present{};
     require_call(target.examine(present), "examine the copy of", shown);
     bool const other_owner = present.st_uid != source.st_uid || present.st_gid != source.st_gid;
     if (other_owner) require_call(::lchown(path.c_str(), source.st_uid, source.st_gid) == 0, "copy the owner of", shown);
@@ -220,7 +220,7 @@ public:
         // A power cut may tear a file of the copy, so nothing is known after a boot.
         std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), boot_);
         // tmpfs may set no time stamp at all for a write to a mapped page.
-        struct statfs filesystem {};
+        struct statfs filesystem{};
         has_time_stamps_ = ::fstatfs(order.source, &filesystem) == 0 && filesystem.f_type != TMPFS_MAGIC;
     }
 
@@ -264,12 +264,12 @@ private:
     void copy(LocalEntry const& from, LocalEntry const& to, std::string const& relative, int depth) {
         check_time();
         std::string const shown = order_.shown + relative;
-        struct stat source {};
+        struct stat source{};
         if (!examine_source(from, shown, depth, source)) return to.remove();
         ExtendedAttributes const attributes = extended_attributes(from, shown);
         count_entry(source, attributes, summary_);
         if (!S_ISDIR(source.st_mode) && source.st_nlink > 1 && link_to_earlier_name(source, to, relative)) return;
-        struct stat target {};
+        struct stat target{};
         bool exists = to.examine(target);
         bool const is_known = exists && S_ISREG(source.st_mode) &&
                               std::ranges::binary_search(known_, fingerprint(relative, source, target)) &&
@@ -297,8 +297,8 @@ private:
         auto const [first, is_first] = first_names_.try_emplace(source.st_ino, FirstName{source.st_dev, order_.name + relative});
         if (is_first || first->second.device != source.st_dev) return false;
         LocalEntry const earlier{order_.parent, first->second.path};
-        struct stat wanted {};
-        struct stat present {};
+        struct stat wanted{};
+        struct stat present{};
         require_call(earlier.examine(wanted), "link the copy of", order_.shown + relative);
         if (to.examine(present) && present.st_ino == wanted.st_ino) return true;
         to.remove();
@@ -339,7 +339,7 @@ private:
     bool copy_file(LocalEntry const& from, struct stat const& status, LocalEntry const& to, std::string const& shown) {
         UniqueFd const source = from.open(O_RDONLY | O_NOATIME);
         require_call(source || entry_has_gone(), "open", shown);
-        struct stat opened {};
+        struct stat opened{};
         if (!source || ::fstat(source.get(), &opened) != 0 || !S_ISREG(opened.st_mode) || opened.st_ino != status.st_ino)
             return false;
         UniqueFd const target = to.open(O_RDWR | O_CREAT);
@@ -427,8 +427,8 @@ UniqueFd open_real_directory(std::string const& path, bool create) {
 }
 
 bool is_mount_root(int directory, std::string const& name) {
-    struct statx entry {};
-    struct stat parent {};
+    struct statx entry{};
+    struct stat parent{};
     if (::statx(directory, name.c_str(), AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_TYPE, &entry) != 0) return false;
     if ((entry.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0) return (entry.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
     return S_ISDIR(entry.stx_mode) && ::fstat(directory, &parent) == 0 &&

@@ -26,7 +26,7 @@ constexpr std::array cron_file_patterns{"/etc/crontab", "/etc/cron.*/*", "/var/s
 
 void rewrite_cron_file(std::string const& path, std::string const& text) {
     using namespace procedures;
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
     auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
     value_or_stop(os::replace_file(path, text, {.mode = status.st_mode & 0777U, .sync = keep_owner}));

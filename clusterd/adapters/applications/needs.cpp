@@ -56,7 +56,7 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
     for (auto const& [id, name] : facts.people) owners.users.insert(id);
     for (std::string const& path : paths) examine_tree(path, {}, owners);
     for (std::string const& path : places_for(facts, paths)) {
-        struct stat status {};
+        struct stat status{};
         if (::lstat(path.c_str(), &status) != 0 || !(S_ISDIR(status.st_mode) || S_ISREG(status.st_mode))) continue;
         owners.users.insert(status.st_uid);
         owners.groups.insert(status.st_gid);

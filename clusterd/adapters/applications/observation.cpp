@@ -120,7 +120,7 @@ private:
     }
 
     void apply_profile(Profile const& profile, UnitFacts& unit) {
-        auto const each_path = [this](Texts const& patterns, Clue clue, bool PathFacts::*mark) {
+        auto const each_path = [this](Texts const& patterns, Clue clue, bool PathFacts::* mark) {
             for (std::string const& pattern : patterns)
                 for (std::string const& path : machine::paths_matching(pattern))
                     if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && mark != nullptr)

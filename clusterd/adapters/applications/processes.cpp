@@ -25,7 +25,7 @@ std::string target_of(std::string const& link) {
 void look_at_descriptors(std::string const& folder, Activity& activity) {
     for (auto const& entry : unit_files::entries_of_directory(folder + "/fd")) {
         std::string const target = target_of(entry);
-        struct stat link {};
+        struct stat link{};
         if (target.starts_with("socket:[")) activity.sockets.insert(target.substr(8, target.size() - 9));
         if (!target.starts_with('/') || target.ends_with(" (deleted)") || ::lstat(entry.c_str(), &link) != 0) continue;
         ((link.st_mode & S_IWUSR) != 0 ? activity.written : activity.read).insert(target);

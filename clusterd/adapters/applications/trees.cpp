@@ -59,7 +59,7 @@ struct TreeWalk {
     }
 
     void enter(std::filesystem::path const& path, int depth) {
-        struct stat status {};
+        struct stat status{};
         if (facts.entries > most_examined_entries || ::lstat(path.c_str(), &status) != 0) return;
         if (depth == 0) {
             facts.is_directory = S_ISDIR(status.st_mode);
@@ -78,7 +78,7 @@ struct TreeWalk {
 std::string real_path_of(std::string const& path, bool& is_trusted) {
     std::filesystem::path walked;
     for (auto const& part : std::filesystem::path(path)) {
-        struct stat status {};
+        struct stat status{};
         if (::lstat((walked /= part).c_str(), &status) != 0) return {};
         if (S_ISLNK(status.st_mode) && status.st_uid != 0) is_trusted = false;
     }
@@ -100,7 +100,7 @@ Names files_in_tree(std::string const& path, Texts const& skipped, FileTest cons
     Texts waiting{path};
     for (std::size_t next = 0; next < waiting.size() && files.size() < 50; ++next) {
         std::string const entry = waiting[next];
-        struct stat status {};
+        struct stat status{};
         if (std::ranges::count(skipped, entry) > 0 || ::lstat(entry.c_str(), &status) != 0) continue;
         if (S_ISREG(status.st_mode) && test(entry, status)) files.insert(entry);
         if (!S_ISDIR(status.st_mode)) continue;
@@ -133,7 +133,7 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
             for (std::string const& path : machine::paths_matching(place + pattern)) {
                 // A hand-back sets the old directory aside under such a name.
                 if (path.find(".before-clusterd-") != std::string::npos) continue;
-                struct stat status {};
+                struct stat status{};
                 if (::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && users.contains(status.st_uid))
                     found.insert(path);
             }

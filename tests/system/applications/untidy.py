@@ -47,11 +47,15 @@ class Notes(Application):
 
     def configure(self):
         self.alpha.write("/home/ann/jotter/server.py", NOTES, 0o755)
-        self.alpha.write("/etc/jotter.yaml", "log: /var/log/jotter/web/access.log\nfolder: /srv/jotter\nhost: 127.0.0.1\nport: 8091\n")
+        self.alpha.write("/etc/jotter.yaml",
+                         "log: /var/log/jotter/web/access.log\nfolder: /srv/jotter\nhost: 127.0.0.1\nport: 8091\n")
         self.alpha.write("/etc/systemd/system/jotter.service",
-                         "[Service]\nUser=ann\nPrivateTmp=yes\nExecStart=/home/ann/jotter/server.py\n[Install]\nWantedBy=multi-user.target\n")
-        self.alpha.write("/etc/nginx/sites-available/default", "server { listen 8090; location / { proxy_pass http://127.0.0.1:8091; } }\n")
-        shell(self.alpha, "useradd --home-dir /home/ann ann; mkdir -p /home/ann/.ssh /home/ann/letters /var/log/jotter/web /srv/jotter\n"
+                         "[Service]\nUser=ann\nPrivateTmp=yes\nExecStart=/home/ann/jotter/server.py\n"
+                         "[Install]\nWantedBy=multi-user.target\n")
+        self.alpha.write("/etc/nginx/sites-available/default",
+                         "server { listen 8090; location / { proxy_pass http://127.0.0.1:8091; } }\n")
+        shell(self.alpha, "useradd --home-dir /home/ann ann\n"
+              "mkdir -p /home/ann/.ssh /home/ann/letters /var/log/jotter/web /srv/jotter\n"
               "chown -R ann: /home/ann /var/log/jotter /srv/jotter; systemctl daemon-reload; systemctl enable --now jotter\n"
               "systemctl restart nginx")
 
@@ -63,7 +67,7 @@ class Notes(Application):
 
     def check_protected(self):
         """It begins to write in a new place. The command that status prints protects that."""
-        expect("/home/ann/letters" not in shell(self.alpha, "clusterctl show config"), "only the program's part of the home", "more")
+        expect('"/home/ann"' not in shell(self.alpha, "clusterctl show config"), "only a part of the home", "all of it")
         shell(self.alpha, "install -d -o ann /srv/attachments /var/cache/jotter")
         for place in ("var/cache/jotter/page", "var/log/jotter/more", "srv/attachments/photo"):
             self.write("save/" + place)
@@ -80,10 +84,11 @@ class DynamicUser(Application):
 
     def configure(self):
         self.alpha.write("/usr/local/bin/guestbook", NOTES.replace("jotter", "guestbook"), 0o755)
-        self.alpha.write("/etc/guestbook.yaml", "log: /var/log/guestbook/log\nfolder: /var/lib/guestbook\nhost: 0.0.0.0\nport: 8092\n")
+        self.alpha.write("/etc/guestbook.yaml",
+                         "log: /var/log/guestbook/log\nfolder: /var/lib/guestbook\nhost: 0.0.0.0\nport: 8092\n")
         self.alpha.write("/etc/systemd/system/guestbook.service",
-                         "[Service]\nDynamicUser=yes\nStateDirectory=guestbook\nLogsDirectory=guestbook\nExecStart=/usr/local/bin/guestbook\n"
-                         "[Install]\nWantedBy=multi-user.target\n")
+                         "[Service]\nDynamicUser=yes\nStateDirectory=guestbook\nLogsDirectory=guestbook\n"
+                         "ExecStart=/usr/local/bin/guestbook\n[Install]\nWantedBy=multi-user.target\n")
         shell(self.alpha, "systemctl daemon-reload; systemctl enable --now guestbook")
 
     def write(self, word):
@@ -99,7 +104,8 @@ class AddedMosquitto(Mosquitto):
     def configure(self):
         self.alpha.write("/etc/mosquitto/conf.d/site.conf", "listener 1883\nallow_anonymous true\n")
         shell(self.alpha, "systemctl stop mosquitto; rm -f /var/lib/mosquitto/*; systemctl start mosquitto")
-        shell(self.beta, "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends mosquitto; systemctl disable --now mosquitto")
+        shell(self.beta, "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends mosquitto\n"
+              "systemctl disable --now mosquitto")
         print(shell(self.alpha, f"clusterctl add service mosquitto --group mosquitto --address {self.service_address} --yes 2>&1"))
         finding = await_state_finding(self.alpha, "/var/lib/mosquitto")
         expect("'clusterctl protect mosquitto'" in finding["next"], "the command", finding)

@@ -16,7 +16,7 @@ namespace {
 UniqueFd open_by_roots_links(std::filesystem::path const& directory) {
     UniqueFd walked(::open("/", O_PATH | O_CLOEXEC));
     for (auto const& part : directory.relative_path()) {
-        struct stat status {};
+        struct stat status{};
         if (::fstatat(walked.get(), part.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return {};
         int const links = S_ISLNK(status.st_mode) && status.st_uid == 0 ? 0 : O_NOFOLLOW;
         walked.reset(::openat(walked.get(), part.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC | links));

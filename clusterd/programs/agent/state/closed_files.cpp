@@ -80,7 +80,7 @@ void ClosedFiles::take_events(std::function<Interest(Event const&)> const& take)
     for (std::size_t index = 0; bytes > 0 && index < static_cast<std::size_t>(bytes) / sizeof events[0]; ++index) {
         UniqueFd const file(events.at(index).fd);
         if (--allowance_ == 0) ::fanotify_mark(fd(), FAN_MARK_FLUSH | FAN_MARK_MOUNT, 0, AT_FDCWD, "/");
-        struct stat status {};
+        struct stat status{};
         if (allowance_ < 0 || !file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink == 0)
             continue;
         std::error_code error;

@@ -13,8 +13,10 @@ std::string downtime_of(Protection const& protection) {
     Plan const& plan = protection.plan;
     bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty();
     if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
-    return protection.tests() ? "The application will be down for one restart, and for two test moves."
-                              : "The application will be down for one restart. No test move will be made.";
+    std::string const start = !plan.databases.empty() && plan.restarts()
+                                  ? "The application will be down while its database restarts, for one restart of its own"
+                                  : "The application will be down for one restart";
+    return start + (protection.tests() ? ", and for two test moves." : ". No test move will be made.");
 }
 
 Texts read_edits(setup::Dialog const& dialog) {

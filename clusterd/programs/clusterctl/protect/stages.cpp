@@ -74,8 +74,7 @@ private:
         std::stable_partition(sets.begin(), sets.end(), [](FilesSpec const& files) { return files.validate.empty(); });
         for (FilesSpec const& files : sets) {
             auto const push = [&] { here().perform(procedures::PushFiles{files.name, here().name}); };
-            pair_->await(
-                std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
+            pair_->await(std::chrono::seconds(20), [&] { return pair_->obstacle_to(push); }, exit_failed);
         }
         peer().perform(procedures::ReloadUnitFiles{});
     }
@@ -124,8 +123,7 @@ private:
         Names managed;
         for (UnitFacts const& unit : facts_.units)
             if (std::ranges::count(plan_.services, unit.name, &UnitFacts::name) == 0) managed.insert(unit.name);
-        pair_->await(
-            std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
+        pair_->await(std::chrono::seconds(30), [&] { return other_writer_in(plan_.data, managed); }, exit_failed);
     }
 
     void adopt_application() {
