@@ -1,5 +1,7 @@
 <application units="dovecot.service">
   <data path="/var/mail"/>
+  <!-- The packages generate files there on each node. -->
+  <local path="/usr/share/dovecot"/>
   <unprotected path="/home/*/Maildir"/>
   <unprotected path="/home/*/mail"/>
   <advice text="The passwords of Unix accounts are not copied. If Dovecot checks them, set them on both nodes."/>

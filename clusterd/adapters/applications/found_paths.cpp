@@ -109,7 +109,9 @@ PathFacts* FoundPaths::add(std::string const& path, Clue clue) {
 void FoundPaths::add_written(std::string const& file) {
     bool const is_byproduct = file.find("/__pycache__") != std::string::npos || zone_of(file) == Zone::software;
     if (is_byproduct && is_scratch(file)) return;
-    PathFacts* const found = add(file, Clue::written);
+    // A new link changes its directory, and not its target.
+    std::error_code error;
+    PathFacts* const found = add(std::filesystem::is_symlink(file, error) ? file.substr(0, file.rfind('/')) : file, Clue::written);
     if (found == nullptr) return;
     if (!is_scratch(file)) found->written_file = file;
     // A log beside the files of other programs is no more state than one in /var/log.

@@ -7,20 +7,20 @@ SHARE = "[office]\n  path = /srv/office\n  read only = no\n  valid users = @staf
 
 
 class Samba(Application):
-    """ann stores the words. bob reads them and owns no file, and each word also becomes his password."""
+    """dora stores the words. bob reads them and owns no file, and each word also becomes his password."""
     packages, clients, units = ("samba",), ("smbclient", "samba-common-bin"), ("smbd", "nmbd")
 
     def configure(self):
-        shell(self.alpha, "useradd -G staff ann; useradd -G staff,sudo -s /bin/bash bob; echo bob:unix | chpasswd\n"
+        shell(self.alpha, "useradd -G staff dora; useradd -G staff,sudo -s /bin/bash bob; echo bob:unix | chpasswd\n"
               f"install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
-              "printf 'secret\\nsecret\\n' | smbpasswd -s -a ann; systemctl restart smbd nmbd")
+              "printf 'secret\\nsecret\\n' | smbpasswd -s -a dora; systemctl restart smbd nmbd")
 
     def client(self, user, password, command, **options):
         return self.workstation.run(["smbclient", f"//{self.address}/office", "-U", f"{user}%{password}", "-c", command],
                                     **options).stdout
 
     def write(self, word):
-        self.client("ann", "secret", "put - " + word, input=word)
+        self.client("dora", "secret", "put - " + word, input=word)
         self.owner().run(["smbpasswd", "-s", "-a", "bob"], input=f"{word}\n{word}\n")
 
     def read(self):

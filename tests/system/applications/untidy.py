@@ -46,17 +46,17 @@ class Notes(Application):
     packages, units = ("nginx", "python3-bottle", "python3-yaml"), ("nginx",)
 
     def configure(self):
-        self.alpha.write("/home/ann/jotter/server.py", NOTES, 0o755)
+        self.alpha.write("/home/eve/jotter/server.py", NOTES, 0o755)
         self.alpha.write("/etc/jotter.yaml",
                          "log: /var/log/jotter/web/access.log\nfolder: /srv/jotter\nhost: 127.0.0.1\nport: 8091\n")
         self.alpha.write("/etc/systemd/system/jotter.service",
-                         "[Service]\nUser=ann\nPrivateTmp=yes\nExecStart=/home/ann/jotter/server.py\n"
+                         "[Service]\nUser=eve\nPrivateTmp=yes\nExecStart=/home/eve/jotter/server.py\n"
                          "[Install]\nWantedBy=multi-user.target\n")
         self.alpha.write("/etc/nginx/sites-available/default",
                          "server { listen 8090; location / { proxy_pass http://127.0.0.1:8091; } }\n")
-        shell(self.alpha, "useradd --home-dir /home/ann ann\n"
-              "mkdir -p /home/ann/.ssh /home/ann/letters /var/log/jotter/web /srv/jotter\n"
-              "chown -R ann: /home/ann /var/log/jotter /srv/jotter; systemctl daemon-reload; systemctl enable --now jotter\n"
+        shell(self.alpha, "useradd --home-dir /home/eve eve\n"
+              "mkdir -p /home/eve/.ssh /home/eve/letters /var/log/jotter/web /srv/jotter\n"
+              "chown -R eve: /home/eve /var/log/jotter /srv/jotter; systemctl daemon-reload; systemctl enable --now jotter\n"
               "systemctl restart nginx")
 
     def write(self, word):
@@ -67,8 +67,8 @@ class Notes(Application):
 
     def check_protected(self):
         """It begins to write in a new place. The command that status prints protects that."""
-        expect('"/home/ann"' not in shell(self.alpha, "clusterctl show config"), "only a part of the home", "all of it")
-        shell(self.alpha, "install -d -o ann /srv/attachments /var/cache/jotter")
+        expect('"/home/eve"' not in shell(self.alpha, "clusterctl show config"), "only a part of the home", "all of it")
+        shell(self.alpha, "install -d -o eve /srv/attachments /var/cache/jotter")
         for place in ("var/cache/jotter/page", "var/log/jotter/more", "srv/attachments/photo"):
             self.write("save/" + place)
         finding = await_state_finding(self.beta, "/srv/attachments")

@@ -32,7 +32,7 @@ bool is_watched_mount(os::MountEntry const& mount, std::set<dev_t> const& device
 }  // namespace
 
 ClosedFiles::ClosedFiles()
-    : group_(::fanotify_init(FAN_CLASS_NOTIF | FAN_CLOEXEC | FAN_NONBLOCK, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_LARGEFILE)) {}
+    : group_(::fanotify_init(FAN_CLASS_NOTIF | FAN_CLOEXEC | FAN_NONBLOCK, O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
 
 // A unit with ProtectSystem= or PrivateTmp= has its own mounts, and new ones after each start.
 void ClosedFiles::watch(std::vector<std::string> const& processes, std::vector<std::string> const& excluded) {
