@@ -189,7 +189,15 @@ class StoresPair:
             self.run.step(f"  reset the group, which was {group['state']}")
 
     def move(self, target):
-        target.ctl("move", GROUP, "--to", target.name, check=True, timeout=LIMIT_S)
+        """A move is refused until the target's next look has shown that its first copy is there."""
+        def attempt():
+            done = target.ctl("move", GROUP, "--to", target.name, timeout=LIMIT_S)
+            if done.returncode == 5:
+                raise LabError(done.stderr)
+            return [done]
+        done, = self.wait("the move to be accepted", attempt, every=0.5)
+        if done.returncode != 0:
+            raise LabError(f"the move has failed: {done.stderr}")
         self.settle(target)
 
     def accept_loss(self, node):
