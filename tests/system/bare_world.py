@@ -1,6 +1,8 @@
 """Two booted containers on a bare root, which have only our package, and a third one for command-line clients."""
 import pathlib
 
+from domain_machine import DomainController
+from kernel_client import KernelClient
 from package import ADDRESSES, PackageWorld
 from setup_world import TIMING
 from tools import run
@@ -25,7 +27,9 @@ def differences_of_beta(root):
 
 
 class BareWorld(PackageWorld):
-    """`nodes` has alpha and beta. `workstation` is on their network, and is not booted. `applications` is their number."""
+    """`nodes` has alpha and beta. `applications` is their number.
+
+    `workstation`, `kernel_client` and `domain_controller` are on their network, and are not booted."""
     addresses, revisions = {**ADDRESSES, "workstation": "10.0.0.13"}, (1,)
     packages_of_nodes, loses_writes, timing = (), True, TIMING
     usual_warnings = ("quorum-slow", "cpu-starved")  # The machine of the test causes these, so they count as "all well".
@@ -34,6 +38,7 @@ class BareWorld(PackageWorld):
         super().__init__(bin_dir)
         self.package, self.root, self.fanotify, self.applications = package, root, fanotify, applications
         self.workstation = None
+        self.kernel_client, self.domain_controller = KernelClient(self.base), DomainController(self.base, self.run_name)
 
     def build(self, revision):
         return self.package
@@ -60,6 +65,15 @@ class BareWorld(PackageWorld):
             node.boot()
             node.run(["sh", "-ec", "dpkg --install /root/clusterd.deb; apt-get update"], timeout=300)
 
+    def boot_others(self, names):
+        for name in names:
+            getattr(self, name).boot()
+        if self.domain_controller.on():
+            for node in (*self.nodes.values(), self.workstation):
+                self.domain_controller.serve(node)
+            if self.kernel_client.on():
+                self.domain_controller.serve_client(self.kernel_client)
+
     def prepare(self, apps):
         """It is called when the pair exists, before the first application is installed."""
 
@@ -69,4 +83,6 @@ class BareWorld(PackageWorld):
     def down(self):
         if self.workstation:
             self.nodes["workstation"] = self.workstation
+        self.kernel_client.down()
+        self.nodes["dc"] = self.domain_controller
         return super().down()

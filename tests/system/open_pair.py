@@ -16,13 +16,14 @@ def keep_open(world, folder, minutes):
     folder.mkdir(parents=True, exist_ok=True)
     if not world.workstation.on():
         world.workstation.boot()
-    machines = {node: folder / node.name for node in (*world.nodes.values(), world.workstation)}
+    others = [machine for machine in (world.kernel_client, world.domain_controller) if machine.on()]
+    machines = {node: folder / node.name for node in (*world.nodes.values(), world.workstation, *others)}
     for node, command in machines.items():
         write_command(command, node)
     (folder / "open").touch()
     shown = shlex.quote(str(folder))
     print(f"The pair stays up for {minutes:g} minutes, or until you remove {shown}/open.\n"
-          f"  {shown}/alpha [COMMAND...]   runs a command there; so do beta and workstation\n"
+          f"  {shown}/alpha [COMMAND...]   runs a command there; so do {', '.join(node.name for node in list(machines)[1:])}\n"
           f"  touch {shown}/alpha.off      cuts its power; it boots when you remove the file", flush=True)
     end = time.monotonic() + 60 * minutes
 

@@ -4,7 +4,8 @@ import os
 from applications import shell
 from bare_world import REPOSITORY, BareWorld
 from kernel_machine import PACKAGES, KernelMachine
-from machine import Loop
+from machine import Loop, Machine
+from page_cache import lost_afterwards
 from protect_steps import INSTALL, announce, audit, clusterctl, install, settle
 from tools import run
 
@@ -36,8 +37,14 @@ class MirrorWorld(BareWorld):
         """`protect` does that."""
 
 
+class SharedDiskMachine(Machine):
+    def power_cut(self):
+        with lost_afterwards(self.init[0]):
+            super().power_cut()
+
+
 class SharedDiskWorld(BareWorld):
-    packages_of_nodes, loses_writes = ("e2fsprogs",), False
+    machine_class, packages_of_nodes, loses_writes = SharedDiskMachine, ("e2fsprogs",), False
 
     def furnish(self, node):
         """Each node has its own loop device, because the kernel would share one filesystem between two mounts of a device."""

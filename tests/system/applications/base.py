@@ -27,7 +27,8 @@ class Application:
     def __init__(self, world, address):
         self.alpha, self.beta, self.service_address = world["alpha"], world["beta"], address
         self.address, self.words, self.group = ADDRESSES["alpha"], [], self.units[0]
-        self.workstation = world.workstation
+        self.workstation, self.kernel_client = world.workstation, world.kernel_client
+        self.domain_controller = world.domain_controller
 
     def check_jobs(self, owner, standby):
         """Only some have jobs."""
