@@ -24,6 +24,8 @@ using procedures::WatchedGroup;
 constexpr Duration between_looks_for_writes = std::chrono::seconds(15);
 // The workers of a server have the same files open, and may have thousands of connections.
 constexpr std::size_t most_examined_processes = 8;
+// After so many files, a busy directory is not heard until the next look.
+constexpr std::size_t most_files_of_directory = 50;
 
 bool lies_in_one_of(std::string const& path, Texts const& places) {
     return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
@@ -84,9 +86,14 @@ private:
                     suspects_.insert(each.name);
             return is_scratch(event.path) ? none_in_file : more;
         }
-        if (lies_in_one_of(directory, group->settled)) return none_in_directory;
-        if (closed_files_.size() < 100) closed_files_[{group->name, directory}].insert(event.inode);
-        return none_in_file;
+        if (lies_in_one_of(directory, group->settled) || told_.contains({group->name, root_of_path(event.path)}))
+            return none_in_directory;
+        if (closed_files_.size() >= 100) return none_in_file;
+        auto& inodes = closed_files_[{group->name, directory}];
+        inodes.insert(event.inode);
+        if (inodes.size() < most_files_of_directory) return none_in_file;
+        has_muted_ = true;
+        return none_in_directory;
     }
 
     // A temporary file is gone by the next look, or has been renamed to what it replaces.
@@ -137,6 +144,7 @@ private:
             processes.push_back(process);
             for (std::string const& path : files_written_by(process)) note_write(*group, path);
         }
+        if (std::exchange(has_muted_, false)) closed_.forget();
         closed_.watch(processes, order_.mounts);
         confirm_closed_files();
         // fanotify misses what is written before its marks are set, or beyond its allowance.
@@ -147,11 +155,12 @@ private:
 
     JobChannel& channel_;
     ClosedFiles closed_;
+    bool has_muted_ = false;
     unsigned looks_ = 0;  // Since the last order.
     procedures::WatchOrder order_;
     std::int64_t const began_ = std::time(nullptr);
     std::set<std::pair<std::string, std::string>> told_;                           // Groups and trees.
-    std::map<std::pair<std::string, std::string>, std::set<ino_t>> closed_files_;  // By group and directory.
+    std::map<std::pair<std::string, std::string>, std::multiset<ino_t>> closed_files_;  // By group and directory.
     Names suspects_;  // A file of these groups' accounts was written by an unknown process.
     std::map<std::string, std::map<std::string, std::int64_t>> newest_files_;  // By group and directory.
 };
