@@ -1,4 +1,5 @@
 // On the standby: everything that could keep a filesystem from being mounted. On the owner: its UUID, and who owns its files.
+#include "clusterd/platform/os/directory_accounts.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -61,13 +62,13 @@ void add_file_owners(FileOwners const& owners, Inspection& found) {
         passwd entry{};
         passwd* known = nullptr;
         getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &known);
-        if (known != nullptr) found.settings.push_back({Setting::user, entry.pw_name, std::to_string(uid)});
+        if (known != nullptr && !os::is_directory_id(false, uid)) found.settings.push_back({Setting::user, entry.pw_name, std::to_string(uid)});
     }
     for (gid_t const gid : owners.groups) {
         group entry{};
         group* known = nullptr;
         getgrgid_r(gid, &entry, buffer.data(), buffer.size(), &known);
-        if (known != nullptr) found.settings.push_back({Setting::group, entry.gr_name, std::to_string(gid)});
+        if (known != nullptr && !os::is_directory_id(true, gid)) found.settings.push_back({Setting::group, entry.gr_name, std::to_string(gid)});
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/directory_accounts.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
@@ -159,7 +160,7 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
     for (std::uint32_t const id : users) {
         std::vector<gid_t> const memberships = groups_of_user(id);
         passwd const* const user = ::getpwuid(id);
-        if (id == 0 || is_dynamic_id(id) || user == nullptr) continue;
+        if (id == 0 || is_dynamic_id(id) || user == nullptr || os::is_directory_id(false, id)) continue;
         procedures::NeededAccount account{false, user->pw_name, id, user->pw_dir, user->pw_shell};
         for (gid_t const membership : memberships)
             if (group const* const named = ::getgrgid(membership)) account.groups.emplace_back(named->gr_name);
@@ -167,7 +168,7 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
         if (!account.groups.empty()) accounts.push_back(std::move(account));
     }
     for (std::uint32_t const id : groups)
-        if (group const* const named = ::getgrgid(id); named != nullptr && id != 0 && !is_dynamic_id(id))
+        if (group const* const named = ::getgrgid(id); named != nullptr && id != 0 && !is_dynamic_id(id) && !os::is_directory_id(true, id))
             accounts.insert(accounts.begin(), {true, named->gr_name, id});
     return accounts;
 }

@@ -80,7 +80,7 @@ private:
     std::uint64_t seed_;
     Outputs outputs_;
     BlockReader reader_;
-    files::Metadata metadata_, numeric_metadata_{true};
+    files::Metadata metadata_{false}, numeric_metadata_{true};
     std::set<std::string> numeric_homes_;
     Paths paths_;
     std::unordered_map<ino_t, std::weak_ptr<Object>> inodes_;

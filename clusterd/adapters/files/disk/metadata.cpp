@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/files/disk/disk.hpp"
 #include "clusterd/adapters/files/model/packing.hpp"
+#include "clusterd/platform/os/directory_accounts.hpp"
 
 #include <fmt/format.h>
 
@@ -132,7 +133,7 @@ void Metadata::check_accounts(Entry const& entry, std::string const& shown, Unna
 std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
     std::string& name = names_[{is_group, id}];
     if (!name.empty()) return name;
-    if (by_number_) return name = fmt::format("#{}", id);
+    if (by_number_ || (is_for_data_ && os::is_directory_id(is_group, id))) return name = fmt::format("#{}", id);
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
     ::group group{}, *found_group = nullptr;

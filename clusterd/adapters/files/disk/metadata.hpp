@@ -15,8 +15,8 @@ enum class UnnamedIds : std::uint8_t { refused, allowed };
 class Metadata {
 public:
     Metadata() = default;
-    // With `by_number`, every id is read as if it had no name.
-    explicit Metadata(bool by_number) : by_number_(by_number) {}
+    // For a <data>. The ids of a directory service are read as if they had no name, and with `by_number` every id is.
+    explicit Metadata(bool by_number) : by_number_(by_number), is_for_data_(true) {}
 
     // Everything but a file's content. The entry of a device, socket or FIFO is absent. An id without a name becomes "#ID".
     Entry read(int fd, std::string const& shown);
@@ -32,7 +32,7 @@ private:
     std::string acl_with_names(std::string_view acl);
     std::string acl_with_ids(std::string_view acl, std::string const& shown);
 
-    bool by_number_ = false;
+    bool by_number_ = false, is_for_data_ = false;
     std::map<std::pair<bool, std::uint32_t>, std::string> names_;
     std::map<std::pair<bool, std::string>, std::uint32_t> ids_;
 };
