@@ -37,6 +37,7 @@ struct UnprotectedState {
     std::string name = {};     // A path, or the unit of a database.
     std::string reason = {};   // A clause.
     std::string command = {};  // It protects the state. If it is empty, the service needs a fixed name.
+    bool is_advice = false;    // It is a setting that the pair can do without.
 };
 
 struct WatchOrder {

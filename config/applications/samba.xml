@@ -1,6 +1,9 @@
-<application units="smbd.service smb.service">
+<application units="smbd.service smb.service" address="last">
   <program path="/usr/sbin/smbd"/>
   <configuration path="/etc/samba"/>
   <test command="/usr/bin/testparm -s"/>
+  <health type="smb"/>
   <reload/>
+  <prepare command="/usr/libexec/clusterd/prepare-samba"/>
+  <advice storage="copy" text="With copies, a failover can lose the last saves, locks and password changes."/>
 </application>

@@ -1,5 +1,7 @@
 // Chooses the group, the names and the dependencies of a new resource (docs/adding-services.md).
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "config/edit/dependencies.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/text/interfaces.hpp"
@@ -228,12 +230,21 @@ private:
         std::size_t longest = 0;
         for (Located const& each : resources_) {
             std::string const mount = std::string(trim_end(attribute_of(*each.resource, "mount"), "/")) + "/";
-            if (wanted_.kind != Kind::share || each.resource->type != "filesystem" || !(wanted_.subject + "/").starts_with(mount))
+            if (wanted_.kind != Kind::share || (each.resource->type != "filesystem" && each.resource->type != "data") || !(wanted_.subject + "/").starts_with(mount))
                 continue;
             if (mount.size() > longest) best = each;
             longest = std::max(longest, mount.size());
         }
         return best;
+    }
+
+    // The service that runs the server of a share.
+    Located server_of_share() const {
+        ResourceSpec share;
+        share.type = new_.type;
+        for (auto const& [name, value] : new_.attributes) share.attributes[name] = value;
+        auto const server = std::ranges::find_if(resources_, [&](Located const& each) { return is_server_of(*each.resource, share); });
+        return server == resources_.end() ? Located() : *server;
     }
 
     // A mirror is made for a service, so the next service joins the one group that has nothing but mirrored filesystems.
@@ -308,7 +319,7 @@ private:
             bool const its_address = address_.empty() ? resource->traits.floating_address : resource == known_address_.resource;
             bool const data = resource->affects_group && (resource->traits.replicated ||
                                                           resource->type == (kind == Kind::service ? "filesystem" : "file-share"));
-            bool const wanted = kind == Kind::share ? resource == filesystem
+            bool const wanted = kind == Kind::share ? resource == filesystem || resource == server_of_share().resource
                                                     : kind != Kind::database && (data || (kind == Kind::service && its_address));
             if (group == group_ && wanted) needed.push_back(resource->name);
         }
@@ -408,6 +419,30 @@ private:
         return address.attribute("depends") == nullptr ? &address : nullptr;
     }
 
+    // Clients that arrive before the share get an error, while they would have waited for the address.
+    void delay_addresses(TextEditor& editor, ElementText const& group, Edit& edit) const {
+        if (wanted_.depends || value_in(new_.attributes, "affects-group") == "no" || trim(group.value("order")) == "listed") return;
+        std::set<std::string> earlier;
+        for (std::string const& name : needed_in_group(Kind::share)) earlier.merge(with_dependencies(*group_, name));
+        for (ResourceSpec const& each : group_->resources) {
+            if (!each.traits.floating_address || earlier.contains(each.name) || (!address_.empty() && &each != known_address_.resource))
+                continue;
+            add_dependencies(editor, child_named(group, each.name, each.type), resource_name_);
+            edit.notes.push_back(fmt::format("The address {} will wait for the share. It restarts once, which disconnects its clients.", each.name));
+        }
+    }
+
+    // The server of a share is on only one node.
+    void follow_server(TextEditor& editor, ElementText const& group, Edit& edit) const {
+        GroupSpec const* const anchor = server_of_share().group;
+        if (anchor == nullptr || anchor == group_ || !group_->with.empty() || anchor->with == group_->name) return;
+        for (char const* const name : {"preferred", "failback"})
+            if (AttributeText const* const attribute = group.attribute(name)) editor.change(*attribute, "");
+        editor.add(group, "with", anchor->name);
+        if (group_->after.empty()) editor.add(group, "after", anchor->name);
+        edit.notes.push_back(fmt::format("The group {} now stays with the group {}, which has the server.", group_->name, anchor->name));
+    }
+
     Edit insert() {
         Edit edit;
         if (wanted_.kind == Kind::share && filesystem_of_share().resource == nullptr)
@@ -431,6 +466,10 @@ private:
         TextEditor editor(xml_);
         editor.append(group_ == nullptr ? root : child_named(root, group_name_, "group"), lines_);
         if (ElementText const* const address = lone_address(root)) editor.add(*address, "depends", resource_name_);
+        if (wanted_.kind == Kind::share && group_ != nullptr) {
+            delay_addresses(editor, child_named(root, group_name_, "group"), edit);
+            follow_server(editor, child_named(root, group_name_, "group"), edit);
+        }
         edit.xml = editor.result();
         edit.added = lines_;
         edit.resource = resource_name_;

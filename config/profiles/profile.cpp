@@ -9,13 +9,14 @@ namespace {
 void merge_profile(Profile& all, Profile const& later) {
     for (auto const list :
          {&Profile::units, &Profile::data, &Profile::files, &Profile::local, &Profile::unprotected, &Profile::clients,
-          &Profile::advice, &Profile::losses, &Profile::programs, &Profile::configuration, &Profile::logs, &Profile::sources})
+          &Profile::advice, &Profile::losses, &Profile::programs, &Profile::configuration, &Profile::logs, &Profile::sources, &Profile::preparers})
         for (std::string const& entry : later.*list)
             if (std::ranges::count(all.*list, entry) == 0) (all.*list).push_back(entry);
     for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})
         if (!(later.*text).empty()) all.*text = later.*text;
     all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
     all.is_stateless = all.is_stateless || later.is_stateless;
+    all.precedes_address = all.precedes_address || later.precedes_address;
     all.starts_instances = all.starts_instances || later.starts_instances;
     if (later.check) {
         all.check = later.check;

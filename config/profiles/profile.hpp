@@ -51,6 +51,8 @@ struct Profile {
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
     std::vector<std::string> losses = {};  // What a failover can cost if the data is copied.
+    std::vector<std::string> preparers = {};  // Programs that give the server the settings that a pair needs.
+    bool precedes_address = false;            // Its clients must not reach the node before it is ready.
     int port = 0;                          // That of a check that selects its port.
     bool is_stateless = false;             // Only what it is seen to write is state, and not everything that its account owns.
 

@@ -68,7 +68,8 @@ private:
     void read_root(Element const& root) {
         auto const given = attributes_of(root, {profile_row("units", Kind::text, true), profile_row("stateless", Kind::yes_no),
                                                 profile_row("warm", Kind::yes_no), profile_row("trial", Kind::yes_no),
-                                                profile_row("starts-instances", Kind::yes_no)});
+                                                profile_row("starts-instances", Kind::yes_no),
+ {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
         profile_.units = split_blanks(given.text("units"));
         if (profile_.units.empty()) refuse(root, "the attribute 'units' names no unit");
         for (std::string const& unit : profile_.units)
@@ -77,6 +78,7 @@ private:
         profile_.is_stateless = given.yes("stateless");
         if (given.given("warm")) profile_.may_run_warm = given.yes("warm");
         if (given.given("trial")) profile_.safe_for_trial = given.yes("trial");
+        profile_.precedes_address = given.given("address");
         profile_.starts_instances = given.yes("starts-instances");
     }
 
@@ -90,7 +92,8 @@ private:
             {"advice", &ProfileReader::read_advice}, {"client", &ProfileReader::read_client},
             {"health", &ProfileReader::read_health}, {"reload", &ProfileReader::read_reload},
             {"site", &ProfileReader::read_site},     {"start", &ProfileReader::read_start},
-            {"stop", &ProfileReader::read_stop},     {"test", &ProfileReader::read_test}};
+            {"stop", &ProfileReader::read_stop},     {"test", &ProfileReader::read_test},
+{"prepare", &ProfileReader::read_prepare}};
         std::string_view const name = element.Name();
         if (paths.contains(name)) {
             (profile_.*paths.at(name)).push_back(attributes_of(element, {profile_row("path", Kind::path, true)}).text("path"));
@@ -118,6 +121,10 @@ private:
 
     void read_client(Element& element) {
         profile_.clients.push_back(attributes_of(element, {profile_row("library", Kind::text, true)}).text("library"));
+    }
+
+    void read_prepare(Element& element) {
+        profile_.preparers.push_back(attributes_of(element, {profile_row("command", Kind::path, true)}).text("command"));
     }
 
     void read_start(Element& start) {

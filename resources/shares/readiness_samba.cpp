@@ -139,7 +139,9 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
     if (facts.testparm.exit_code != 0)
         return fail("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
                     "see testparm -s " + facts.configuration);
-    add_samba_settings(facts, found);
+    // The accounts and the ID mappings then move too.
+    bool const is_one_server = comes_with_group(facts.global.contains("statedirectory") ? facts.global.at("statedirectory") : "/var/lib/samba", request);
+    if (!is_one_server) add_samba_settings(facts, found);
     if (request.runs_here) return;
     if (!facts.responds && !request.provided) fail("smbd is not running, or does not respond", "systemctl enable --now smbd");
     std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
@@ -151,7 +153,7 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
     if (testparm_section(facts.testparm.output, share) && !testparm_section(read_inspected_file(include).value_or(""), share))
         lack(fmt::format("Samba already defines a share [{}] on this node", share),
              "remove that share from " + facts.configuration);
-    check_samba_idmap(facts, found);
+    if (!is_one_server) check_samba_idmap(facts, found);
     check_samba_interfaces(facts, request, found);
 }
 

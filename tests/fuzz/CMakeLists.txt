@@ -15,7 +15,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/procedures/join_cipher clusterd/programs/clusterctl/procedures/messages
-      clusterd/platform/machine/cron_text clusterd/adapters/applications/places
+      clusterd/platform/machine/cron_text clusterd/adapters/applications/places clusterd/adapters/applications/preparation_text
       clusterd/adapters/applications/containers/inspection clusterd/adapters/applications/containers/podman_command
       clusterd/platform/os/child_process clusterd/platform/os/run_child
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table

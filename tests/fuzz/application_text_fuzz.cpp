@@ -1,5 +1,6 @@
 // Any bytes as a profile, a cron file and a server's configuration. A guard keeps the jobs, and is added only once.
 #include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/adapters/applications/preparation_text.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "config/edit/edits.hpp"
 #include "config/profiles/profile.hpp"
@@ -27,6 +28,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (application_root(path).size() > path.size()) std::abort();
     for (int const port : local_ports_in(text))
         if (port < 1 || port > 65535) std::abort();
+    if (auto const preparation = parse_preparation(text))
+        for (ServerSetting const& setting : preparation->settings)
+            if (setting.name.size() <= setting_prefix.size() || setting.name[setting_prefix.size()] == '-') std::abort();
     if (commands_in(text).contains("")) std::abort();
     return 0;
 }

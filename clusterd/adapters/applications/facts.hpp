@@ -1,6 +1,7 @@
 // What the user asks of `clusterctl protect`, and what it has observed on this machine.
 #pragma once
 
+#include "clusterd/adapters/applications/preparation_text.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/containers.hpp"
@@ -16,11 +17,13 @@ using Names = std::set<std::string>;
 struct Wishes {
     Texts units = {};
     std::string address = {}, group = {}, storage = {};
+    std::string interface = {};  // Of a new address.
     Texts with = {}, without = {};  // Paths and units.
     bool yes = false, dry_run = false, no_test = false;
     Names remembered = {};    // These entries of `without` come from the configuration.
     Names unreplicated = {};  // These databases count as ordinary units.
     Texts written = {};       // Files that the application was seen to write earlier.
+    Texts shared = {};  // The directories of the group's shares.
 };
 
 // Why a path is thought to be the application's, from the weakest reason to the strongest.
@@ -115,6 +118,9 @@ struct Facts {
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.
     std::vector<ContainerFacts> containers = {};                   // In the order of their start.
     std::vector<std::pair<std::string, std::string>> doubts = {};  // What may be state of a container, and why.
+    std::vector<ServerSetting> settings = {};  // Its servers lack these.
+    Names future_packages = {};  // A setting may install these.
+    Texts refusals = {};  // Why it cannot be protected as it is configured.
 };
 
 }  // namespace clusterd::applications

@@ -8,6 +8,7 @@
 #include "clusterd/adapters/applications/packages.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/plan.hpp"
+#include "clusterd/adapters/applications/preparation.hpp"
 #include "clusterd/adapters/applications/rehearsal.hpp"
 #include "clusterd/adapters/applications/seen_writes.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
@@ -58,6 +59,7 @@ public:
         for (std::string const& unit : units)
             if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
         for (std::string const& file : wishes_.written) paths_.add_written(file);
+        for (std::string const& path : wishes_.shared) paths_.add_exactly(path, Clue::written);
         observe_accounts();
         observe_logins();
         packages_.add_programs(own_.programs);
@@ -68,6 +70,9 @@ public:
 
     Properties companions() const {
         Properties found = neighbours().companions(facts_, packages_.own());
+        for (auto const& [unit, main] : named_units_)
+            if (!units_.contains(unit) && group_of_unit(spec_, unit) == nullptr && properties_of(unit)["ActiveState"] == "active")
+                found[unit] = "it shares the state of " + main;
         for (std::string const& name : wishes_.without) found.erase(editing::unit_name(name));
         return found;
     }
@@ -133,6 +138,21 @@ private:
         for (std::string const& text : profile.advice)
             if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
+        for (std::string const& program : profile.preparers)
+            if (preparers_.insert(program).second) apply_preparation(plan_preparation(program, unit.name, wishes_), unit);
+    }
+
+    void apply_preparation(Preparation const& preparation, UnitFacts const& unit) {
+        for (auto const& [paths, clue] : {std::pair(&preparation.data, Clue::written), std::pair(&preparation.files, Clue::configured),
+                                          std::pair(&preparation.unprotected, Clue::suspected)})
+            for (std::string const& path : *paths)
+                if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured) found->is_hinted = true;
+        for (std::string const& name : preparation.units) named_units_[editing::unit_name(name)] = unit.name;
+        facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
+        facts_.future_packages.insert(preparation.packages.begin(), preparation.packages.end());
+        std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));
+        std::ranges::copy(preparation.refusals, std::back_inserter(facts_.refusals));
+        std::ranges::copy(preparation.settings, std::back_inserter(facts_.settings));
     }
 
     void observe_declared_accounts(Properties& properties, std::set<std::uint32_t>& users) {
@@ -378,6 +398,8 @@ private:
     Activity own_;  // Of all the application's units.
     std::set<std::uint32_t> own_users_;
     Names units_, named_databases_;
+    Names preparers_;
+    Properties named_units_;  // The units that a preparation names, each with the unit of its profile.
 };
 
 // Each further unit changes what the accounts and directories mean, so the observation begins again.

@@ -59,6 +59,8 @@ public:
         if (!plan_.services.empty() && plan_.data.empty() && plan_.databases.empty() && plan_.left.empty() && !has_data_ &&
             !facts_.is_stateless)
             plan_.notes.emplace_back("No data was found. If the application keeps any, add '--with PATH'.");
+        for (ServerSetting const& setting : facts_.settings)
+            if (std::ranges::count(wishes_.without, setting.name) == 0) plan_.settings.push_back(setting);
         for (JobFacts const& job : facts_.jobs) plan_job(job);
         if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
             plan_.timers.push_back(cron_unit_of(plan_.group));

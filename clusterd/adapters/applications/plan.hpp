@@ -26,9 +26,10 @@ struct Plan {
     Texts images = {};                                // Those that the other node lacks, for the screen.
     Texts renewed = {};                               // These managed containers are copied again.
     std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
+    std::vector<ServerSetting> settings = {};
 
     bool restarts() const { return !containers.empty() || !services.empty() || !timers.empty() || !data.empty(); }
-    bool changes() const { return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty(); }
+    bool changes() const { return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty(); }
 };
 
 enum class Treatment : std::uint8_t { none, local, doubt, files, data };

@@ -1,19 +1,22 @@
-"""Samba as an ordinary service."""
+"""Samba: a server that exists, a new share, and a pair with a server on each node."""
 from probe import expect
+from tools import wait_for
 
 from .base import Application, shell
 
-SHARE = "[office]\n  path = /srv/office\n  read only = no\n  valid users = @staff\n"
+SHARE = "[office]\n  path = /srv/office\n  read only = no\n  valid users = @staff\n  vfs objects = acl_xattr\n"
+USERS = ("useradd -G staff dora; useradd -G staff,sudo -s /bin/bash bob; echo bob:unix | chpasswd\n"
+         "printf 'secret\\nsecret\\n' | smbpasswd -s -a dora\n")
 
 
 class Samba(Application):
     """dora stores the words. bob reads them and owns no file, and each word also becomes his password."""
-    packages, clients, units = ("samba",), ("smbclient", "samba-common-bin"), ("smbd", "nmbd")
+    packages, clients, units = ("samba",), ("smbclient", "samba-common-bin"), ("smbd",)
+    available, flushes, sid = ("samba-vfs-modules",), True, None
 
     def configure(self):
-        shell(self.alpha, "useradd -G staff dora; useradd -G staff,sudo -s /bin/bash bob; echo bob:unix | chpasswd\n"
-              f"install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
-              "printf 'secret\\nsecret\\n' | smbpasswd -s -a dora; systemctl restart smbd nmbd")
+        shell(self.alpha, f"{USERS}install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
+              "apt-get install -qy samba-vfs-modules; systemctl restart smbd nmbd")
 
     def client(self, user, password, command, **options):
         return self.workstation.run(["smbclient", f"//{self.address}/office", "-U", f"{user}%{password}", "-c", command],
@@ -24,9 +27,15 @@ class Samba(Application):
         self.owner().run(["smbpasswd", "-s", "-a", "bob"], input=f"{word}\n{word}\n")
 
     def read(self):
+        sid = shell(self.owner(), "net getlocalsid")
+        self.sid = self.sid or sid
+        expect(sid == self.sid, self.sid, sid)
         return self.client("bob", self.words[-1], "; ".join(f"get {word} -" for word in self.words))
 
     def check_protected(self):
         account = shell(self.beta, "id -Gn bob; getent passwd bob; getent shadow bob")
         expect(account.startswith("bob staff\n") and "nologin\nbob:!:" in account, "bob in staff, without a login", account)
-        self.workstation.run(["nmblookup", "-A", self.address])
+        settings = shell(self.beta, "testparm -s 2>/dev/null")
+        for line in ("netbios name = ALPHA", "sync always = Yes", "vfs objects = acl_xattr syncops"):
+            expect(line in settings, line, settings)
+        wait_for("nmbd", lambda: self.workstation.run(["nmblookup", "-A", self.address]))

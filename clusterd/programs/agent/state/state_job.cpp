@@ -7,6 +7,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/agent/state/state_jobs.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/dependencies.hpp"
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
 #include "config/text/words.hpp"
@@ -37,10 +38,12 @@ public:
                 main_ = &each;
         }
         wishes_.unreplicated = {units_.begin(), units_.end()};
+        wishes_.group = group.name;
     }
 
     void add_to(StateReport& report, Scene const& scene, std::vector<SeenWrite> const& writes) {
         add_volumes_to(report);
+        add_servers_to(report);
         if (main_ == nullptr) return;
         for (SeenWrite const& write : writes)
             if (write.group == group_.name) wishes_.written.push_back(write.path);
@@ -56,6 +59,9 @@ public:
             if (!lies_in(path, wishes_.without))
                 report.states.push_back({group_.name, main_->name, path,
                                          "it has this node's name, so the service may start empty on the other node", ""});
+        for (ServerSetting const& each : facts.settings)
+            if (!lies_in(each.name, wishes_.without))
+                report.states.push_back({group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
@@ -98,6 +104,21 @@ private:
             if (lies_in(each.name, wishes_.without)) continue;
             report.states.push_back({group_.name, named->name, each.name, each.reason, command});
             wishes_.without.push_back(each.name);
+        }
+    }
+
+    // A server that runs on both nodes is two servers.
+    void add_servers_to(StateReport& report) {
+        for (ResourceSpec const& each : group_.resources) {
+            Texts const units = editing::server_units_of(each);
+            auto const is_settled = [this](std::string const& unit) { return group_of_unit(spec_, unit) != nullptr || lies_in(unit, wishes_.without); };
+            if (units.empty() || std::ranges::any_of(units, is_settled)) continue;
+            char const* const state = each.type == "print-queue" ? "waiting jobs and queue settings"
+                                      : Attributes(each.attributes).text("protocol") == "smb" ? "passwords, share permissions, SID and domain membership"
+                                                                                              : "records of clients and their locks";
+            report.states.push_back({group_.name, each.name, units.front(), std::string("each node's server has its own ") + state,
+                                     "clusterctl protect " + stem_of_unit(units.front())});
+            wishes_.without.push_back(units.front());
         }
     }
 

@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/commands/share_addition.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
@@ -50,6 +51,7 @@ struct EditRequest {
     bool with_dependents = false;
     bool dry_run = false;
     ApplyChoices choices;
+    ShareChoices share;
 };
 
 std::array<std::uint8_t, 16> address_bytes(sockaddr const* address) {
@@ -174,7 +176,7 @@ Profile profile_to_add(Addition const& addition) {
     return profile_of_unit(*profiles, editing::unit_name(addition.subject));
 }
 
-int add_resource(Options const& options, EditRequest const& request) {
+int add_resource(Options const& options, EditRequest request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
         if (!value.empty()) addition.attributes.emplace_back(name, value);
@@ -196,6 +198,9 @@ int add_resource(Options const& options, EditRequest const& request) {
             if (addition.subject == "redis") complete_from_installed_redis(addition);
         }
     }
+    if (addition.kind == Addition::Kind::share)
+        if (auto const code = prepare_share(options, addition, request.share, request.choices, !request.no_files, request.dry_run))
+            return *code;
     if (addition.kind == Addition::Kind::service) {
         // `protect` has none of these options.
         bool const may_offer = addition.attributes.empty() && addition.name.empty() && !addition.depends && !addition.port &&
@@ -327,6 +332,10 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
                     "NFS: the networks and hosts that may mount the export (default: all)")
         .type_name("LIST");
     share.add_flag("--read-only", request->read_only, "Clients can only read");
+    share.add_option("--storage", request->share.storage,
+                    "Where the server's state and the directory go: mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror)")
+        .type_name("STORAGE");
+    share.add_flag("--no-sync", request->share.no_sync, "SMB: acknowledge saves before they are on disk, so that a failover can lose them");
 
     Syntax const database =
         command("database", Addition::Kind::database, "Adopt a database server, and replicate it to the other node");

@@ -143,7 +143,7 @@ std::string without_acknowledgement(std::string const& xml, std::string const& n
 
 // Status finds such state without a comparison, and it has no values.
 std::string with_acknowledged_state(std::string const& xml, std::string const& name) {
-    if (!name.starts_with("state:/") && !name.ends_with(".service"))
+    if (!name.starts_with("state:/") && !name.starts_with("state:setting:") && !name.ends_with(".service"))
         throw Stop{exit_usage, "'" + name + "': expected an absolute path or a unit, such as state:/var/lib/shop"};
     if (without_acknowledgement(xml, name) != xml) return xml;
     editing::TextEditor editor(xml);

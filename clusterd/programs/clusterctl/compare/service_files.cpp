@@ -45,7 +45,9 @@ void ServiceFiles::propose(Spec const& spec, machine::ProposalOrder order) {
     for (FileSet const& set : file_sets(spec)) existing.push_back(set.files);
     copy_ = plan_first_copy(*source, source->sets.empty() ? machine::Proposal() : *target, existing);
     if (source->lacks_samba_include) lacking_include_.push_back(source_);
-    if (target->lacks_samba_include) lacking_include_.push_back(target_);
+    // An existing <files> brings the line to the other node.
+    bool const is_copied = source->lacks_samba_include && std::ranges::any_of(existing, [](FilesSpec const& files) { return covers(files, "/etc/samba/smb.conf"); });
+    if (target->lacks_samba_include && !is_copied) lacking_include_.push_back(target_);
 }
 
 Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spec, editing::Addition addition, bool with_files) {

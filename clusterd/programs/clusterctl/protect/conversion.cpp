@@ -3,6 +3,8 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/core/model/warm.hpp"
+#include "config/attributes.hpp"
+#include "config/edit/dependencies.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -31,26 +33,30 @@ std::string without_finishing(std::string const& xml, applications::Plan& plan) 
 }
 
 std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& name) {
-    GroupSpec const& group = *find_group(spec, name);
-    editing::ElementText const element = child_called(editing::outline_of(xml), name);
-    if (trim(element.value("order")) == "listed") return xml;
-    editing::TextEditor editor(xml);
-    for (ResourceSpec const& service : group.resources) {
-        if (service.type != "service" || is_warm(service)) continue;
-        std::string added;
-        for (ResourceSpec const& database : group.resources)
-            if (database.traits.replicated && !with_dependents(group, database.name).contains(service.name) &&
-                !with_dependents(group, service.name).contains(database.name))
-                added += " " + database.name;
-        editing::ElementText const written = child_called(element, service.name);
-        if (added.empty() || written.tag.empty()) continue;
-        if (editing::AttributeText const* const depends = written.attribute("depends"))
-            editor.change(*depends,
-                          (depends->value.find(" or ") == std::string::npos ? depends->value : "(" + depends->value + ")") + added);
-        else
-            editor.add(written, "depends", added.substr(1));
-    }
-    return editor.result();
+    return editing::with_dependencies_where(xml, *find_group(spec, name), [](ResourceSpec const& service, ResourceSpec const& database) {
+        return service.type == "service" && !is_warm(service) && database.traits.replicated;
+    });
+}
+
+std::string with_servers_before_address(std::string const& xml, GroupSpec const& group, Profiles const& profiles) {
+    auto const is_managed_server = [&profiles](ResourceSpec const& each) {
+        return each.type == "service" && profile_of_unit(profiles, Attributes(each.attributes).text("unit")).precedes_address;
+    };
+    auto const has_managed_server = [&group](ResourceSpec const& share) {
+        return std::ranges::any_of(group.resources, [&share](ResourceSpec const& each) { return editing::is_server_of(each, share); });
+    };
+    return editing::with_dependencies_where(xml, group, [&](ResourceSpec const& dependent, ResourceSpec const& needed) {
+        return editing::is_server_of(needed, dependent) ||
+               (dependent.traits.floating_address && needed.affects_group && (is_managed_server(needed) || has_managed_server(needed)));
+    });
+}
+
+procedures::Texts shares_of_units(GroupSpec const& group, procedures::Texts const& units) {
+    procedures::Texts names;
+    for (ResourceSpec const& each : group.resources)
+        if (auto const servers = editing::server_units_of(each); std::ranges::find_first_of(servers, units) != servers.end())
+            names.push_back(each.name);
+    return names;
 }
 
 }  // namespace clusterd::tool::protect

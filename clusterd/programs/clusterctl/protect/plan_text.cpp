@@ -105,6 +105,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
+    for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
     Texts timers = plan.timers;
     std::erase_if(timers, is_cron_unit);
     add("Jobs", "", listed(timers), ": on the owner only");
@@ -136,10 +137,11 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
     Texts checks;
     for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
     return fmt::format(
-        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},"peer":{},"replaced":{},"checks":{{{}}},"containers":{})",
+        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},)"
+        R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)));
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(each_of(plan.settings, &ServerSetting::name)));
 }
 
 }  // namespace clusterd::tool::protect

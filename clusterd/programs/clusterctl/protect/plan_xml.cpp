@@ -3,6 +3,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
+#include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/programs/clusterctl/protect/profile_settings.hpp"
 #include "config/edit/files_element.hpp"
@@ -98,21 +99,44 @@ std::string stem_of_data(Plan const& plan, std::string const& path) {
     return volume->second.size() > longest_volume_name ? plan.group : volume->second;
 }
 
+// The servers that such a unit needs come before it in the plan.
+Names units_before_address(Plan const& plan, Profiles const& profiles) {
+    Names units;
+    for (auto unit = plan.services.rbegin(); unit != plan.services.rend(); ++unit)
+        if (units.contains(unit->name) || profile_of_unit(profiles, unit->name).precedes_address) {
+            units.insert(unit->name);
+            units.insert(unit->needs.begin(), unit->needs.end());
+        }
+    return units;
+}
+
+// The group's address is not there yet when such a unit is first checked.
+std::optional<int> port_on_loopback(UnitFacts const& unit, Profile const& profile) {
+    std::set<int> ports;
+    for (auto const& [address, port] : unit.listeners)
+        if (port < 32768 && (address.empty() || address == "0.0.0.0" || address == "127.0.0.1")) ports.insert(port);
+    if (profile.port != 0 && (unit.listeners.empty() || ports.contains(profile.port))) return profile.port;
+    return ports.empty() ? std::nullopt : std::optional(*ports.begin());
+}
+
 void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& address) {
     Spec const spec = spec_or_stop(edit.xml);
-    Texts base, services;
+    Texts base, storage, services;
     for (ResourceSpec const& each : find_group(spec, plan.group)->resources) {
         bool const is_its_address = each.traits.floating_address && each.attributes.contains("address") &&
                                     each.attributes.at("address").starts_with(address.substr(0, address.find('/')) + "/");
         if (is_its_address || each.traits.replicated || each.type == "filesystem") base.push_back(each.name);
+        if (each.traits.replicated || each.type == "filesystem") storage.push_back(each.name);
     }
     add_containers_to(edit, plan, address, base);
     Profiles const profiles = machine::load_profiles().profiles;
+    Names const early = units_before_address(plan, profiles);
     editing::Addition plain;
     plain.group = plan.group;
     for (UnitFacts const& unit : plan.services) {
-        Texts needed = base;
-        for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, base));
+        Texts const& first = early.contains(unit.name) ? storage : base;
+        Texts needed = first;
+        for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, first));
         for (procedures::ProtectedUnit const& server : edit.units)
             if (std::ranges::count(unit.needs, server.unit) > 0) needed.push_back(server.resource);
         editing::Addition checked = plain;
@@ -120,10 +144,12 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
         checked.has_processes = unit.has_processes;
         if (std::string const ports = fixed_udp_ports(unit); !ports.empty()) checked.attributes.emplace_back("udp-ports", ports);
         checked.profile = profile_of_unit(profiles, unit.name);
+        if (early.contains(unit.name)) checked.port = port_on_loopback(unit, checked.profile);
         if (starts_warm(plan, *find_group(spec, plan.group), profiles)) checked.attributes.emplace_back("warm", "yes");
         services.push_back(add_unit_to(edit, checked, unit.name, needed));
         edit.xml = with_reloads(edit.xml, plan, checked.profile, services.back());
     }
+    if (!early.empty()) edit.xml = with_servers_before_address(edit.xml, *find_group(spec_or_stop(edit.xml), plan.group), profiles);
     // A node that lacks a job's program must still serve. A restart of a service does not end the cron jobs.
     plain.attributes.emplace_back("affects-group", "no");
     for (std::string const& timer : plan.timers)

@@ -20,6 +20,7 @@ Outcome outcome_of(Protection const& protection, Outcome outcome) {
     outcome.json = outcome_json("", "done", outcome.message);
     outcome.json.insert(outcome.json.rfind('}'), fmt::format(R"(,"changed":{},"tested":{},{})", outcome.changed, outcome.tested,
                                                              plan_members(protection.plan, protection.surroundings)));
+    outcome.group = protection.plan.group;
     return outcome;
 }
 

@@ -9,6 +9,7 @@ struct Outcome {
     std::string message = {};
     bool changed = false, tested = false;
     std::string json = {};  // An object with the message and the plan.
+    std::string group = {};
 };
 
 // `agreed` is a plan that the user has accepted during setup. It is checked against the running pair, and is not shown again.

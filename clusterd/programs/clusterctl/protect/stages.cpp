@@ -3,6 +3,7 @@
 #include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
+#include "clusterd/adapters/applications/preparation.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/application_steps.hpp"
@@ -13,6 +14,7 @@
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
 #include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
@@ -30,11 +32,15 @@ public:
     void run(std::string const& active) {
         in_stage("The application still runs as before.", [&] {
             equip_peer();
+            make_settings();
             lay_foundation(active);
             copy_containers(*pair_, facts_, plan_);
             for (std::string const& unit : plan_.databases) adopt_database_of(unit);
         });
-        in_stage("The group keeps its address, its copied files and any database.", [this] { adopt_application(); });
+        in_stage("The group keeps its address, its copied files and any database.", [this] {
+ adopt_application();
+ restart_for_settings();
+});
     }
 
 private:
@@ -54,6 +60,29 @@ private:
         pair_->say(fmt::format("{} {}", protection_.installs() ? "Installing the application on" : "Preparing", peer().name));
         peer().perform(procedures::Equip{protection_.equipment});
         require_mappable_accounts(*pair_, protection_.storage, plan_);
+    }
+
+    // The other node has the packages that they need by now.
+    void make_settings() {
+        if (plan_.settings.empty()) return;
+        pair_->say("Changing the server's settings");
+        apply_settings(plan_.settings, plan_.group, protection_.address);
+    }
+
+    // New data has restarted every service.
+    void restart_for_settings() {
+        if (plan_.settings.empty() || !plan_.data.empty()) return;
+        Spec const spec = parsed_configuration(here().configuration()).spec;
+        GroupSpec const& group = *find_group(spec, plan_.group);
+        for (ResourceSpec const& each : group.resources) {
+            std::string const unit = Attributes(each.attributes).text("unit");
+            if (std::ranges::count(plan_.settings, unit, &ServerSetting::unit) == 0 || std::ranges::count(plan_.services, unit, &UnitFacts::name) > 0)
+                continue;
+            pair_->say("Restarting " + unit);
+            Texts const serving = online_among(settled_group(*pair_, here().status(), plan_.group), with_dependents(group, each.name));
+            if (!serving.empty()) pair_->give({.verb = Verb::offline, .target = each.name});
+            for (std::string const& name : serving) pair_->give({.verb = Verb::online, .target = name});
+        }
     }
 
     // An earlier run may have ended before its copy, and the files of a group without services have no other source.
@@ -112,7 +141,8 @@ private:
         procedures::activate(*pair_, with_database_dependencies(active.xml, active.spec, plan_.group), active.xml);
     }
 
-    void stop_application() {
+    void stop_application(Texts const& shares) {
+        for (std::string const& name : shares) pair_->give({.verb = Verb::offline, .target = name});
         Texts units = new_units_of(plan_);
         for (JobFacts const& job : facts_.jobs)
             if (std::ranges::count(plan_.timers, job.name) > 0) units.push_back(job.service);
@@ -151,9 +181,12 @@ private:
             addition.directories.push_back({name, {path, data_home_on(storage.mount, path)}});
             users.merge(with_dependents(*find_group(proposed, plan_.group), name));
         }
+        // These would fail without their server.
+        Texts const shares = shares_of_units(*find_group(proposed, plan_.group), new_units_of(plan_));
+        users.merge(with_dependents(*find_group(proposed, plan_.group), Names(shares.begin(), shares.end())));
         addition.serving = online_among(settled_group(*pair_, status, plan_.group), users);
         run_procedure(
-            *pair_, application_procedure(addition, {active, edit.xml, [this](procedures::MachinePair&) { stop_application(); }}));
+            *pair_, application_procedure(addition, {active, edit.xml, [&](procedures::MachinePair&) { stop_application(shares); }}));
     }
 
     std::optional<DaemonPair>& pair_;

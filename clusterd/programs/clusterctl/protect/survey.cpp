@@ -19,6 +19,7 @@
 #include "clusterd/programs/clusterctl/protect/own_command.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/attributes.hpp"
+#include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
@@ -62,6 +63,8 @@ public:
         while (true) {
             wishes_ = effective_wishes();
             found_.facts = observed != nullptr ? *std::exchange(observed, nullptr) : observe_application();
+            if (!found_.facts.refusals.empty()) throw data_refusal(std::string(trim_end(found_.facts.refusals.front(), ".")));
+            if (joins_group_of_its_disk()) continue;
             found_.plan = make_plan(found_.facts, wishes_, spec_, group_);
             if (keeps_one_database() && (found_.plan.databases.empty() || can_replicate(found_.plan.databases.front()))) break;
         }
@@ -93,12 +96,41 @@ private:
             if (auto properties = properties_of(editing::unit_name(name)); properties["LoadState"] == "loaded")
                 std::ranges::copy(machine::words_between(properties["Id"] + " " + properties["ConsistsOf"], " "),
                                   std::back_inserter(names));
+        if (GroupSpec const* const group = group_of_shares(names)) return group;
         // A further server of the same kind may be meant for another group.
         if (!found_.request.wishes.address.empty())
             std::erase_if(names, [this](std::string const& name) {
                 return group_of_unit(spec_, name) == nullptr && group_of_container(spec_, name) == nullptr;
             });
         return group_of_application(spec_, names);
+    }
+
+    // The group with the shares or print queues of a server that still runs on both nodes.
+    GroupSpec const* group_of_shares(Texts names) const {
+        std::ranges::transform(names, names.begin(), editing::unit_name);
+        std::erase_if(names, [this](std::string const& name) { return group_of_unit(spec_, name) != nullptr; });
+        Texts groups;
+        for (GroupSpec const& group : spec_.groups)
+            if (!shares_of_units(group, names).empty() && group.with.empty()) groups.push_back(group.name);
+        if (groups.size() > 1)
+            throw data_refusal(fmt::format("this server has shares or queues in the groups {0}, but it can be on only one node. With 'clusterctl edit', "
+                                           "first give each further group with=\"{1}\" and after=\"{1}\"", listed(groups), groups.front()));
+        return groups.empty() ? nullptr : find_group(spec_, groups.front());
+    }
+
+    // An application whose data is on a filesystem of the cluster can be in no other group.
+    bool joins_group_of_its_disk() {
+        Wishes& wishes = found_.request.wishes;
+        if (!wishes.group.empty() || find_group(spec_, group_) != nullptr) return false;
+        for (GroupSpec const& group : spec_.groups)
+            for (ResourceSpec const& each : group.resources)
+                for (auto const& [path, found] : found_.facts.paths)
+                    if (each.type == "filesystem" && treatment_of(path, found) == Treatment::data && lies_within(path, each.attributes.at("mount"))) {
+                        wishes.group = group.name;
+                        choose_group();
+                        return true;
+                    }
+        return false;
     }
 
     std::string address_for_new_group() {
@@ -124,6 +156,7 @@ private:
         if (!found_.address.empty()) {
             address_ = {.kind = editing::Addition::Kind::address, .subject = found_.address, .group = group_};
             address_.local_subnets = subnets_of_this_machine();
+            address_.interface = wishes.interface;
             address_.preferred = here().name;
             auto const known = editing::with_addition(site_.active.xml, spec_, address_);
             if (group_.empty()) group_ = known && known->xml == site_.active.xml ? known->group : proposed_group_of(wishes.units);
@@ -157,6 +190,10 @@ private:
     Wishes effective_wishes() const {
         Wishes wishes = with_remembered_choices(found_.request.wishes, site_.active.xml);
         wishes.address = found_.address;
+        wishes.group = group_;
+        if (GroupSpec const* const group = find_group(spec_, group_))
+            for (ResourceSpec const& each : group->resources)
+                if (each.type == "file-share") wishes.shared.push_back(each.attributes.at("path"));
         for (std::string const& unit : managed_units())
             if (!database_type_of(unit).empty()) wishes.unreplicated.insert(unit);
         return wishes;

@@ -28,7 +28,7 @@ constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_cr
 constexpr std::size_t most_state_findings = 10;
 
 bool is_watched_type(ResourceSpec const& resource) {
-    return resource.type == "service" || resource.type == "process" || resource.type == "container";
+    return resource.type == "service" || resource.type == "process" || resource.type == "container" || resource.type == "file-share" || resource.type == "print-queue";
 }
 
 // The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
@@ -171,7 +171,17 @@ private:
         survey_soon();
     }
 
+    Finding describe_setting(procedures::UnprotectedState const& state, std::string const& node) const {
+        return {.cause = state.is_advice ? Cause::resource_message : Cause::state_unprotected,
+                .message = fmt::format("A server of the group {} lacks a setting: {}.", state.group, state.reason),
+                .next = fmt::format("Run '{}' on {}. To do without it, run: {}", state.command, node,
+                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                .group = state.group,
+                .resource = state.resource};
+    }
+
     Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
+        if (state.name.starts_with("setting:")) return describe_setting(state, node);
         std::string const remedy = state.command.empty()
                                        ? "Rename the service as its manual describes, to a name that suits both nodes"
                                        : fmt::format("Run '{}' on {}", state.command, node);

@@ -1,0 +1,98 @@
+#include "clusterd/programs/clusterctl/protect/server_first.hpp"
+
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
+#include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "clusterd/programs/clusterctl/protect/protection.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/actions/additions.hpp"
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::tool::protect {
+namespace {
+
+std::string installed_server(ServerNeed const& need) {
+    for (std::string const& unit : need.units)
+        if (auto properties = properties_of(unit); properties["LoadState"] == "loaded") return properties["Id"];
+    throw data_refusal(fmt::format("this node has no {}. First run 'apt install {}' here", need.units.front(), need.package));
+}
+
+// A directory on a filesystem of the cluster must not appear below its mount point. Returns those that it has created.
+Texts create_directories(Options const& options, Spec const& spec, Texts const& paths) {
+    Texts created;
+    for (std::string const& path : paths) {
+        if (std::error_code error; std::filesystem::exists(path, error)) continue;
+        for (GroupSpec const& group : spec.groups) {
+            Spec only;
+            only.groups = {group};
+            if (std::ranges::any_of(places_that_follow(only), [&path](std::string const& place) { return lies_within(path, place); }))
+                require_group_here(DaemonPair(options, true), group.name);
+        }
+        std::error_code error;
+        std::filesystem::create_directories(path, error);
+        if (error) throw data_refusal(fmt::format("{} cannot be created: {}", path, error.message()));
+        created.push_back(path);
+    }
+    return created;
+}
+
+bool runs_on_peer(Options const& options, std::string const& unit) {
+    DaemonPair pair(options, true);
+    bool runs = true;
+    pair.attempt([&] { runs = pair.nodes[1]->perform(procedures::InspectService{unit}).running; });
+    return runs;
+}
+
+}  // namespace
+
+bool can_protect_here(Options const& options) {
+    return is_root_on_a_node(options) && ::access("/run/systemd/system", F_OK) == 0 && !machine::program_path("apt-get").empty();
+}
+
+ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
+    std::string const xml = Daemon(options.socket).get("/v1/config");
+    Spec const spec = parsed_configuration(xml).spec;
+    Wishes& wishes = need.wishes;
+    GroupSpec const* const present = group_of_application(spec, need.units);
+    wishes.units = {installed_server(need)};
+    wishes.no_test = true;
+    wishes = normalised_wishes(wishes);
+    Texts const places = places_that_follow(spec);
+    auto const follows = [&places](std::string const& path) {
+        return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
+    };
+    Texts wanted = wishes.with;
+    std::erase_if(wishes.with, follows);
+    if (wishes.dry_run) wanted = wishes.with;
+    Texts const created = create_directories(options, spec, wanted);
+    ProtectedServer server{.group = present != nullptr ? present->name : ""};
+    auto const failure = procedures::failure_from([&] {
+        if (present != nullptr && wishes.with.empty()) return;
+        Outcome const outcome = protect_application(options, {wishes});
+        server = {outcome.group, true};
+    });
+    bool const is_unchanged = failure && failure->code != exit_failed && Daemon(options.socket).get("/v1/config") == xml;
+    bool const goes_on = is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, wishes.units.front()));
+    for (std::string const& path : created)
+        if (wishes.dry_run || (failure && !goes_on))
+            ::rmdir(path.c_str());
+        else
+            fmt::print(stderr, "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n", printable(path));
+    if (failure && !goes_on) throw Stop{*failure};
+    if (failure)
+        fmt::print(stderr, "clusterctl: warning: each node keeps its own {}, because 'clusterctl {}' is not possible: {}\n",
+                   present != nullptr ? "directory" : "server, with its own state", printable(command_of({wishes})),
+                   escape_controls(failure->message, Escaping::lines));
+    return server;
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,4 @@
+<application units="winbind.service" address="last">
+  <program path="/usr/sbin/winbindd"/>
+  <health type="command" command="/usr/bin/wbinfo --ping"/>
+</application>
