@@ -1,4 +1,4 @@
-<application units="smbd.service smb.service" address="last">
+<application units="smbd.service smb.service" address="last" sync="yes">
   <program path="/usr/sbin/smbd"/>
   <configuration path="/etc/samba"/>
   <test command="/usr/bin/testparm -s"/>

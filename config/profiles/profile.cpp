@@ -16,6 +16,7 @@ void merge_profile(Profile& all, Profile const& later) {
         if (!(later.*text).empty()) all.*text = later.*text;
     all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
     all.is_stateless = all.is_stateless || later.is_stateless;
+    all.needs_sync = all.needs_sync || later.needs_sync;
     all.precedes_address = all.precedes_address || later.precedes_address;
     all.starts_instances = all.starts_instances || later.starts_instances;
     if (later.check) {

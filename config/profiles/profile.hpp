@@ -52,6 +52,7 @@ struct Profile {
     std::vector<std::string> advice = {};
     std::vector<std::string> losses = {};  // What a failover can cost if the data is copied.
     std::vector<std::string> preparers = {};  // Programs that give the server the settings that a pair needs.
+    bool needs_sync = false;  // Its clients take a write for saved that it has not flushed.
     bool precedes_address = false;            // Its clients must not reach the node before it is ready.
     int port = 0;                          // That of a check that selects its port.
     bool is_stateless = false;             // Only what it is seen to write is state, and not everything that its account owns.

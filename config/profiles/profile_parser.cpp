@@ -69,7 +69,7 @@ private:
         auto const given = attributes_of(root, {profile_row("units", Kind::text, true), profile_row("stateless", Kind::yes_no),
                                                 profile_row("warm", Kind::yes_no), profile_row("trial", Kind::yes_no),
                                                 profile_row("starts-instances", Kind::yes_no),
- {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
+ profile_row("sync", Kind::yes_no), {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
         profile_.units = split_blanks(given.text("units"));
         if (profile_.units.empty()) refuse(root, "the attribute 'units' names no unit");
         for (std::string const& unit : profile_.units)
@@ -78,6 +78,7 @@ private:
         profile_.is_stateless = given.yes("stateless");
         if (given.given("warm")) profile_.may_run_warm = given.yes("warm");
         if (given.given("trial")) profile_.safe_for_trial = given.yes("trial");
+        profile_.needs_sync = given.yes("sync");
         profile_.precedes_address = given.given("address");
         profile_.starts_instances = given.yes("starts-instances");
     }

@@ -145,7 +145,7 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
     if (request.runs_here) return;
     if (!facts.responds && !request.provided) fail("smbd is not running, or does not respond", "systemctl enable --now smbd");
     std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
-    if (!comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
+    if (!is_one_server && !comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
         !samba_includes(facts.configuration, include))
         lack(facts.configuration + " does not include the cluster's shares",
              fmt::format("add the line \"include = {}\" to the section [global], then run: systemctl reload smbd", include));

@@ -130,6 +130,10 @@ def later_state(app):
 
 
 def adopt(app, is_short):
+    if hasattr(app, "adopt"):
+        app.adopt()
+        app.address = app.service_address
+        return
     if app.group == "shop" and not is_short:
         protect(app, "--dry-run")
         expect("needs --yes" in protect(app, code=5), "a refusal", "none")

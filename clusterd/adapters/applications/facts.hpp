@@ -119,7 +119,7 @@ struct Facts {
     std::vector<ContainerFacts> containers = {};                   // In the order of their start.
     std::vector<std::pair<std::string, std::string>> doubts = {};  // What may be state of a container, and why.
     std::vector<ServerSetting> settings = {};  // Its servers lack these.
-    Names future_packages = {};  // A setting may install these.
+    bool needs_sync = false;  // The profile of one of its units says so.
     Texts refusals = {};  // Why it cannot be protected as it is configured.
 };
 

@@ -51,8 +51,7 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
     procedures::Equipment equipment;
     auto const installed = machine::installed_packages();
     for (std::string const& name : packages)
-        if (installed.contains(name) || facts.future_packages.contains(name))
-            equipment.packages.push_back({name, installed.contains(name) ? installed.at(name).version : ""});
+        if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users, .groups = facts.groups};
     for (auto const& [id, name] : facts.people) owners.users.insert(id);
     for (std::string const& path : paths) examine_tree(path, {}, owners);

@@ -138,6 +138,7 @@ private:
         for (std::string const& text : profile.advice)
             if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
+        facts_.needs_sync = facts_.needs_sync || profile.needs_sync;
         for (std::string const& program : profile.preparers)
             if (preparers_.insert(program).second) apply_preparation(plan_preparation(program, unit.name, wishes_), unit);
     }
@@ -149,7 +150,6 @@ private:
                 if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured) found->is_hinted = true;
         for (std::string const& name : preparation.units) named_units_[editing::unit_name(name)] = unit.name;
         facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
-        facts_.future_packages.insert(preparation.packages.begin(), preparation.packages.end());
         std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));
         std::ranges::copy(preparation.refusals, std::back_inserter(facts_.refusals));
         std::ranges::copy(preparation.settings, std::back_inserter(facts_.settings));

@@ -222,6 +222,14 @@ Treatment treatment_of(std::string const& path, PathFacts const& facts) {
     return treatment_of_own(zone, facts);
 }
 
+Texts paths_to_sync(Facts const& facts, Wishes const& wishes) {
+    Texts paths;
+    if (!facts.needs_sync || std::ranges::count(wishes.without, sync_setting) > 0) return paths;
+    for (auto const& [path, found] : facts.paths)
+        if (treatment_of(path, found) == Treatment::data) paths.push_back(path);
+    return paths;
+}
+
 Texts places_that_follow(Spec const& spec) {
     Texts places;
     for (GroupSpec const& group : spec.groups)

@@ -27,10 +27,13 @@ struct Plan {
     Texts renewed = {};                               // These managed containers are copied again.
     std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
     std::vector<ServerSetting> settings = {};
+    Texts synced = {};  // The filesystems of these paths get the mount option `sync`.
 
-    bool restarts() const { return !containers.empty() || !services.empty() || !timers.empty() || !data.empty(); }
+    bool restarts() const { return !containers.empty() || !services.empty() || !timers.empty() || !data.empty() || !synced.empty(); }
     bool changes() const { return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty(); }
 };
+
+inline constexpr char sync_setting[] = "setting:sync";
 
 enum class Treatment : std::uint8_t { none, local, doubt, files, data };
 
@@ -39,6 +42,9 @@ Treatment treatment_of(std::string const& path, PathFacts const& facts);
 
 // `group` need not exist yet.
 Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+
+// The application's data, if it needs the mount option `sync` and the user has not declined that.
+Texts paths_to_sync(Facts const& facts, Wishes const& wishes);
 
 // The directories of all filesystems, <data> and replicated databases.
 Texts places_that_follow(Spec const& spec);

@@ -11,12 +11,12 @@ USERS = ("useradd -G staff dora; useradd -G staff,sudo -s /bin/bash bob; echo bo
 
 class Samba(Application):
     """dora stores the words. bob reads them and owns no file, and each word also becomes his password."""
-    packages, clients, units = ("samba",), ("smbclient", "samba-common-bin"), ("smbd",)
-    available, flushes, sid = ("samba-vfs-modules",), True, None
+    packages, clients, units = ("samba", "samba-vfs-modules"), ("smbclient", "samba-common-bin"), ("smbd",)
+    flushes, sid = True, None
 
     def configure(self):
         shell(self.alpha, f"{USERS}install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
-              "apt-get install -qy samba-vfs-modules; systemctl restart smbd nmbd")
+              "systemctl restart smbd nmbd")
 
     def client(self, user, password, command, **options):
         return self.workstation.run(["smbclient", f"//{self.address}/office", "-U", f"{user}%{password}", "-c", command],
@@ -35,7 +35,4 @@ class Samba(Application):
     def check_protected(self):
         account = shell(self.beta, "id -Gn bob; getent passwd bob; getent shadow bob")
         expect(account.startswith("bob staff\n") and "nologin\nbob:!:" in account, "bob in staff, without a login", account)
-        settings = shell(self.beta, "testparm -s 2>/dev/null")
-        for line in ("netbios name = ALPHA", "sync always = Yes", "vfs objects = acl_xattr syncops"):
-            expect(line in settings, line, settings)
         wait_for("nmbd", lambda: self.workstation.run(["nmblookup", "-A", self.address]))

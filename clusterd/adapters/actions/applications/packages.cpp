@@ -53,7 +53,7 @@ Installation simulate_installation(std::vector<NeededPackage> const& packages, T
     for (NeededPackage const& package : packages) {
         if (versions.contains(package.name)) continue;
         names.push_back(package.name);
-        installation.arguments.push_back(package.version.empty() ? package.name : package.name + "=" + package.version);
+        installation.arguments.push_back(package.name + "=" + package.version);
     }
     Texts const command = followed_by(followed_by({"env", "LC_ALL=C", "apt-get"}, apt_options),
                                       {"--simulate", "--no-install-recommends", "install", "--"});
@@ -69,7 +69,7 @@ Installation simulate_installation(std::vector<NeededPackage> const& packages, T
     }
     read_simulation(listing, versions, installation.preview);
     for (NeededPackage const& package : packages)
-        if (!package.version.empty() && versions[package.name] != package.version) installation.preview.other_versions.push_back(package.name);
+        if (versions[package.name] != package.version) installation.preview.other_versions.push_back(package.name);
     return installation;
 }
 

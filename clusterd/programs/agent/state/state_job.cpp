@@ -8,6 +8,7 @@
 #include "clusterd/programs/agent/state/state_jobs.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
+#include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
 #include "config/text/words.hpp"
@@ -39,6 +40,8 @@ public:
         }
         wishes_.unreplicated = {units_.begin(), units_.end()};
         wishes_.group = group.name;
+        for (ResourceSpec const& each : group.resources)
+            if (each.type == "file-share") wishes_.shared.push_back(each.attributes.at("path"));
     }
 
     void add_to(StateReport& report, Scene const& scene, std::vector<SeenWrite> const& writes) {
@@ -62,6 +65,8 @@ public:
         for (ServerSetting const& each : facts.settings)
             if (!lies_in(each.name, wishes_.without))
                 report.states.push_back({group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
+        if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, wishes_)); !names.empty())
+            report.states.push_back({group_.name, main_->name, sync_setting, "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file", command_for("", facts), true});
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)

@@ -2,11 +2,16 @@
 
 #include "clusterd/adapters/applications/plan.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/protect/server_first.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
+#include "config/edit/sync_mounts.hpp"
+#include "config/file_sets.hpp"
+#include "config/parse.hpp"
 #include "config/resource_types/shares.hpp"
 
 #include <fmt/format.h>
@@ -23,13 +28,17 @@ ResourceSpec share_of(editing::Addition const& addition) {
     return share;
 }
 
-void choose_flushing(editing::Addition& addition, bool no_sync) {
+// Samba then flushes each write itself, but no rename.
+void add_sync_always(editing::Addition& addition) {
     auto given = std::ranges::find(addition.attributes, "options", &editing::Attributes::value_type::first);
     if (given == addition.attributes.end()) given = addition.attributes.insert(given, {"options", ""});
     std::string plain = smb_folded(given->second);
     std::erase(plain, ' ');
-    if (plain.find("syncalways=") != std::string::npos) return;
-    given->second.insert(0, fmt::format("{}{}", no_sync ? "sync always = no; syncops:disable = yes" : "sync always = yes", plain.empty() ? "" : "; "));
+    if (plain.find("syncalways=") == std::string::npos) given->second.insert(0, plain.empty() ? "sync always = yes" : "sync always = yes; ");
+}
+
+CheckedFile active_configuration(Options const& options) {
+    return parsed_configuration(Daemon(options.socket).get("/v1/config"));
 }
 
 void choose_nfs_server(editing::Addition& addition) {
@@ -49,6 +58,38 @@ std::string package_of_server(std::string const& unit) {
     return unit == "nfs-server.service" ? "nfs-kernel-server" : "nfs-ganesha nfs-ganesha-vfs";
 }
 
+// It returns the result of the plan, if the server had to be protected.
+protect::ProtectedServer protect_server(Options const& options, editing::Addition& addition, ShareChoices const& share, bool yes, bool dry_run) {
+    CheckedFile const active = active_configuration(options);
+    auto const units = editing::server_units_of(share_of(addition));
+    GroupSpec const* const present = protect::group_of_application(active.spec, units);
+    if (editing::Addition joining = addition; present != nullptr && addition.group.empty()) {
+        joining.group = present->name;
+        if (editing::with_addition(active.xml, active.spec, joining)) addition = joining;
+    }
+    auto const edit = editing::with_addition(active.xml, active.spec, addition);
+    if (!edit || edit->xml == active.xml || (present == nullptr && share.storage.empty() && has_server_on_each_node(active.spec, units))) return {};
+    if (!parse_config(edit->xml, "the new configuration", Standing::counts).spec) return {};
+    applications::Wishes wishes{.address = addition.address, .group = edit->group, .storage = share.storage, .interface = addition.interface,
+                                .with = {addition.subject}, .yes = yes, .dry_run = dry_run};
+    if (share.no_sync) wishes.without = {applications::sync_setting};
+    return protect::protect_server_for(options, {units, package_of_server(units.front()), wishes, share.storage.empty()});
+}
+
+void choose_flushing(Options const& options, editing::Addition& addition, bool no_sync) {
+    CheckedFile const active = active_configuration(options);
+    auto const edit = editing::with_addition(active.xml, active.spec, addition);
+    if (edit && edit->xml == active.xml) return;
+    GroupSpec const* const group = edit ? find_group(active.spec, edit->group) : nullptr;
+    auto const holds_it = [&addition](ResourceSpec const& each) {
+        return each.attributes.contains("mount") && lies_within(addition.subject, each.attributes.at("mount")) && Attributes(each.attributes).text("storage") != "copy";
+    };
+    bool const is_synced = group != nullptr && std::ranges::any_of(group->resources, holds_it) &&
+                           editing::unsynced_filesystems(*group, {addition.subject}).empty();
+    if (no_sync && is_synced) throw data_refusal(fmt::format("the filesystem of {} has the mount option sync. To remove that for all its shares, use 'clusterctl edit'", addition.subject));
+    if (!no_sync && !is_synced) add_sync_always(addition);
+}
+
 }  // namespace
 
 std::optional<int> prepare_share(Options const& options, editing::Addition& addition, ShareChoices const& share,
@@ -58,36 +99,16 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
     bool const can_protect = protect::can_protect_here(options) && with_files && choices.confirm.empty() && !choices.revision && !addition.depends;
     if (!share.storage.empty() && !can_protect)
         throw Stop{exit_usage, "--storage needs root on a node with apt, and excludes --no-files, --depends, --confirm and --revision"};
-    CheckedFile const active = parsed_configuration(Daemon(options.socket).get("/v1/config"));
-    if (auto const same = editing::with_addition(active.xml, active.spec, addition); same && same->xml == active.xml && !share.no_sync)
-        return std::nullopt;
-    if (is_smb)
-        choose_flushing(addition, share.no_sync);
-    else if (can_protect)
-        choose_nfs_server(addition);
-    auto const units = editing::server_units_of(share_of(addition));
-    GroupSpec const* const present = protect::group_of_application(active.spec, units);
-    if (editing::Addition joining = addition; present != nullptr && addition.group.empty()) {
-        joining.group = present->name;
-        if (editing::with_addition(active.xml, active.spec, joining)) addition = joining;
+    if (can_protect && !is_smb) choose_nfs_server(addition);
+    if (auto const server = can_protect ? protect_server(options, addition, share, choices.yes, dry_run) : protect::ProtectedServer(); server.has_shown_plan) {
+        if (dry_run && !options.json) {
+            fmt::print("{} would then be shared. This was a dry run. Nothing was changed.\n", printable(addition.subject));
+            return exit_done;
+        }
+        addition.group = server.group;
+        choices.yes = true;
     }
-    auto const edit = editing::with_addition(active.xml, active.spec, addition);
-    if (!can_protect || !edit || edit->xml == active.xml) return std::nullopt;
-    if (present == nullptr && share.storage.empty() && has_server_on_each_node(active.spec, units)) return std::nullopt;
-    checked_text(edit->xml, "the new configuration", MachineChecks::skipped);
-    protect::ProtectedServer const server = protect::protect_server_for(
-        options, {.units = units,
-                  .package = package_of_server(units.front()),
-                  .wishes = {.address = addition.address, .group = edit->group, .storage = share.storage, .interface = addition.interface,
-                             .with = {addition.subject}, .yes = choices.yes, .dry_run = dry_run},
-                  .may_run_on_both = share.storage.empty()});
-    if (!server.has_shown_plan) return std::nullopt;
-    if (dry_run && !options.json) {
-        fmt::print("Then {} becomes the share {}. This was a dry run. Nothing was changed.\n", printable(addition.subject), edit->resource);
-        return exit_done;
-    }
-    addition.group = server.group;
-    choices.yes = true;
+    if (is_smb) choose_flushing(options, addition, share.no_sync);
     return std::nullopt;
 }
 

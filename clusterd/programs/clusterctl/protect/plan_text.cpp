@@ -53,6 +53,8 @@ std::string check_in_words(HealthSpec const& check) {
     if (check.type == "http") return "GET " + given.text("url");
     if (check.type == "tcp") return "a connection to port " + given.text("port");
     if (check.type == "process") return "a count of its processes";
+    if (check.type == "smb") return "an SMB request";
+    if (check.type == "command") return given.text("command");
     return fmt::format("a check of the type {}", check.type);
 }
 
@@ -106,6 +108,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
+    if (!plan.synced.empty()) add("Settings", "Mount the storage with the option sync, so that a saved file is on disk (", sync_setting, ")");
     Texts timers = plan.timers;
     std::erase_if(timers, is_cron_unit);
     add("Jobs", "", listed(timers), ": on the owner only");
@@ -134,6 +137,8 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
     Texts left;
     for (LeftBehind const& each : plan.left)
         left.push_back(fmt::format(R"({{"name":{},"reason":{}}})", json_text(each.name), json_text(each.reason)));
+    Texts settings = each_of(plan.settings, &ServerSetting::name);
+    if (!plan.synced.empty()) settings.emplace_back(sync_setting);
     Texts checks;
     for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
     return fmt::format(
@@ -141,7 +146,7 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
         R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(each_of(plan.settings, &ServerSetting::name)));
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(settings));
 }
 
 }  // namespace clusterd::tool::protect

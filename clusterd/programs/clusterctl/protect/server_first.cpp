@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
@@ -9,6 +10,7 @@
 #include "clusterd/programs/clusterctl/protect/protection.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/actions/additions.hpp"
+#include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 
 #include <fmt/format.h>
@@ -70,13 +72,17 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
     auto const follows = [&places](std::string const& path) {
         return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
     };
-    Texts wanted = wishes.with;
+    Texts wanted = wishes.shared = wishes.with;
+    GroupSpec const* const group = find_group(spec, wishes.group);
+    bool const lacks_sync = group != nullptr && machine::unit_profile(wishes.units.front()).needs_sync &&
+                            std::ranges::count(with_remembered_choices(wishes, xml).without, sync_setting) == 0 &&
+                            !editing::unsynced_filesystems(*group, wanted).empty();
     std::erase_if(wishes.with, follows);
     if (wishes.dry_run) wanted = wishes.with;
     Texts const created = create_directories(options, spec, wanted);
     ProtectedServer server{.group = present != nullptr ? present->name : ""};
     auto const failure = procedures::failure_from([&] {
-        if (present != nullptr && wishes.with.empty()) return;
+        if (present != nullptr && wishes.with.empty() && (!lacks_sync || group != present)) return;
         Outcome const outcome = protect_application(options, {wishes});
         server = {outcome.group, true};
     });
@@ -89,8 +95,8 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
             fmt::print(stderr, "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n", printable(path));
     if (failure && !goes_on) throw Stop{*failure};
     if (failure)
-        fmt::print(stderr, "clusterctl: warning: each node keeps its own {}, because 'clusterctl {}' is not possible: {}\n",
-                   present != nullptr ? "directory" : "server, with its own state", printable(command_of({wishes})),
+        fmt::print(stderr, "clusterctl: warning: {}, because 'clusterctl {}' is not possible: {}\n",
+                   present != nullptr ? "a failover can lose files" : "each node keeps its own server", printable(command_of({wishes})),
                    escape_controls(failure->message, Escaping::lines));
     return server;
 }

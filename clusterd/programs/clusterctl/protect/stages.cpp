@@ -15,6 +15,7 @@
 #include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/sync_mounts.hpp"
 #include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
@@ -165,7 +166,7 @@ private:
         Names marked;
         for (auto const& entry : status.old_copies) marked.insert(entry.first);
         std::string const active = here().configuration();
-        ApplicationEdit const edit =
+        ApplicationEdit edit =
             procedures::value_or_stop(with_application(active, plan_, protection_.address, storage.name, marked));
         procedures::ApplicationAddition addition{.command = command_of(protection_.request),
                                                  .group = plan_.group,
@@ -176,7 +177,9 @@ private:
         if (!plan_.containers.empty()) addition.containers.emplace();
         for (ContainerFacts const& each : plan_.containers) addition.containers->push_back(each.definition.container);
         Spec const proposed = parsed_configuration(edit.xml).spec;
-        Names users;
+        Texts const remounted = editing::unsynced_filesystems(*find_group(proposed, plan_.group), plan_.synced);
+        edit.xml = editing::with_sync_option(edit.xml, remounted);
+        Names users = with_dependents(*find_group(proposed, plan_.group), Names(remounted.begin(), remounted.end()));
         for (auto const& [path, name] : edit.data) {
             addition.directories.push_back({name, {path, data_home_on(storage.mount, path)}});
             users.merge(with_dependents(*find_group(proposed, plan_.group), name));

@@ -19,6 +19,7 @@
 #include "clusterd/programs/clusterctl/protect/own_command.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
 
@@ -70,6 +71,7 @@ public:
         }
         complete_plan();
         found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
+        plan_syncing();
         found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise};
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
@@ -297,6 +299,15 @@ private:
         plan = make_plan(found_.facts, wishes_, spec_, group_);
         for (Texts const* const notes : {&found_.request.notes, &warnings_})
             std::ranges::copy(*notes, std::back_inserter(plan.notes));
+    }
+
+    void plan_syncing() {
+        Texts paths = paths_to_sync(found_.facts, wishes_);
+        GroupSpec const* const group = find_group(spec_, group_);
+        Texts places = paths;
+        if (!paths.empty()) places.push_back(found_.storage.mount);
+        if (found_.storage.new_mirror_bytes > 0 || (group != nullptr && !editing::unsynced_filesystems(*group, places).empty()))
+            found_.plan.synced = std::move(paths);
     }
 
     machine::Proposal files_of_peer(machine::ProposalOrder const& order) const {

@@ -173,7 +173,7 @@ private:
 
     Finding describe_setting(procedures::UnprotectedState const& state, std::string const& node) const {
         return {.cause = state.is_advice ? Cause::resource_message : Cause::state_unprotected,
-                .message = fmt::format("A server of the group {} lacks a setting: {}.", state.group, state.reason),
+                .message = fmt::format("The group {} lacks a setting: {}.", state.group, state.reason),
                 .next = fmt::format("Run '{}' on {}. To do without it, run: {}", state.command, node,
                                     join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
                 .group = state.group,
