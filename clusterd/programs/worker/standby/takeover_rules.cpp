@@ -59,6 +59,9 @@ bool needs_same_account(GroupSpec const& group, std::string const& reporter, Set
     std::set<std::string> mapped;
     for (ResourceSpec const& r : group.resources)
         if (is_data(r) && !here.value.empty()) mapped.merge(with_dependencies(group, r.name));
+    // The clients of NFS see the IDs, and those of Samba do not.
+    for (ResourceSpec const& r : group.resources)
+        if (r.type == "file-share" && !mapped.empty() && r.attributes.at("protocol") == "smb") mapped.insert(r.name);
     if (std::ranges::any_of(group.resources,
                             [&](ResourceSpec const& r) { return r.name == reporter && r.traits.uses_block_device(); }))
         mapped.clear();
