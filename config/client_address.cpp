@@ -1,5 +1,6 @@
 #include "config/client_address.hpp"
 
+#include "config/nfs_server.hpp"
 #include "config/text/values.hpp"
 
 #include <cstdlib>
@@ -8,6 +9,7 @@
 namespace clusterd {
 
 std::optional<ClientAddress> client_address(GroupSpec const& group) {
+    if (!nfs_server_with_grace(group).empty()) return std::nullopt;
     auto const of = [](HealthSpec const& h, char const* name) { return h.attributes.contains(name) ? h.attributes.at(name) : std::string(); };
     std::map<std::string, std::string> own;
     for (auto const& r : group.resources)

@@ -18,6 +18,7 @@ struct ClientAddress {
 };
 
 // What its checks ask, by http or tcp; none where no check asks at an address of the group.
+// A group with an NFS grace period has none either, because a connection would not show when clients are served.
 std::optional<ClientAddress> client_address(GroupSpec const& group);
 
 }  // namespace clusterd

@@ -5,6 +5,7 @@
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/turn.hpp"
 #include "config/client_address.hpp"
+#include "config/nfs_server.hpp"
 
 #include <fmt/format.h>
 
@@ -12,6 +13,8 @@
 
 namespace clusterd::ops {
 namespace {
+
+constexpr Duration longest_awaited_grace = std::chrono::minutes(2);
 
 Task probe_task(Turn const& turn, GroupSpec const& group) {
     JobOrder order{.kind = turn.step.kind, .permit_ms = to_ms(turn.view.spec.timing.permit)};
@@ -55,6 +58,9 @@ Verdict measure_leg(Turn const& turn, GroupSpec const& group) {
     for (Move const& recorded : moves_during(turn.operation, turn.view))
         if (recorded.to == leg.to) leg = recorded;
     if (turn.attempt.result->client_ms >= 0) leg.client_ms = turn.attempt.result->client_ms;
+    if (!nfs_server_with_grace(group).empty() && leg.client_ms < 0 && turn.view.owner_of(group.name) == leg.to &&
+        turn.view.now.mono - turn.attempt.answered < longest_awaited_grace)
+        return Wait{"the NFS server is in its grace period"};
     bool const complete = !leg.failover.empty() && (leg.client_ms >= 0 || !client_address(group));
     if (!complete && turn.view.now.mono - turn.attempt.answered < std::chrono::seconds(5)) return Wait{};
     turn.operation.moves.push_back(std::move(leg));

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "config/nfs_server.hpp"
 #include "config/types.hpp"
 
 #include <fmt/format.h>
@@ -26,6 +27,13 @@ std::string cause_of_failover(View const& view, GroupStatus const& group, std::s
 
 std::string const& cause_of_stop(ResourceStatus const& resource) {
     return resource.report.message.empty() ? resource.last_failure : resource.report.message;
+}
+
+std::string remark_on_grace(View const& view, FailoverRecord const& move) {
+    GroupSpec const* const group = find_group(view.spec, move.group);
+    if (group == nullptr || nfs_server_with_grace(*group).empty() || !move.may_have_succeeded()) return {};
+    if (move.client_ms >= 0) return fmt::format(". NFS clients could open no file for {:.1f} s", static_cast<double>(move.client_ms) / 1000);
+    return ". NFS clients can open no file until the server's grace period ends. 'clusterctl failovers' then shows their downtime";
 }
 
 }  // namespace
@@ -96,9 +104,13 @@ std::string resets_in_words(std::int64_t connections) {
 std::string remarks_on_connections(View const& view, std::set<std::string> const& groups,
                                    std::set<std::string> const& earlier_moves) {
     std::int64_t reset = 0;
-    for (FailoverRecord const& move : view.failovers())
-        if (groups.contains(move.group) && !earlier_moves.contains(move.id)) reset += move.reset_connections;
-    std::string text = reset == 0 ? "" : ". " + resets_in_words(reset);
+    std::string text;
+    for (FailoverRecord const& move : view.failovers()) {
+        if (!groups.contains(move.group) || earlier_moves.contains(move.id)) continue;
+        reset += move.reset_connections;
+        text += remark_on_grace(view, move);
+    }
+    if (reset != 0) text += ". " + resets_in_words(reset);
     for (GroupStatus const& group : view.status.groups) {
         if (!groups.contains(group.name) || !group.finishing || group.finishing->connections == 0) continue;
         FinishingStatus const& open = *group.finishing;

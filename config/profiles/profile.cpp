@@ -17,6 +17,8 @@ void merge_profile(Profile& all, Profile const& later) {
     all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
     all.is_stateless = all.is_stateless || later.is_stateless;
     all.needs_sync = all.needs_sync || later.needs_sync;
+    all.has_numeric_owners = all.has_numeric_owners || later.has_numeric_owners;
+    all.runs_in_kernel = all.runs_in_kernel || later.runs_in_kernel;
     all.precedes_address = all.precedes_address || later.precedes_address;
     all.starts_instances = all.starts_instances || later.starts_instances;
     if (later.check) {

@@ -54,6 +54,8 @@ struct Profile {
     std::vector<std::string> preparers = {};  // Programs that give the server the settings that a pair needs.
     bool needs_sync = false;  // Its clients take a write for saved that it has not flushed.
     bool precedes_address = false;            // Its clients must not reach the node before it is ready.
+    bool has_numeric_owners = false;          // Its clients know the owners of its files by number.
+    bool runs_in_kernel = false;              // It has no process, and no sandbox holds a second instance.
     int port = 0;                          // That of a check that selects its port.
     bool is_stateless = false;             // Only what it is seen to write is state, and not everything that its account owns.
 

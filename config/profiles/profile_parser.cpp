@@ -68,7 +68,8 @@ private:
     void read_root(Element const& root) {
         auto const given = attributes_of(root, {profile_row("units", Kind::text, true), profile_row("stateless", Kind::yes_no),
                                                 profile_row("warm", Kind::yes_no), profile_row("trial", Kind::yes_no),
-                                                profile_row("starts-instances", Kind::yes_no),
+                                                profile_row("starts-instances", Kind::yes_no), profile_row("in-kernel", Kind::yes_no),
+ {.name = "owners", .kind = Kind::choice, .description = {}, .choices = {"numbers"}},
  profile_row("sync", Kind::yes_no), {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
         profile_.units = split_blanks(given.text("units"));
         if (profile_.units.empty()) refuse(root, "the attribute 'units' names no unit");
@@ -79,6 +80,8 @@ private:
         if (given.given("warm")) profile_.may_run_warm = given.yes("warm");
         if (given.given("trial")) profile_.safe_for_trial = given.yes("trial");
         profile_.needs_sync = given.yes("sync");
+        profile_.has_numeric_owners = given.given("owners");
+        profile_.runs_in_kernel = given.yes("in-kernel");
         profile_.precedes_address = given.given("address");
         profile_.starts_instances = given.yes("starts-instances");
     }

@@ -172,6 +172,18 @@ Result<Done> GaneshaBus::grace(std::string const& why) {
     return Done{};
 }
 
+Result<bool> GaneshaBus::is_in_grace() {
+    limit();
+    BusError error;
+    sd_bus_message* raw = nullptr;
+    int r = sd_bus_call_method(bus_, service, admin_path, admin_interface, "get_grace", &error.e, &raw, nullptr);
+    Message const reply(raw);
+    int in_grace = 0;
+    if (r >= 0) r = sd_bus_message_read(reply.get(), "b", &in_grace);
+    if (r < 0) return Error{fmt::format("a D-Bus call failed: {}", error.say(r))};
+    return in_grace != 0;
+}
+
 bool GaneshaBus::wait_for_change(int wake_fd, int at_most_ms) {
     Instant const until = boot_now() + std::chrono::milliseconds(at_most_ms);
     for (;;) {

@@ -40,6 +40,7 @@ public:
     Result<Done> remove(int id);
     // Opens and locks are for clients only that had them before, by the records that its recovery directory has now.
     Result<Done> grace(std::string const& why);
+    Result<bool> is_in_grace();
 
     // Waits until nfs-ganesha comes, goes or is replaced, `wake_fd` becomes readable, or for `at_most_ms`. False: the connection is lost.
     bool wait_for_change(int wake_fd, int at_most_ms);

@@ -4,7 +4,10 @@
 #include "config/resource_types/shares.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "config/nfs_server.hpp"
 #include "resources/shares/ganesha_bus.hpp"
+#include "resources/shares/group_server.hpp"
 #include "resources/shares/nfs_words.hpp"
 
 #include <fmt/format.h>
@@ -23,12 +26,8 @@ namespace {
 
 constexpr int glance_every_ms = 2000;
 constexpr Duration ask_within = std::chrono::seconds(5);
+constexpr Duration server_start_within = std::chrono::seconds(30);
 constexpr auto look_again = std::chrono::milliseconds(50);
-
-std::string directory() {  // tests bring their own
-    char const* const given = std::getenv("CLUSTERD_EXPORTS_DIRECTORY");
-    return given ? given : "/run/clusterd/exports";
-}
 
 bool program_runs(std::string_view name) {
     std::error_code error;
@@ -55,28 +54,34 @@ public:
         auto bus = GaneshaBus::connect(deadline);
         // Without a bus there is no nfs-ganesha that it could have been added to.
         if (!bus) return program_runs("ganesha.nfsd") ? unknown(bus.error()) : offline();
-        return look_with(**bus);
+        DriverOutcome const outcome = look_with(**bus);
+        return outcome.state == ResourceState::offline && !runs_ ? gone() : outcome;
     }
 
     DriverOutcome add(Instant deadline) override {
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         auto bus = GaneshaBus::connect(deadline);
         if (!bus) return {ResourceState::failed, say(bus.error()), false};
-        auto const runs = (*bus)->runs();
+        bool const is_groups = runs_only_on_owner(ganesha_unit);
+        auto runs = (*bus)->runs();
+        for (Instant const until = std::min(deadline, boot_now() + server_start_within); is_groups && runs && !*runs && boot_now() < until; runs = (*bus)->runs())
+            std::this_thread::sleep_for(look_again);
         if (!runs) return failed(runs.error());
         if (!*runs) return {ResourceState::failed, say(not_running), false};
         // One that is there may have been added with other settings.
         auto const present = find(**bus);
         if (!present) return failed(present.error());
         if (*present == Found::other) return {ResourceState::failed, say(taken_), false};
+        std::string const block = ganesha_export_block(attributes_, name_);
+        if (is_groups && *present == Found::ours && unit_files::read_text(file()) == block) return online();  // its clients keep their locks
         if (*present == Found::ours)
             if (auto const removed = (*bus)->remove(id_); !removed) return failed(removed.error());
         std::error_code error;
-        std::filesystem::create_directories(directory(), error);
+        std::filesystem::create_directories(exports_directory(), error);
         std::ofstream out(file(), std::ios::trunc);
-        out << ganesha_export_block(attributes_, name_) << std::flush;
+        out << block << std::flush;
         if (error || !out) return failed(fmt::format("{} can't be written: {}", file(), std::strerror(errno)));
-        if (grace_)  // before anybody can take a lock that another client is to reclaim
+        if (grace_ && !is_groups)  // before anybody can take a lock that another client is to reclaim
             if (auto const begun = (*bus)->grace(name_); !begun) return failed(begun.error());
         if (auto const added = (*bus)->add(file(), id_); !added) return failed(added.error() + "; see the log of nfs-ganesha, and the export definition in " + file());
         auto const now = find(**bus);
@@ -96,6 +101,7 @@ public:
             auto const present = find(**bus);
             if (!present) return unknown(present.error());
             if (*present != Found::ours) {
+                if (runs_only_on_owner(ganesha_unit)) return gone();  // the server stops before the storage does
                 auto const held = still_held(**bus);
                 if (!held) return unknown(held.error());
                 if (!*held) return gone();
@@ -111,6 +117,7 @@ public:
     }
 
     std::string obstacle(Instant deadline) override {
+        if (runs_only_on_owner(ganesha_unit)) return {};
         auto bus = GaneshaBus::connect(std::min(deadline, boot_now() + ask_within));
         if (!bus) return bus.error();
         auto const runs = (*bus)->runs();
@@ -134,6 +141,8 @@ public:
         }
         watched_->deadline(until);
         DriverOutcome outcome = look_with(*watched_);
+        // Its service reports a failure, and a restart brings the export back.
+        if (outcome.state == ResourceState::offline && !runs_ && runs_only_on_owner(ganesha_unit)) return online();
         if (outcome.state == ResourceState::offline) outcome = failed(runs_ ? fmt::format("export {} has disappeared from nfs-ganesha: the export was removed outside the cluster, or nfs-ganesha was restarted", id_) : not_running);
         if (outcome.state == ResourceState::unknown) watched_.reset();
         return outcome;
@@ -148,7 +157,7 @@ private:
     DriverOutcome unknown(std::string const& what) const { return {ResourceState::unknown, say(what), true}; }
     static DriverOutcome online() { return {ResourceState::online, {}, true}; }
     static DriverOutcome offline() { return {ResourceState::offline, {}, true}; }
-    std::string file() const { return directory() + "/" + name_ + ".conf"; }
+    std::string file() const { return exports_directory() + "/" + name_ + ".conf"; }
     DriverOutcome gone() const {
         std::error_code error;
         std::filesystem::remove(file(), error);

@@ -5,6 +5,8 @@
 #include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "resources/storage/fstab.hpp"
+#include "config/nfs_server.hpp"
+#include "resources/shares/group_server.hpp"
 #include "resources/shares/nfs_words.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/server_settings.hpp"
@@ -39,6 +41,12 @@ public:
         : name_(resource.name), context_(context), attributes_(resource.attributes), path_(Attributes(attributes_).text("path")) {}
 
     DriverOutcome look(Instant) override {
+        DriverOutcome const seen = state();
+        if (seen.state == ResourceState::offline) (void)record_kernel_exports(name_, "");  // an emergency stop leaves them
+        return seen;
+    }
+
+    DriverOutcome state() const {
         if (access((control() + "/threads").c_str(), F_OK) != 0) return offline();  // there is no such server in this kernel
         auto const exported = clients();
         if (exported.empty()) return offline();
@@ -55,6 +63,8 @@ public:
         remember_real_path();
         auto resolved = attributes_;
         resolved["path"] = real_path();
+        if (runs_only_on_owner(kernel_nfs_unit))
+            if (auto const recorded = record_kernel_exports(name_, exports_lines(resolved, name_)); !recorded) return failed(recorded.error());
         for (auto const& command : exportfs_commands(resolved, name_)) {
             auto const result = run("start", command, deadline);
             if (!result.succeeded()) return {ResourceState::failed, say(said(command, result)), !lasting_start_error(result.error)};
@@ -63,25 +73,30 @@ public:
     }
 
     DriverOutcome remove(Instant deadline, bool) override {
+        if (auto const recorded = record_kernel_exports(name_, ""); !recorded) return failed(recorded.error());
         for (KernelExport const& e : clients()) {
             auto const command = unexportfs_command(e);
             auto const result = run("stop", command, deadline);
             if (!result.succeeded() && std::ranges::count(clients(), e) != 0) return failed(said(command, result));
         }
         if (!clients().empty()) return failed("the export is still listed in " + etab());
-        if (access((control() + "/threads").c_str(), F_OK) == 0) release_filesystem(deadline);
+        // The stop of a group's server releases the filesystem. To expire its clients would erase their recovery records.
+        if (!runs_only_on_owner(kernel_nfs_unit) && access((control() + "/threads").c_str(), F_OK) == 0) release_filesystem(deadline);
         unlink(path_record().c_str());
         return offline();
     }
 
-    std::string obstacle(Instant) override { return threads() == 0 ? not_running : ""; }
+    std::string obstacle(Instant) override { return threads() == 0 && !runs_only_on_owner(kernel_nfs_unit) ? not_running : ""; }
 
     void wait(int wake_fd) override {
         pollfd woken{wake_fd, POLLIN, 0};
         poll(&woken, 1, glance_every_ms);
     }
     DriverOutcome glance() override {
-        DriverOutcome const seen = look(forever);
+        bool const ran = threads() > 0;
+        DriverOutcome const seen = state();
+        // Its service reports a failure, and a restart brings the export back.
+        if ((!ran || threads() == 0) && runs_only_on_owner(kernel_nfs_unit)) return online();
         return seen.state == ResourceState::offline ? failed("the export has disappeared: the export was removed with exportfs outside the cluster, or the NFS server was stopped") : seen;
     }
 
@@ -114,7 +129,7 @@ private:
 
     // exportfs writes a path to etab as it is given, and resolves it at its next run, so it is given the real path. That is recorded, because by
     // the time of the stop a link may be gone or lead elsewhere.
-    std::string path_record() const { return from_environment("CLUSTERD_EXPORTS_DIRECTORY", "/run/clusterd/exports") + "/" + name_ + ".path"; }
+    std::string path_record() const { return exports_directory() + "/" + name_ + ".path"; }
     std::string resolved_path() const {
         std::error_code error;
         std::string const real = std::filesystem::canonical(path_, error);

@@ -19,6 +19,13 @@ std::string client_of_exportfs(std::string const& client) {  // IPv6 with its br
     return "[" + client.substr(0, slash) + "]" + (slash == std::string::npos ? "" : client.substr(slash));
 }
 
+std::string kernel_export_options(std::map<std::string, std::string> const& all, std::string const& resource) {
+    Attributes const attributes(all);
+    std::string const squash = attributes.text("squash", "root"), more = attributes.text("options");
+    return fmt::format("{},fsid={},{}{}{}", attributes.yes("read-only") ? "ro" : "rw", export_id(all, resource),
+                       squash == "all" ? "all_squash" : squash == "none" ? "no_root_squash" : "root_squash", more.empty() ? "" : ",", more);
+}
+
 }  // namespace
 
 std::string ganesha_export_block(std::map<std::string, std::string> const& all, std::string const& resource) {
@@ -44,13 +51,22 @@ std::string ganesha_export_block(std::map<std::string, std::string> const& all, 
 
 std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& all, std::string const& resource) {
     Attributes const attributes(all);
-    std::string const squash = attributes.text("squash", "root"), more = attributes.text("options");
-    std::string const options = fmt::format("{},fsid={},{}{}{}", attributes.yes("read-only") ? "ro" : "rw", export_id(all, resource),
-                                            squash == "all" ? "all_squash" : squash == "none" ? "no_root_squash" : "root_squash", more.empty() ? "" : ",", more);
+    std::string const options = kernel_export_options(all, resource);
     std::vector<std::vector<std::string>> commands;
     for (std::string const& client : split_blanks(attributes.text("clients", "*")))
         commands.push_back({"exportfs", "-o", options, client_of_exportfs(client) + ":" + attributes.text("path")});
     return commands;
+}
+
+std::string exports_lines(std::map<std::string, std::string> const& all, std::string const& resource) {
+    std::string path, lines;
+    for (char const letter : Attributes(all).text("path")) {
+        auto const code = static_cast<unsigned char>(letter);
+        path += code <= ' ' || std::string_view("\"#\\").find(letter) != std::string_view::npos ? fmt::format("\\{:03o}", code) : std::string(1, letter);
+    }
+    for (std::string const& client : split_blanks(Attributes(all).text("clients", "*")))
+        lines += fmt::format("{} {}({})\n", path, client, kernel_export_options(all, resource));
+    return lines;
 }
 
 std::vector<std::string> unexportfs_command(KernelExport const& e) { return {"exportfs", "-u", client_of_exportfs(e.client) + ":" + e.path}; }

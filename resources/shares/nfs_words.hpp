@@ -18,6 +18,8 @@ struct KernelExport {
 };
 // exportfs -o OPTIONS CLIENT:PATH, a command for each client.
 std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& attributes, std::string const& resource);
+// The same exports as lines of exports(5).
+std::string exports_lines(std::map<std::string, std::string> const& attributes, std::string const& resource);
 std::vector<std::string> unexportfs_command(KernelExport const& e);
 // /var/lib/nfs/etab: PATH, blanks, CLIENT(OPTIONS); blanks in paths as \040.
 std::vector<KernelExport> read_etab(std::string_view text);

@@ -83,8 +83,7 @@ void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& requ
         {.message =
              "nfs-ganesha has no Server_Scope, so NFSv4.1 clients treat the two nodes as different servers and do not reclaim "
              "their locks after a move",
-         .next = fmt::format("on both nodes, add the same NFSv4 {{ Server_Scope = \"NAME\"; }} to {}, and restart nfs-ganesha",
-                             configuration)});
+         .next = "clusterctl protect nfs-ganesha"});
 }
 
 void inspect_kernel_nfs(ResourceSpec const& /*resource*/, InspectionRequest const& request, Inspection& found) {

@@ -120,6 +120,7 @@ struct Facts {
     std::vector<std::pair<std::string, std::string>> doubts = {};  // What may be state of a container, and why.
     std::vector<ServerSetting> settings = {};  // Its servers lack these.
     bool needs_sync = false;  // The profile of one of its units says so.
+    Names numbered = {};  // The files in these directories keep the IDs of their owners.
     Texts refusals = {};  // Why it cannot be protected as it is configured.
 };
 

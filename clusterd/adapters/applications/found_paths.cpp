@@ -73,6 +73,10 @@ PathFacts* FoundPaths::add_exactly(std::string const& path, Clue clue) {
     return &found;
 }
 
+void FoundPaths::add_future(std::string const& path) {
+    if (std::error_code error; !std::filesystem::exists(path, error)) paths_.try_emplace(path, PathFacts{.clue = Clue::configured});
+}
+
 // The first directory on the way that no package has, or else the file. A package in /usr/share is taken whole.
 std::string FoundPaths::software_root(std::string const& path, Clue& clue) {
     auto const package_of_directory = [this](std::string const& directory) {

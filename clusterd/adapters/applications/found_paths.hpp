@@ -24,6 +24,7 @@ public:
     PathFacts* add_exactly(std::string const& path, Clue clue);
     PathFacts* add(std::string const& path, Clue clue);
 
+    void add_future(std::string const& path);  // A setting will create this part of the configuration.
     void add_written(std::string const& file);
     // Takes the paths and ports in a file of settings or code.
     void add_mentions(std::string_view text);

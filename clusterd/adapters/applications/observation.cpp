@@ -140,10 +140,18 @@ private:
         if (profile.port != 0) unit.port = profile.port;
         facts_.needs_sync = facts_.needs_sync || profile.needs_sync;
         for (std::string const& program : profile.preparers)
-            if (preparers_.insert(program).second) apply_preparation(plan_preparation(program, unit.name, wishes_), unit);
+            if (preparers_.insert(program).second) apply_preparation(plan_preparation(program, unit.name, wishes_), profile, unit);
+        if (profile.runs_in_kernel) in_kernel_.insert(unit.name);
+        unit.has_processes = unit.has_processes || profile.runs_in_kernel;
     }
 
-    void apply_preparation(Preparation const& preparation, UnitFacts const& unit) {
+    void apply_preparation(Preparation const& preparation, Profile const& profile, UnitFacts const& unit) {
+        if (!preparation.settings.empty())
+            for (std::string const& path : preparation.files) paths_.add_future(path);
+        if (profile.has_numeric_owners)
+            for (Texts const* const paths : {&preparation.data, &wishes_.with, &wishes_.shared})
+                for (std::error_code error; std::string const& path : *paths)
+                    if (path.starts_with('/')) facts_.numbered.insert(std::filesystem::weakly_canonical(path, error));
         for (auto const& [paths, clue] : {std::pair(&preparation.data, Clue::written), std::pair(&preparation.files, Clue::configured),
                                           std::pair(&preparation.unprotected, Clue::suspected)})
             for (std::string const& path : *paths)
@@ -279,6 +287,7 @@ private:
     void observe_rehearsal() {
         Texts units;
         for (UnitFacts const& unit : facts_.units) {
+            if (in_kernel_.contains(unit.name)) continue;
             units.insert(units.end(), unit.sockets.begin(), unit.sockets.end());
             units.push_back(unit.name);
         }
@@ -398,7 +407,7 @@ private:
     Activity own_;  // Of all the application's units.
     std::set<std::uint32_t> own_users_;
     Names units_, named_databases_;
-    Names preparers_;
+    Names preparers_, in_kernel_;
     Properties named_units_;  // The units that a preparation names, each with the unit of its profile.
 };
 

@@ -179,6 +179,8 @@ private:
         if (std::string const obstacle = obstacle_to_data(path, found); !obstacle.empty()) return leave(path, obstacle);
         plan_.data.push_back(path);
         if (found.is_of_container) plan_.volumes[path] = found.volume;
+        auto const overlaps = [&path](std::string const& each) { return lies_within(each, path) || lies_within(path, each); };
+        if (found.is_of_container || std::ranges::any_of(facts_.numbered, overlaps)) plan_.numbered.insert(path);
     }
 
     void plan_job(JobFacts const& job) {

@@ -26,6 +26,7 @@ struct Plan {
     Texts images = {};                                // Those that the other node lacks, for the screen.
     Texts renewed = {};                               // These managed containers are copied again.
     std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
+    Names numbered = {};  // The data whose files keep the IDs of their owners.
     std::vector<ServerSetting> settings = {};
     Texts synced = {};  // The filesystems of these paths get the mount option `sync`.
 

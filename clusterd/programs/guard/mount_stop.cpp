@@ -5,6 +5,7 @@
 // that nothing dirty is written any more, then unmounts.
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/nfs_stop.hpp"
 
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -138,6 +139,7 @@ void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
     }
     shut_down_filesystem(point, device);
     if (killer > 0) kill_who_seems_to_hold(point);
+    stop_owned_kernel_nfs();
     let_go_below(point);
     for_each_mount(device, [](char const* at, bool) { umount2(at, UMOUNT_NOFOLLOW); });
 }

@@ -5,6 +5,7 @@
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/nfs_stop.hpp"
 #include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
 
@@ -217,6 +218,8 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     swept = {};
     swept.mark = mark;
     for_each_record(run_dir, read_record);
+    for (int i = 0; i < swept.n_units; ++i)
+        if (is_cgroup_of_kernel_nfs(swept.units[i].s)) set_kernel_nfs_swept(true);
     end_objects();  // Nothing below may delay this.
     ObjectCounts const counts = count_ending_objects();
     bool const ended = end_processes(cgroup_base);
@@ -235,6 +238,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         clean = false;
     }
     clean = sweep_objects() && clean;
+    set_kernel_nfs_swept(false);
     if (swept.killed || removed || swept.unmounted || counts.guests || counts.volumes || counts.mounts)
         log(Level::warning,
             "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d containers and virtual machines, %d volumes, "

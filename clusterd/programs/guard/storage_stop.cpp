@@ -1,5 +1,6 @@
 // Ends device-mapper devices, and the mounts that cannot be shut down. See objects.hpp.
 #include "clusterd/programs/guard/guard.hpp"
+#include "clusterd/programs/guard/nfs_stop.hpp"
 #include "clusterd/programs/guard/objects.hpp"
 
 #include <linux/dm-ioctl.h>
@@ -34,6 +35,7 @@ bool has_mount_at(char const* point) {
 void unmount_by_force(OwnedObject const& object) {
     int const force = object.kind == ObjectKind::network_mount ? MNT_FORCE : 0;
     kill_who_seems_to_hold(object.name.s);
+    if (force == 0) stop_owned_kernel_nfs();
     let_go_below(object.name.s);
     umount2(object.name.s, UMOUNT_NOFOLLOW | force);
 }

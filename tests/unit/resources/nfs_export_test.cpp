@@ -21,6 +21,17 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
+// The drop-in that makes a server a service of the group.
+class ServerOfGroup {
+public:
+    ServerOfGroup(DriverWorld& world, std::string const& unit) {
+        std::filesystem::create_directories(world.dir + "/units/" + unit + ".d");
+        world.write("units/" + unit + ".d/zzz-clusterd-owner-server.conf", "");
+        setenv("CLUSTERD_SYSTEMD_UNITS", (world.dir + "/units").c_str(), 1);
+    }
+    ~ServerOfGroup() { unsetenv("CLUSTERD_SYSTEMD_UNITS"); }
+};
+
 class FakeGanesha {
 public:
     explicit FakeGanesha(std::string const& address) : address_(address), wake_(eventfd(0, EFD_CLOEXEC)) { start(); }
@@ -200,6 +211,16 @@ TEST_F(GaneshaExports, AGracePeriodBeginsBeforeTheExport) {
     EXPECT_THAT(calls(), ElementsAre("grace 3:web", "AddExport EXPORT(Export_Id=77)"));
 }
 
+TEST_F(GaneshaExports, GroupsServerKeepsItsGracePeriodAndAnExportThatItHasLoaded) {
+    ServerOfGroup const server(world_, "nfs-ganesha.service");
+    Driver& driver = make({{"grace", "yes"}});
+    for (int starts = 0; starts < 2; ++starts) ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online);
+    EXPECT_THAT(calls(), ElementsAre("AddExport EXPORT(Export_Id=77)"));
+    EXPECT_EQ(driver.stop(in(20s)).state, ResourceState::offline);
+    ganesha_->stop();
+    EXPECT_EQ(driver.obstacle(in(20s)), "");
+}
+
 TEST_F(GaneshaExports, WhatCantBeAddedSaysWhy) {
     {
         std::lock_guard lock(ganesha_->mutex);
@@ -355,6 +376,18 @@ TEST_F(KernelExports, LastExportOfAFilesystemExpiresOnlyTheClientsWithStateOnIt)
     EXPECT_EQ(make().stop(in(20s)).state, ResourceState::offline);
     EXPECT_EQ(world_.read("nfsd/clients/1/ctl"), "expire\n");
     EXPECT_EQ(world_.read("nfsd/clients/2/ctl"), "");
+}
+
+TEST_F(KernelExports, GroupsServerIncludesTheExportAndKeepsItsClients) {
+    ServerOfGroup const server(world_, "nfs-server.service");
+    world_.write("etab", "");
+    Driver& driver = make();
+    ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online);
+    EXPECT_THAT(world_.read("exports/all.exports"), HasSubstr(world_.dir + "/media 10.1.0.9(rw,fsid=7,root_squash)\n"));
+    EXPECT_EQ(driver.stop(in(20s)).state, ResourceState::offline);
+    EXPECT_EQ(world_.read("exports/all.exports") + world_.read("etab") + world_.read("nfsd/unlock_filesystem"), "");
+    world_.write("nfsd/threads", "0\n");
+    EXPECT_EQ(driver.obstacle(in(20s)), "");
 }
 
 TEST_F(KernelExports, StoppedServerIsAnObstacle) {

@@ -7,6 +7,7 @@
 #include "clusterd/programs/agent/jobs/copies_job.hpp"
 #include "clusterd/programs/agent/jobs/data_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/programs/agent/jobs/nfs_grace_job.hpp"
 #include "clusterd/programs/agent/jobs/procedure_job.hpp"
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
 #include "clusterd/programs/agent/jobs/space_job.hpp"
@@ -23,6 +24,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"files", run_files_job});
     all.push_back({"copies", copying::run_copies_job});
     all.push_back({"clients", clients::run_clients_job});
+    all.push_back({"nfs-grace", run_nfs_grace_job});
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"procedure", procedures::run_procedure_job});

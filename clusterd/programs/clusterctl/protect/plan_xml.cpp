@@ -188,7 +188,7 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
         std::string const stem = plan.volumes.contains(path) ? stem_of_data(plan, path) : distinct_name_of(path, plan.data);
         edit.data[path] = take_name(taken, stem, "-data");
         editing::Attributes attributes{{"name", edit.data[path]}, {"path", path}, {"storage", storage}};
-        if (plan.volumes.contains(path)) attributes.emplace_back("owners", "numbers");
+        if (plan.numbered.contains(path)) attributes.emplace_back("owners", "numbers");
         edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, attributes)).xml;
     }
     spec_or_stop(edit.xml);

@@ -139,7 +139,7 @@ StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const
 void require_mappable_accounts(DaemonPair& pair, StorageChoice const& choice, Plan const& plan) {
     if (choice.name == copy_storage) return;
     for (std::string const& path : plan.data) {
-        if (plan.volumes.contains(path)) continue;
+        if (plan.numbered.contains(path)) continue;
         procedures::DataAccounts const own = pair.nodes[0]->perform(procedures::MeasureData{path}).accounts;
         auto const found = pair.nodes[1]->perform(procedures::InspectDataTarget{path, directory_of(choice), own});
         if (found.accounts != own && !found.mapping_obstacle.empty())

@@ -4,6 +4,7 @@
 #include "clusterd/programs/worker/adoption/hand_back_duty.hpp"
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
+#include "clusterd/programs/worker/clients/nfs_grace_duty.hpp"
 #include "clusterd/programs/worker/clients/udp_duty.hpp"
 #include "clusterd/programs/worker/compare/compare_duty.hpp"
 #include "clusterd/programs/worker/console/console_duty.hpp"
@@ -30,6 +31,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"copies", copying::make_copies_duty});
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"loss", clients::make_loss_duty});
+    all.push_back({"nfs-grace", clients::make_nfs_grace_duty});
     all.push_back({"udp", clients::make_udp_duty});
     all.push_back({"console", make_console_duty});
     all.push_back({"mirror", make_mirror_duty});
