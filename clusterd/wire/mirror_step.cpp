@@ -4,6 +4,7 @@
 #include "clusterd/wire/actions/codec.hpp"
 #include "clusterd/wire/actions/growth.hpp"
 #include "clusterd/wire/actions/mirrors.hpp"
+#include "clusterd/wire/actions/shared_disks.hpp"
 
 #include <algorithm>
 #include <array>
@@ -143,5 +144,22 @@ CLUSTERD_MESSAGE(FilesystemSizes, (device, occupied, total, available));
 CLUSTERD_MESSAGE(MeasureFilesystem, (filesystem));
 CLUSTERD_MESSAGE(GrowFilesystem, (filesystem));
 CLUSTERD_MESSAGE(StorageGrowth, (subject, owner, mirror, filesystem, file_bytes, mirror_bytes, filesystem_bytes));
+
+BOOST_DESCRIBE_STRUCT(DiskMount, (), (device, mount, type, options))
+CLUSTERD_MESSAGE(SharedDisk, (bytes, names, contents, uuid, is_mounted, is_in_fstab, options, reservation_obstacle, objection));
+CLUSTERD_MESSAGE(ExamineSharedDisk, (device, mount, reserved));
+CLUSTERD_MESSAGE(ExamineMountPoint, (mount));
+CLUSTERD_MESSAGE(SetMountPoint, (mount, exists));
+CLUSTERD_MESSAGE(SetFstabLine, (mount, is_active));
+CLUSTERD_MESSAGE(SetMounted, (filesystem, is_mounted));
+CLUSTERD_MESSAGE(FormatDisk, (device, type, uuid));
+CLUSTERD_MESSAGE(UnformatDisk, (device, uuid));
+CLUSTERD_MESSAGE(DiskToken, (offset, text));
+CLUSTERD_MESSAGE(WriteDiskToken, (filesystem));
+CLUSTERD_MESSAGE(HasDiskToken, (device, token));
+CLUSTERD_MESSAGE(SetDiskKey, (device, key, is_registered));
+CLUSTERD_MESSAGE(HasDiskKey, (device, key));
+CLUSTERD_MESSAGE(RequireQuotas, (type));
+CLUSTERD_MESSAGE(FilesystemAddition, (filesystem, source, target, resources, revision, proposed, timeout, was_mounted));
 
 }  // namespace clusterd::procedures

@@ -105,6 +105,8 @@ public:
         if (auto const done = choose_group(); !done) return done.failure();
         if (wanted_.kind == Kind::mirror)
             write_mirror();
+        else if (wanted_.kind == Kind::filesystem)
+            write_filesystem();
         else
             write_resources();
         return insert();
@@ -152,6 +154,8 @@ private:
             new_ = {"file-share", "files", {{"path", path}}};
         } else if (wanted_.kind == Kind::mirror) {
             new_ = {"filesystem", wanted_.drbd.substr(0, 50), {{"mount", subject}}};
+        } else if (wanted_.kind == Kind::filesystem) {
+            new_ = {"filesystem", name_for_directory(subject), {{"mount", subject}}};
         } else if (subject == "postgres" || subject == "postgresql" || subject == "mariadb" || subject == "redis") {
             std::string const type = subject == "postgresql" ? "postgres" : subject;
             new_ = {type, type, {}};
@@ -247,13 +251,13 @@ private:
         return server == resources_.end() ? Located() : *server;
     }
 
-    // A mirror is made for a service, so the next service joins the one group that has nothing but mirrored filesystems.
+    // Storage is added for a service, so the next service joins the one group that has nothing but disks, mirrors and filesystems.
     std::string asked_or_waiting_group() const {
         if (!wanted_.group.empty() || wanted_.kind != Kind::service || known_address_.group != nullptr) return wanted_.group;
-        auto const is_mirror = [](ResourceSpec const& each) { return each.traits.mirrored; };
-        auto const is_storage = [](ResourceSpec const& each) { return each.traits.mirrored || each.type == "filesystem"; };
+        auto const is_disk = [](ResourceSpec const& each) { return each.traits.mirrored || each.type == "disk"; };
+        auto const is_storage = [&](ResourceSpec const& each) { return is_disk(each) || each.type == "filesystem"; };
         auto const waits = [&](GroupSpec const& group) {
-            return std::ranges::any_of(group.resources, is_mirror) && std::ranges::all_of(group.resources, is_storage);
+            return std::ranges::any_of(group.resources, is_disk) && std::ranges::all_of(group.resources, is_storage);
         };
         return std::ranges::count_if(spec_.groups, waits) == 1 ? std::ranges::find_if(spec_.groups, waits)->name : std::string();
     }
@@ -380,6 +384,13 @@ private:
         write_element(new_.type, unused_name(new_.stem + "-data"), new_.attributes, mirror);
     }
 
+    void write_filesystem() {
+        std::string const disk = unused_name(new_.stem + "-disk");
+        resource_name_ = unused_name(new_.stem + "-data");
+        write_element("disk", disk, wanted_.disk, "");
+        write_element(new_.type, resource_name_, new_.attributes, std::string(trim(disk + " " + wanted_.depends.value_or(""))));
+    }
+
     void write_resources() {
         auto const joined = [](std::vector<std::string> const& names) { return fmt::format("{}", fmt::join(names, " ")); };
         std::string const name = resource_name_ = resource_name();
@@ -451,9 +462,9 @@ private:
                                  "clients see other files after a failover.");
         if (wanted_.kind == Kind::database && address_.empty() && group_ == nullptr)
             edit.notes.push_back("The new group has no address that follows the primary. To give it one, use --address.");
-        if (wanted_.kind == Kind::mirror && group_ != nullptr)
+        if (new_.type == "filesystem" && group_ != nullptr)
             edit.notes.push_back(
-                "The mirror joins the group " + group_name_ +
+                "The filesystem joins the group " + group_name_ +
                 ". If a resource of that group will use it, extend that resource's 'depends' with 'clusterctl edit'.");
         if (group_ == nullptr) {
             Attributes attributes{{"name", group_name_}};

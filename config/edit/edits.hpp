@@ -23,7 +23,7 @@ struct Edit {
 
 // An empty member means that the user gave no value, so a value is chosen.
 struct Addition {
-    enum class Kind : std::uint8_t { service, address, share, database, mirror };
+    enum class Kind : std::uint8_t { service, address, share, database, mirror, filesystem };
     Kind kind = Kind::service;
     std::string subject;  // The unit, the address, the directory, the type of the database, or the mount point.
     std::string name;
@@ -41,6 +41,7 @@ struct Addition {
     std::vector<std::pair<std::string, int>> listeners = {};  // The service's addresses (empty for all) and ports, for a default.
     bool has_processes = false;                               // A service without a port then gets a check of its processes.
     Profile profile = {};                                     // The service's.
+    Attributes disk = {};  // Of the <disk> below a filesystem.
 };
 
 struct ServiceElement {

@@ -61,6 +61,8 @@ void validate_filesystem(ElementValidation const& element) {
         element.require_unique("device", "filesystem " + device, "attribute 'device': " + quoted(device));
     if (element.given.given("mount")) validate_mount_point(element);
     validate_mount_options(element, type);
+    if (element.given.text("quota") == "yes" && type != "ext4" && type != "xfs")
+        element.attribute_error("quota", "only ext4 and xfs have this setting; for ext3, use the mount option usrquota");
 }
 
 // The guard cuts off the device below the filesystem.
@@ -145,6 +147,11 @@ TypeInfo filesystem_type() {
                         "filesystem); always: force a full check (-f); never: do not check",
          .default_value = "auto",
          .choices = {"auto", "always", "never"}},
+        {.name = "quota",
+         .kind = AttributeKind::choice,
+         .description = "yes: enforce the quotas of users and groups on ext4 or xfs; no: do not turn quotas on. By default, they "
+                        "are enforced if the mount options or ext4's quota feature ask for them",
+         .choices = {"yes", "no"}},
         {.name = "protection",
          .kind = AttributeKind::choice,
          .description = "how a failed node is prevented from writing to the filesystem; this attribute is not needed if the "

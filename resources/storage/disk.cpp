@@ -8,6 +8,7 @@
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/common/patience.hpp"
+#include "resources/storage/rescan.hpp"
 #include "resources/storage/reservation.hpp"
 #include "resources/common/state_file.hpp"
 #include "resources/common/status_watch.hpp"
@@ -68,6 +69,10 @@ public:
         end_watch();
         Instant const until = before_deadline(deadline);
         Seen seen = look(until);
+        if (!seen.wrong.empty() && !seen.hangs && size_ != 0) {  // It may have been enlarged.
+            rescan_disk_until(path_, std::min(until, boot_now() + limit_));
+            seen = look(until);
+        }
         if (seen.wrong.empty() && reserves_) seen = reserve(until);
         if (!seen.wrong.empty()) return failed(seen);
         std::string const state = std::string(online_word) + (reserves_ ? fmt::format(":{:016x}", claim_.key) : "");

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -16,5 +17,10 @@ struct DiskIdentity {
     std::string error = {};  // Why the bytes could not be examined.
 };
 DiskIdentity identify_disk(std::string_view first_bytes);
+
+// A field of 32 bits in the superblock of ext2, ext3 or ext4. It is 0 if the bytes have no such superblock.
+std::uint32_t ext_superblock_field(std::string_view first_bytes, std::size_t offset);
+// The size in bytes that the superblock states. It is 0 unless `type` is "xfs" or begins with "ext".
+std::uint64_t filesystem_size(std::string_view type, std::string_view first_bytes);
 
 }  // namespace clusterd

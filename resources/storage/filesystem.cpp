@@ -6,9 +6,12 @@
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/storage_rules.hpp"
+#include "resources/storage/block_reader.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
+#include "resources/storage/quota.hpp"
+#include "resources/storage/rescan.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/patience.hpp"
 #include "resources/common/status_watch.hpp"
@@ -39,6 +42,7 @@ constexpr auto look_again = std::chrono::milliseconds(20);
 constexpr Duration ends_wait = std::chrono::milliseconds(100);  // for holders' ends; one may also let go without ending
 constexpr Duration looking_takes = std::chrono::seconds(1);             // for who they are
 constexpr Duration looking_at_the_end = std::chrono::milliseconds(100);  // of what is left until the deadline
+constexpr Duration rescan_has = std::chrono::seconds(5);
 constexpr std::size_t most_named = 6;
 
 std::string program_of(int pid) {
@@ -141,17 +145,61 @@ private:
         auto const given_up = is_free(true);
         if (!given_up) return failed(given_up.error());
         if (!*given_up) return failed(in_use());
-        if (auto const broken = check(until); broken.state != ResourceState::offline) return broken;
+        // The new size of an enlarged filesystem may be only in its journal, so the superblock cannot tell whether this is needed.
+        rescan_disk_until(path_, std::min(until, boot_now() + rescan_has));
+        if (auto const cut = truncated(until)) return *cut;
+        QuotaPlan quotas = plan_quotas(quota_subject(until));
+        if (auto const broken = check(until); broken.state != ResourceState::offline) return truncated(until).value_or(broken);
+        std::string without_quotas = prepare_quotas(quotas, until);
         std::vector<std::string> argv = {"mount", "-t", attributes_.text("type")};
-        if (std::string const options = attributes_.text("options"); !options.empty()) argv.insert(argv.end(), {"-o", options});
+        if (!quotas.options.empty()) argv.insert(argv.end(), {"-o", quotas.options});
         argv.insert(argv.end(), {"--", path_, point_});
         auto const result = run("start", argv, until);
-        if (!result.succeeded()) return failed(said("mount", result));
+        if (!result.succeeded()) return truncated(until).value_or(failed(said("mount", result)));
         auto const after = look(*device);
         if (!after) return unknown(after.error());
         if (*after != Seen::here) return failed("mount(8) succeeded, but the filesystem isn't mounted at " + point_);
+        if (!quotas.files.empty()) without_quotas = open_quota_files(quotas, until);
         drop_empty_cgroup(context_.guard, resource_.name);  // mount(8)'s
-        return online(*device);
+        DriverOutcome outcome = online(*device);
+        if (!without_quotas.empty()) outcome.message = say("the quotas are not enforced: " + without_quotas);
+        return outcome;
+    }
+
+    // A check would take everything beyond the end of the device for damage.
+    std::optional<DriverOutcome> truncated(Instant until) const {
+        std::string const cut = truncation_of(path_, until);
+        if (cut.empty()) return {};
+        return DriverOutcome{ResourceState::failed, say(cut + "; " + truncation_advice), false};
+    }
+
+    QuotaSubject quota_subject(Instant until) const {
+        auto const seen = BlockReader(path_).look(until);
+        return {attributes_.text("type"), attributes_.text("options"), attributes_.text("quota"), seen.device ? seen.device->first_bytes : ""};
+    }
+
+    // Both return why there are no quotas, or nothing. The service matters more, so the filesystem is mounted anyway.
+    std::string prepare_quotas(QuotaPlan& quotas, Instant until) const {
+        if (!quotas.adds_feature) return {};
+        std::string obstacle = obstacle_to_quotas("ext4");
+        if (obstacle.empty())
+            if (auto const result = run("start", {"tune2fs", "-O", "quota", path_}, until); !result.succeeded()) obstacle = said("tune2fs", result);
+        if (!obstacle.empty()) quotas.options = attributes_.text("options");
+        return obstacle;
+    }
+    std::string open_quota_files(QuotaPlan const& quotas, Instant until) const {
+        std::vector<std::string> count{"quotacheck", "--no-remount", "--use-first-dquot", point_};
+        std::vector<std::string> enforce{"quotaon", point_};
+        bool must_count = quotas.is_stale;
+        for (std::string const& kind : quotas.files) {
+            count.push_back("--" + kind);
+            enforce.push_back("--" + kind);
+            must_count = must_count || access((point_ + "/" + quota_file_name(quotas.options, kind)).c_str(), F_OK) != 0;
+        }
+        // If the count takes too long, the old files still have the limits.
+        if (must_count) run("start", count, boot_now() + (until - boot_now()) / 2);
+        auto const result = run("start", enforce, until);
+        return result.succeeded() ? "" : said("quotaon", result);
     }
 
     enum class Seen { nowhere, here, elsewhere };

@@ -30,6 +30,7 @@ struct FstabEntry {
     std::string device;  // UUID=, LABEL= and the like are given as their links in /dev/disk
     std::string point;
     bool at_boot = false;  // It is mounted at boot or on first access.
+    std::string options = {};
 };
 
 inline std::string fstab_device_path(std::string const& source) {
@@ -44,20 +45,35 @@ inline std::string fstab_device_path(std::string const& source) {
     return source;
 }
 
-// The C library does the parsing. Tests bring their own file.
-inline std::vector<FstabEntry> read_fstab() {
+// Tests bring their own file.
+inline char const* fstab_path() {
     char const* const given = std::getenv("CLUSTERD_FSTAB");
+    return given != nullptr ? given : "/etc/fstab";
+}
+
+// The C library does the parsing. The file is closed.
+inline std::vector<FstabEntry> fstab_entries_in(FILE* file) {
     std::vector<FstabEntry> entries;
-    FILE* const file = setmntent(given != nullptr ? given : "/etc/fstab", "re");
     if (file == nullptr) return entries;
     mntent line{};
     std::array<char, 4096> buffer{};
     while (getmntent_r(file, &line, buffer.data(), buffer.size()) != nullptr) {
         bool const at_boot = hasmntopt(&line, "noauto") == nullptr || hasmntopt(&line, "x-systemd.automount") != nullptr;
-        entries.push_back({fstab_device_path(line.mnt_fsname), plain_path(line.mnt_dir), at_boot});
+        entries.push_back({fstab_device_path(line.mnt_fsname), plain_path(line.mnt_dir), at_boot, line.mnt_opts});
     }
     endmntent(file);
     return entries;
+}
+
+inline std::vector<FstabEntry> read_fstab() {
+    return fstab_entries_in(setmntent(fstab_path(), "re"));
+}
+
+// Empty for a comment.
+inline std::string fstab_point_in(std::string line) {
+    line += '\n';
+    std::vector<FstabEntry> const entries = fstab_entries_in(fmemopen(line.data(), line.size(), "r"));
+    return entries.empty() ? "" : entries.front().point;
 }
 
 }  // namespace clusterd

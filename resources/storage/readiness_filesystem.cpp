@@ -7,6 +7,8 @@
 #include "resources/storage/block_reader.hpp"
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/fstab.hpp"
+#include "resources/storage/quota.hpp"
+#include "resources/storage/rescan.hpp"
 #include "resources/storage/stray_mount.hpp"
 
 #include <fmt/format.h>
@@ -93,6 +95,7 @@ public:
 
     void on_standby() {
         if (is_block_device_) check_device();
+        check_quotas();
         check_mount_point();
         if (type_ != "bind") check_kernel();
         for (FstabEntry const& entry : read_fstab()) check_fstab(entry);
@@ -108,7 +111,8 @@ private:
         // This bypasses the page cache, which does not notice the other node's writes.
         auto const seen = BlockReader(device_).look(boot_now() + std::chrono::seconds(10));
         if (!seen.device || seen.device->first_bytes.size() < identity_bytes) return std::nullopt;
-        DiskIdentity const identity = identify_disk(seen.device->first_bytes);
+        first_bytes_ = seen.device->first_bytes;
+        DiskIdentity const identity = identify_disk(first_bytes_);
         if (!identity.error.empty()) return std::nullopt;
         if (!identity.uuid.empty()) found_.settings.push_back({Setting::filesystem, device_, identity.uuid});
         return identity;
@@ -136,6 +140,23 @@ private:
         if (identity && identity->kind != (type_ == "xfs" ? "xfs" : "ext"))
             fail(fmt::format("{} holds no {} filesystem", device_, type_),
                  "check the device's name and the type with blkid " + device_);
+        else if (identity)
+            check_size();
+    }
+    // The owner has enlarged the filesystem, and this node's kernel may not have noticed that the disk has grown.
+    void check_size() {
+        Instant const until = boot_now() + std::chrono::seconds(10);
+        if (truncation_of(device_, until).empty()) return;
+        rescan_disk_until(device_, until - std::chrono::seconds(2));
+        if (std::string const cut = truncation_of(device_, until); !cut.empty()) fail(cut, truncation_advice);
+    }
+    void check_quotas() {
+        QuotaPlan const plan = plan_quotas({type_, attributes_.text("options"), attributes_.text("quota"), first_bytes_});
+        if (!plan.needs_kernel && !plan.adds_feature && plan.files.empty()) return;
+        if (std::string const obstacle = obstacle_to_quotas(type_); !obstacle.empty())
+            lack(obstacle, "install the kernel's modules, or reboot if the kernel was upgraded");
+        if (!plan.files.empty() && find_program("quotaon").empty())
+            lack("quotaon is missing, so the quotas on " + point_ + " would not be enforced", "install the package quota");
     }
     void check_btrfs_signature() {
         InspectionOutput const found = run_for_inspection({"blkid", "--probe", "--match-types", "btrfs", device_});
@@ -190,7 +211,7 @@ private:
     Attributes attributes_;
     InspectionRequest const& request_;
     Inspection& found_;
-    std::string device_, point_, type_;
+    std::string device_, point_, type_, first_bytes_;
     struct stat node_{};
     bool is_block_device_;
 };

@@ -1,4 +1,5 @@
 // The readiness checks of <disk>, <filesystem> and <mirror>.
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -7,6 +8,7 @@
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "resources/storage/missing_device.hpp"
+#include "resources/storage/rescan.hpp"
 #include "resources/storage/reservation_device.hpp"
 #include "resources/volumes/plain_mount.hpp"
 
@@ -38,8 +40,11 @@ void check_open_device(int descriptor, std::string const& path, ReadinessCheck& 
     char const* const wrong_disk = "the device is a different disk; correct the attribute 'device'";
     std::string const size = check.attribute("size");
     std::uint64_t bytes = 0;
-    if (!size.empty() && ioctl(descriptor, BLKGETSIZE64, &bytes) == 0 && std::to_string(bytes) != size)
-        check.fail(fmt::format("{} has {} bytes, not {}", path, bytes, size), wrong_disk);
+    auto const has_other_size = [&] {
+        return !size.empty() && ioctl(descriptor, BLKGETSIZE64, &bytes) == 0 && std::to_string(bytes) != size;
+    };
+    if (has_other_size()) rescan_disk_until(path, boot_now() + std::chrono::seconds(5));
+    if (has_other_size()) check.fail(fmt::format("{} has {} bytes, not {}", path, bytes, size), wrong_disk);
     std::string const expected = check.attribute("uuid");
     std::string const actual = identify_disk(head).uuid;
     if (expected.empty() || actual == expected) return;

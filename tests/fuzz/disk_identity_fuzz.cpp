@@ -7,5 +7,6 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     auto const is = clusterd::identify_disk({reinterpret_cast<char const*>(data), size});
     if (is.kind.empty() != is.uuid.empty()) std::abort();
     if (!is.uuid.empty() && is.uuid.size() != 36) std::abort();
+    if (clusterd::filesystem_size(is.kind, {reinterpret_cast<char const*>(data), size}) != 0 && is.kind.empty()) std::abort();
     return 0;
 }

@@ -58,12 +58,8 @@ class SharedDiskWorld(BareWorld):
             node.devices[disk] = self.loops[-1].device
 
     def prepare_storage(self, app):
-        name, mount = app.group + "-disk", f"/mnt/{app.group}"
         for node in self.nodes.values():
-            shell(node, f"{INSTALL} {' '.join(self.packages_of_nodes)}; mkdir {mount}")
-        group = (f'<group name="{app.group}" preferred="alpha"><filesystem name="{name}" device="{self.unused_disks.pop()}" '
-                 f'mount="{mount}" type="ext4" protection="permit"/></group>')
-        xml = app.alpha.run(["clusterctl", "show", "config"]).stdout
-        app.alpha.write("/root/cluster.xml", xml.replace("</cluster>", group + "</cluster>"))
-        clusterctl(app.alpha, "apply", "/root/cluster.xml", "--yes")
-        app.options = (*app.options, "--group", app.group, "--storage", name)
+            shell(node, INSTALL + " ".join(self.packages_of_nodes))
+        clusterctl(app.alpha, "add", "filesystem", self.unused_disks.pop(), "--mount", f"/mnt/{app.group}", "--group", app.group,
+                   "--protection", "permit", "--yes")
+        app.options = (*app.options, "--group", app.group, "--storage", app.group + "-data")

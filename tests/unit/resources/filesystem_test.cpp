@@ -106,6 +106,21 @@ protected:
 };
 INSTANTIATE_TEST_SUITE_P(Of, FilesystemDriver, testing::Values("ext4", "xfs"), [](auto const& p) { return std::string(p.param); });
 
+TEST_P(FilesystemDriver, RescansAnEnlargedDiskAndLeavesATruncatedOneAlone) {
+    std::string const image = world.dir + "/image";
+    fs::resize_file(image, 0);
+    fs::resize_file(image, 400 << 20);
+    ASSERT_EQ(std::system((std::string("mkfs.") + GetParam() + " -q " + image + " >/dev/null").c_str()), 0);
+    DriverOutcome const grown = driver->start(in(60s));
+    ASSERT_EQ(grown.state, ResourceState::online) << grown.message;
+    ASSERT_EQ(driver->stop(in(60s)).state, ResourceState::offline);
+    fs::resize_file(image, 350 << 20);
+    DriverOutcome const cut = driver->start(in(60s));
+    EXPECT_EQ(cut.state, ResourceState::failed);
+    EXPECT_THAT(cut.message, testing::AllOf(HasSubstr("sees only 350.0 MiB"), Not(HasSubstr("fsck"))));
+    EXPECT_FALSE(cut.restart_here || mounted());
+}
+
 TEST_P(FilesystemDriver, GoesOnlineAndOffline) {
     EXPECT_EQ(driver->probe(in(20s)).state, ResourceState::offline);
     auto const started_ = driver->start(in(20s));

@@ -7,7 +7,32 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "config/parse.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 namespace clusterd::procedures {
+namespace {
+
+struct MountProgress {
+    std::size_t online = 0;
+    std::string owner, failure;
+};
+
+MountProgress mount_progress(Status const& status, Texts const& resources) {
+    MountProgress progress;
+    for (GroupStatus const& group : status.groups)
+        for (ResourceStatus const& resource : group.resources) {
+            if (!group.owner || std::ranges::count(resources, resource.name) == 0) continue;
+            progress.owner = status.nodes[at(*group.owner)].name;
+            if (resource.report.state == ResourceState::online) ++progress.online;
+            if (resource.report.state == ResourceState::failed)
+                progress.failure = fmt::format("{} has failed to start: {}", resource.name, resource.report.message);
+        }
+    return progress;
+}
+
+}  // namespace
 
 std::string configuration_digest(std::string const& xml) {
     return hex_text(hash_config(xml));
@@ -42,6 +67,24 @@ void restore_revision(MachinePair& pair, std::uint64_t revision, std::string con
     std::string const active = pair.nodes[0]->configuration();
     if (configuration_digest(active) != proposed) return;
     activate(pair, pair.nodes[0]->perform(QueryDaemon{"/v1/config/revisions/" + std::to_string(revision)}), active);
+}
+
+bool keeps_resources(MachinePair& pair, Texts const& resources, std::string const& proposed) {
+    await_earlier_commands(pair);
+    if (!std::ranges::any_of(resources, [&pair](std::string const& name) { return is_configured(pair, name); })) return false;
+    return configuration_digest(pair.nodes[0]->configuration()) != proposed ||
+           mount_progress(pair.nodes[0]->status(), resources).failure.empty();
+}
+
+// Whatever the user writes to the mount point before the mount would be hidden, and stay on one node.
+std::string await_mount(MachinePair& pair, Texts const& resources, Duration timeout) {
+    MountProgress progress;
+    pair.await(timeout, [&] {
+        progress = mount_progress(pair.nodes[0]->status(), resources);
+        if (!progress.failure.empty()) throw Stop{exit_failed, progress.failure};
+        return progress.online == resources.size() ? "" : "the filesystem was added, but is not mounted yet. See 'clusterctl status'";
+    });
+    return progress.owner;
 }
 
 }  // namespace clusterd::procedures

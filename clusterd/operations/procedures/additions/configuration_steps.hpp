@@ -18,4 +18,9 @@ void await_earlier_commands(MachinePair& pair);
 // Restores `revision` if the active configuration has the digest `proposed`.
 void restore_revision(MachinePair& pair, std::uint64_t revision, std::string const& proposed);
 
+// Whether the cluster has these new resources, and none has failed under the configuration with the digest `proposed`.
+bool keeps_resources(MachinePair& pair, Texts const& resources, std::string const& proposed);
+// Waits for a new filesystem and the resources below it, and returns the node that has mounted it.
+std::string await_mount(MachinePair& pair, Texts const& resources, Duration timeout);
+
 }  // namespace clusterd::procedures

@@ -9,24 +9,6 @@
 namespace clusterd::procedures {
 namespace {
 
-struct MountProgress {
-    std::size_t online = 0;
-    std::string owner, failure;
-};
-
-MountProgress mount_progress(Status const& status, MirrorAddition const& plan) {
-    MountProgress progress;
-    for (GroupStatus const& group : status.groups)
-        for (ResourceStatus const& resource : group.resources) {
-            if (!group.owner || std::ranges::count(plan.resources, resource.name) == 0) continue;
-            progress.owner = status.nodes[at(*group.owner)].name;
-            if (resource.report.state == ResourceState::online) ++progress.online;
-            if (resource.report.state == ResourceState::failed)
-                progress.failure = fmt::format("{} has failed to start: {}", resource.name, resource.report.message);
-        }
-    return progress;
-}
-
 ProcedureStep preparing_step(std::string const& node, PrepareMirror const& half, std::string const& change, bool has_shrunk) {
     return {"prepare the disk of " + node, change, fmt::format("Preparing {} on {}", half.record.disk, node),
             [=](MachinePair& pair) {
@@ -34,13 +16,6 @@ ProcedureStep preparing_step(std::string const& node, PrepareMirror const& half,
                 if (has_shrunk) action.fingerprint = pair.node(node).perform(InspectMirrorDisk{half.record}).fingerprint;
                 pair.node(node).perform(action, RemoveMirror{half.record.name, half.record.id, half.overwrite});
             }};
-}
-
-bool cluster_keeps_mirror(MachinePair& pair, MirrorAddition const& plan) {
-    await_earlier_commands(pair);
-    if (!std::ranges::any_of(plan.resources, [&pair](std::string const& name) { return is_configured(pair, name); })) return false;
-    return configuration_digest(pair.nodes[0]->configuration()) != plan.proposed ||
-           mount_progress(pair.nodes[0]->status(), plan).failure.empty();
 }
 
 // Once the configuration has changed, either disk may have taken writes. These inverses run before those that would erase the
@@ -68,18 +43,6 @@ void await_mirror_connection(MachinePair& pair, std::string const& node, MirrorR
         [&] { return pair.node(node).perform(ReadMirror{record.name}).connected ? "" : obstacle; }, exit_failed);
 }
 
-// Whatever the user writes to the mount point before the mount would be hidden, and not mirrored.
-std::string await_mirror_mount(MachinePair& pair, MirrorAddition const& plan) {
-    MountProgress progress;
-    pair.await(plan.timeout, [&] {
-        progress = mount_progress(pair.nodes[0]->status(), plan);
-        if (!progress.failure.empty()) throw Stop{exit_failed, progress.failure};
-        return progress.online == plan.resources.size() ? ""
-                                                        : "the mirror was added, but is not mounted yet. See 'clusterctl status'";
-    });
-    return progress.owner;
-}
-
 Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means) {
     char const* const command = plan.mount.starts_with(mirror_mounts_directory) ? "add data" : "add mirror";
     Procedure procedure{.kind = "add mirror", .command = command, .plan = pack(plan), .undone = "The mirror was removed again."};
@@ -105,8 +68,8 @@ Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means)
                      }});
     steps.push_back({"apply the configuration", "", "", [=](MachinePair& pair) { pair.apply(means.proposed, means.active); }});
     steps.push_back(
-        {"mount the filesystem", "", "Mounting " + plan.mount, [=](MachinePair& pair) { await_mirror_mount(pair, plan); }});
-    procedure.has_passed_the_point = [=](MachinePair& pair) { return cluster_keeps_mirror(pair, plan); };
+        {"mount the filesystem", "", "Mounting " + plan.mount, [=](MachinePair& pair) { await_mount(pair, plan.resources, plan.timeout); }});
+    procedure.has_passed_the_point = [=](MachinePair& pair) { return keeps_resources(pair, plan.resources, plan.proposed); };
     procedure.way_back.push_back({"remove the resources", "", "", [=](MachinePair& pair) { withdraw_mirror(pair, plan); }});
     return procedure;
 }

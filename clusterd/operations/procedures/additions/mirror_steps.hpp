@@ -22,7 +22,5 @@ Procedure restoration_procedure(MirrorRestoration const& plan, std::optional<Pre
 Procedure release_procedure(MirrorRelease const& plan);
 
 void await_mirror_connection(MachinePair& pair, std::string const& node, MirrorRecord const& record, Duration timeout);
-// Returns the node that has mounted the filesystem.
-std::string await_mirror_mount(MachinePair& pair, MirrorAddition const& plan);
 
 }  // namespace clusterd::procedures

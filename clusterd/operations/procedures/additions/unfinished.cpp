@@ -4,6 +4,7 @@
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "clusterd/operations/procedures/additions/database_adoption.hpp"
 #include "clusterd/operations/procedures/additions/database_hand_back.hpp"
+#include "clusterd/operations/procedures/additions/filesystem_steps.hpp"
 #include "clusterd/operations/procedures/additions/growth.hpp"
 #include "clusterd/operations/procedures/additions/mirror_steps.hpp"
 #include "clusterd/operations/procedures/additions/resource_addition.hpp"
@@ -17,6 +18,7 @@ Procedure addition_of_journal(JournalHead const& head) {
     if (head.kind == "hand back") return hand_back_procedure(unpack<DatabaseHandBack>(head.plan));
     if (head.kind == "add data") return data_addition_procedure(unpack<DataAddition>(head.plan));
     if (head.kind == "hand back data") return data_hand_back_procedure(unpack<DataHandBack>(head.plan));
+    if (head.kind == "add filesystem") return filesystem_procedure(unpack<FilesystemAddition>(head.plan));
     if (head.kind == "add mirror") return mirror_procedure(unpack<MirrorAddition>(head.plan));
     if (head.kind == "mirror restore") return restoration_procedure(unpack<MirrorRestoration>(head.plan));
     if (head.kind == "mirror release") return release_procedure(unpack<MirrorRelease>(head.plan));

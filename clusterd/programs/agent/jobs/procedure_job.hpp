@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "clusterd/adapters/actions/journal_file.hpp"
+#include "clusterd/programs/agent/disks/disk_actions.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/mirrors/growth_actions.hpp"
 
@@ -17,6 +18,7 @@ inline std::string perform_for_daemon(ProcedureJobOrder const& order) {
     performer.offer<StoreJournal>([&](auto const& action) { files.store(cluster_journal, action.text); });
     performer.offer<FindProcedures>([&](auto const&) { return find_procedures(directory, order.socket); });
     mirrors::offer_growth_actions(performer);
+    disks::offer_disk_actions(performer);
     return performer.perform({order.action, cluster_journal});
 }
 

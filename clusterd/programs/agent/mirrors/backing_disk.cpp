@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/disk_signatures.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "resources/storage/disk_identity.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,10 +31,6 @@ std::uint64_t big_endian(std::string_view bytes) {
     std::uint64_t number = 0;
     for (char const byte : bytes) number = number << 8U | static_cast<unsigned char>(byte);
     return number;
-}
-
-std::uint64_t little_endian(std::string_view bytes) {
-    return big_endian(std::string(bytes.rbegin(), bytes.rend()));
 }
 
 class OpenDisk {
@@ -103,15 +100,6 @@ private:
     std::int64_t size_ = 0;
 };
 
-std::uint64_t filesystem_size(std::string const& type, std::string_view head) {
-    if (type == "xfs") return big_endian(head.substr(4, 4)) * big_endian(head.substr(8, 8));
-    if (type != "ext3" && type != "ext4") return 0;
-    auto const field = [&](std::size_t offset) { return little_endian(head.substr(1024 + offset, 4)); };
-    bool const has_64_bits = (field(0x60) & 0x80U) != 0;
-    std::uint64_t const blocks = field(0x04) | (has_64_bits ? field(0x150) << 32U : 0);
-    return blocks << (10 + std::min<std::uint64_t>(field(0x18), 6));
-}
-
 bool has_mirror_id(std::string const& path, std::string const& id) {
     try {
         // The exclusive open excludes the members of a RAID or multipath map. On another disk, it could make a mount fail.
@@ -147,7 +135,7 @@ MirrorDisk examine_disk(std::string const& path) {
         if (each.type != "drbd" || found.mirror_id.empty()) found.contents.push_back(each.type);
     if (!found.mirror_id.empty()) found.contents.emplace_back("drbd");
     if (found.contents.empty() && both_ends != std::string(both_ends.size(), '\0')) found.contents.emplace_back("unknown data");
-    if (found.contents.size() == 1) found.filesystem_bytes = static_cast<std::int64_t>(filesystem_size(found.contents[0], head));
+    if (found.contents.size() == 1 && found.contents[0] != "ext2") found.filesystem_bytes = static_cast<std::int64_t>(filesystem_size(found.contents[0], head));
     return found;
 }
 

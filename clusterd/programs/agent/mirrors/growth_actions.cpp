@@ -9,6 +9,7 @@
 #include "config/text/values.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
+#include "resources/storage/rescan.hpp"
 
 #include <fmt/format.h>
 
@@ -23,20 +24,6 @@ std::string sysfs_text(std::filesystem::path const& path) {
     return std::string(trim(read_inspected_file(path).value_or("")));
 }
 
-// The disks at the bottom come first, because each layer above takes its size from them.
-void rescan(std::filesystem::path const& disk) {
-    if (std::filesystem::exists(disk / "partition")) {
-        rescan(disk.parent_path());
-        return run_tool({"partx", "--update", "/dev/" + disk.parent_path().filename().string()});
-    }
-    std::error_code none;
-    for (auto const& lower : std::filesystem::directory_iterator(disk / "slaves", none)) rescan(std::filesystem::canonical(lower));
-    for (char const* const trigger : {"device/rescan", "device/rescan_controller"})
-        if (UniqueFd const file{::open((disk / trigger).c_str(), O_WRONLY | O_CLOEXEC)}) (void)os::write_all(file.get(), "1");
-    if (std::filesystem::exists(disk / "loop")) run_tool({"losetup", "--set-capacity", "/dev/" + disk.filename().string()});
-    if (sysfs_text(disk / "dm/uuid").starts_with("mpath-")) run_tool({"multipathd", "resize", "map", sysfs_text(disk / "dm/name")});
-}
-
 std::filesystem::path existing_disk(std::string const& device) {
     std::filesystem::path disk = sysfs_of(device);
     if (disk.empty()) throw std::runtime_error(device + " does not exist, or is not a disk");
@@ -48,7 +35,7 @@ std::int64_t bytes_of_disk(std::string const& device) {
 }
 
 std::int64_t rescanned_bytes(std::string const& device) {
-    rescan(existing_disk(device));
+    value_or_throw(rescan_disk(device));
     return bytes_of_disk(device);
 }
 

@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
+#include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -84,6 +85,7 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
     caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
     add_grow(app, options, chosen);
+    add_quota(app, options, chosen);
 }
 
 }  // namespace clusterd::tool

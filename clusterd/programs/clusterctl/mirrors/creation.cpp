@@ -6,6 +6,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
+#include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/storage_addition.hpp"
@@ -24,10 +25,6 @@
 
 namespace clusterd::tool {
 namespace {
-
-std::string plain_mount_point(std::string const& path) {
-    return std::string(trim_end(std::filesystem::path(path).lexically_normal().string(), "/"));
-}
 
 class MirrorCreation {
 public:
@@ -50,6 +47,7 @@ public:
         choose_link();
         for (NodeIndex const node : {self_, other(self_)}) inspect(node);
         check_contents();
+        if (wishes_.quota) require_quotas(pair_, type_);
         choose_size();
         write_configuration();
         procedures::MirrorAddition const addition{record_.name,
@@ -176,6 +174,7 @@ private:
         addition.attributes = {{"device", fmt::format("/dev/drbd{}", record_.number)}, {"type", type_}};
         // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
         if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
+        if (wishes_.quota) addition.attributes.emplace_back("quota", "yes");
         addition.drbd = record_.name;
         addition.preferred = survey_.name(self_);
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
@@ -272,11 +271,7 @@ void show_mirror_plan(DaemonPair& pair, MirrorPlan const& plan) {
     pair.say(fmt::format("The mirror {} will have {}, and use TCP port {} between {} and {}.", plan.record.name,
                          disk_size_text(plan.bytes), plan.record.port, plan.record.link.own, plan.record.link.peer));
     pair.list(changes_of(plan.procedure));
-    pair.say("New lines in the configuration:");
-    for (std::string const& line : plan.edit.added)
-        pair.dialog.print((line.starts_with('\t') ? "    " + line.substr(1) : "  " + line) + "\n");
-    pair.dialog.print("\n");
-    for (std::string const& note : plan.edit.notes) pair.say(note);
+    show_new_lines(pair, plan.edit);
 }
 
 int create_mirror(Options const& options, MirrorWishes const& wishes) {
@@ -290,7 +285,7 @@ int create_mirror(Options const& options, MirrorWishes const& wishes) {
     DaemonPair pair(options, wishes.yes);
     MirrorSurvey const survey = survey_mirrors(pair, wishes);
     if (survey.completed && survey.completed->kind == "add mirror")
-        await_mirror_mount(pair, procedures::unpack<procedures::MirrorAddition>(survey.completed->plan));
+        await_mount(pair, procedures::unpack<procedures::MirrorAddition>(survey.completed->plan).resources, options.timeout);
     if (mirror_exists_already(pair, survey, wishes))
         return pair.finish(plain_mount_point(wishes.mount) + " is already on this mirror. Nothing to do.");
     MirrorPlan plan = plan_mirror(pair, survey, wishes);
@@ -298,14 +293,26 @@ int create_mirror(Options const& options, MirrorWishes const& wishes) {
     if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, fmt::format("{{\"xml\":{}}}", json_text(plan.edit.xml)));
     pair.confirm();
     run_procedure(pair, plan.procedure);
-    plan.addition.timeout = {};  // The procedure has waited, but it also keeps a mirror that is not mounted in time.
+    // The procedure has waited, but it also keeps a mirror that is not mounted in time.
     return pair.finish(
         fmt::format("{} is mounted on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
                     "status' shows the progress.",
-                    plan.record.mount, await_mirror_mount(pair, plan.addition), plan.group));
+                    plan.record.mount, await_mount(pair, plan.addition.resources, {}), plan.group));
 }
 
 }  // namespace
+
+std::string plain_mount_point(std::string const& path) {
+    return std::string(trim_end(std::filesystem::path(path).lexically_normal().string(), "/"));
+}
+
+void show_new_lines(DaemonPair& pair, editing::Edit const& edit) {
+    pair.say("New lines in the configuration:");
+    for (std::string const& line : edit.added)
+        pair.dialog.print((line.starts_with('\t') ? "    " + line.substr(1) : "  " + line) + "\n");
+    pair.dialog.print("\n");
+    for (std::string const& note : edit.notes) pair.say(note);
+}
 
 MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
     return MirrorCreation(pair, survey, wishes).plan();
@@ -328,6 +335,7 @@ void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chos
     verb.add_option("--port", wishes->port, "DRBD's TCP port (default: the first unused port from 7789)")
         .type_name("PORT")
         .range(1, 65535);
+    verb.add_flag("--quota", wishes->quota, "Enforce the quotas of users and groups");
     wishes->add_flags(verb);
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return create_mirror(options, *wishes); }; });
 }

@@ -16,6 +16,7 @@ struct MirrorWishes : MirrorConsent {
     std::string link;
     int port = 0;
     bool keep_data = false;
+    bool quota = false;
     std::int64_t file_bytes = 0;  // If it is set, the files and the mount point are named after the mirror.
 };
 
@@ -28,6 +29,9 @@ struct MirrorPlan {
     procedures::MirrorAddition addition;
     procedures::Procedure procedure;
 };
+
+std::string plain_mount_point(std::string const& path);
+void show_new_lines(DaemonPair& pair, editing::Edit const& edit);
 
 // It checks both nodes, and changes nothing.
 MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes);

@@ -12,6 +12,7 @@
 #include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/actions/growth.hpp"
+#include "clusterd/wire/actions/shared_disks.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/parse.hpp"
 
@@ -44,6 +45,8 @@ public:
         offer_cluster_actions(performer_, options);
         offer_duty_actions(performer_, socket_, node);
         pass_to_daemon<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem>();
+        pass_to_daemon<ExamineSharedDisk, ExamineMountPoint, SetMountPoint, SetFstabLine, SetMounted, FormatDisk, UnformatDisk,
+                       WriteDiskToken, HasDiskToken, SetDiskKey, HasDiskKey, RequireQuotas>();
     }
 
 private:
