@@ -55,8 +55,7 @@ TypeInfo print_queue_type() {
          .default_value = "yes"},
         {.name = "wait",
          .kind = AttributeKind::duration,
-         .description = "how long clusterd waits for queued jobs to be printed when the resource stops; jobs that are not printed "
-                        "in time stay in the queue on this node",
+         .description = "how long a stop waits for a working printer to print the queued jobs; the remaining jobs stay in the queue",
          .default_value = "20s",
          .max = "1h"},
         {.name = "check-every",

@@ -20,6 +20,7 @@ namespace {
 
 constexpr Duration look_takes = std::chrono::seconds(10);
 constexpr Duration look_again = std::chrono::milliseconds(300);  // for jobs that are still printed
+constexpr Duration stall_time = std::chrono::seconds(1);         // without progress, until a stop gives up waiting
 constexpr Duration leave_time = std::chrono::seconds(3);         // of a stop's deadline, for what comes after the waiting
 
 class PrintQueue final : public Driver {
@@ -50,7 +51,7 @@ public:
         OneShot shot(context_.guard, context_.events);
         std::vector<std::string> add{"lpadmin", "-p", queue_, "-v", attributes_.text("device"), "-D", attributes_.text("info", queue_)};
         if (std::string const ppd = attributes_.text("ppd"); !ppd.empty()) add.insert(add.end(), {"-P", ppd});
-        else add.insert(add.end(), {"-m", model_});
+        else if (model_ != "everywhere" || !knows_printer(shot, deadline)) add.insert(add.end(), {"-m", model_});
         if (std::string const where = attributes_.text("location"); !where.empty()) add.insert(add.end(), {"-L", where});
         // A printer that is off keeps its jobs waiting, and the queue as it is: CUPS would disable it.
         add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false"), "-o", "printer-error-policy=retry-job"});
@@ -69,7 +70,8 @@ public:
         return outcome.state == ResourceState::unknown ? DriverOutcome{ResourceState::failed, outcome.message, true} : outcome;
     }
 
-    // No new jobs; those that are there are printed, as far as there is time; a queue that holds any then stays, and prints nothing.
+    // No new jobs; those that are there are printed, as long as the printer takes them and there is time. The queue stays with its
+    // settings and jobs, which may move with CUPS, and prints nothing.
     DriverOutcome stop(Instant deadline) override {
         watch_.end();
         OneShot shot(context_.guard, context_.events);
@@ -78,14 +80,9 @@ public:
         if (!seen->server || !seen->there) return gone({});
         if (OneShotResult const result = shot.run(name_, "stop", {"cupsreject", queue_}, settings_, before_deadline(deadline)); !result.succeeded()) return not_ended(what_happened("cupsreject", result));
         Instant const until = std::min(boot_now() + (seen->enabled ? wait_ : Duration{0}), before_deadline(deadline) - leave_time);
-        std::optional<int> jobs = left_in_it(shot, deadline);
-        while (jobs != 0 && boot_now() < until) {
+        for (Instant progress = boot_now(); boot_now() < std::min(until, progress + stall_time) && left_in_it(shot, deadline) != 0;) {
             std::this_thread::sleep_for(look_again);  // CUPS tells nobody when a job is done
-            jobs = left_in_it(shot, deadline);
-        }
-        if (jobs == 0) {
-            OneShotResult const result = shot.run(name_, "stop", {"lpadmin", "-x", queue_}, settings_, before_deadline(deadline));
-            if (result.succeeded()) return gone({});
+            if (makes_progress(shot, deadline)) progress = boot_now();
         }
         return disabled(shot, deadline);
     }
@@ -125,6 +122,16 @@ private:
         return read_lpstat(result.output, queue_);
     }
 
+    // The printer need not be on for a queue that has already asked it.
+    bool knows_printer(OneShot& shot, Instant deadline) const {
+        std::string const options = " " + shot.run(name_, "start", {"lpoptions", "-p", queue_}, settings_, before_deadline(deadline)).output;
+        return options.find(" device-uri=" + attributes_.text("device") + " ") != std::string::npos && options.find("IPP Everywhere") != std::string::npos;
+    }
+
+    bool makes_progress(OneShot& shot, Instant deadline) const {
+        return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline))).output);
+    }
+
     std::optional<int> left_in_it(OneShot& shot, Instant deadline) const {
         OneShotResult const result = shot.run(name_, "status", {"lpstat", "-o", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline)));
         if (!result.succeeded()) return std::nullopt;
@@ -151,12 +158,13 @@ private:
     }
 
     DriverOutcome disabled(OneShot& shot, Instant deadline) {
+        shot.run(name_, "stop", {"lpadmin", "-p", queue_, "-o", "printer-is-shared=false"}, settings_, before_deadline(deadline));  // or CUPS would announce it
         shot.run(name_, "stop", {"cupsdisable", "-r", "offline in the cluster", queue_}, settings_, before_deadline(deadline));
         auto const seen = look(shot, deadline);
         if (!seen) return not_ended(seen.error());
         if (seen->there && (seen->enabled || seen->accepting)) return not_ended("the queue still " + std::string(seen->enabled ? "prints" : "accepts jobs"));
         auto const jobs = left_in_it(shot, deadline);
-        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue on this node and {} printed when the group returns to this node; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "is" : "are", queue_) : "");
+        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue; unless CUPS is protected and moves too, {} printed when the group returns to this node; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "it is" : "they are", queue_) : "");
     }
 
     DriverOutcome not_ended(std::string const& why) const { return {ResourceState::failed, say(why), true}; }

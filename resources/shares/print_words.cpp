@@ -38,6 +38,17 @@ QueueSeen read_lpstat(std::string_view output, std::string_view queue) {
     return seen;
 }
 
+bool is_making_progress(std::string_view output) {
+    if (pop_line(output).find(" now printing ") == std::string_view::npos) return false;
+    while (!output.empty()) {
+        std::string_view const line = trim(pop_line(output));
+        if (!line.starts_with("Alerts:")) continue;
+        for (char const* const alert : {"connecting-to-device", "offline", "-error"})
+            if (line.find(alert) != std::string_view::npos) return false;
+    }
+    return true;
+}
+
 int count_jobs(std::string_view output, std::string_view queue) {
     int jobs = 0;
     while (!output.empty()) {

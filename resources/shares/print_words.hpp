@@ -15,6 +15,8 @@ struct QueueSeen {
 };
 // Of `lpstat -r -p QUEUE -a QUEUE`.
 QueueSeen read_lpstat(std::string_view output, std::string_view queue);
+// Of `lpstat -l -p QUEUE`: a job is being printed, and the printer neither is off nor waits for an operator.
+bool is_making_progress(std::string_view output);
 // Of `lpstat -o QUEUE`: jobs that wait or are printed.
 int count_jobs(std::string_view output, std::string_view queue);
 

@@ -25,7 +25,7 @@ Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
     bool const is_large = facts.entries > most_entries_as_files || facts.bytes > most_bytes_as_files;
     Treatment const as_code = is_large && facts.is_directory ? data : files;
     if (facts.clue == Clue::configured) return as_code;
-    if (facts.clue == Clue::written && zone != Zone::settings) return data;
+    if (facts.clue == Clue::written && (zone != Zone::settings || (facts.is_hinted && facts.is_directory))) return data;
     if (zone == Zone::state && facts.is_directory && facts.is_writable) return data;
     return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
 }

@@ -55,6 +55,14 @@ TEST(Lpstat, JobsAreCountedOfThatQueueOnly) {
     EXPECT_EQ(count_jobs("", "laser"), 0);
 }
 
+TEST(Lpstat, OnlyAPrinterThatTakesAJobMakesProgress) {
+    std::string const printing = "printer laser now printing laser-1.  enabled since Fri\n\tDescription: offline-error\n\tAlerts: ";
+    EXPECT_TRUE(is_making_progress(printing + "toner-low-warning\n"));
+    EXPECT_FALSE(is_making_progress(printing + "connecting-to-device\n"));
+    EXPECT_FALSE(is_making_progress(printing + "toner-low-warning media-empty-error\n"));
+    EXPECT_FALSE(is_making_progress("printer laser is idle.  enabled since Fri\n\tAlerts: none\n"));
+}
+
 // ---- with a real cupsd ------------------------------------------------------------------------------------------------------
 
 // A printer: takes what comes on its port. May be switched off.
@@ -62,7 +70,7 @@ class Printer {
 public:
     explicit Printer(int port) : port_(port) {}
     ~Printer() { off(); }
-    void on() {
+    void on(std::chrono::seconds slowness = {}) {
         listener_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         int const yes = 1;
         setsockopt(listener_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
@@ -72,8 +80,9 @@ public:
         at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         ASSERT_EQ(bind(listener_, reinterpret_cast<sockaddr*>(&at), sizeof at), 0);
         ASSERT_EQ(listen(listener_, 8), 0);
-        thread_ = std::thread([this] {
+        thread_ = std::thread([this, slowness] {
             for (int fd; (fd = accept(listener_, nullptr, nullptr)) >= 0; close(fd)) {
+                std::this_thread::sleep_for(slowness);
                 char buffer[4096];
                 for (ssize_t n; (n = read(fd, buffer, sizeof buffer)) > 0;) {
                     std::lock_guard const lock(mutex_);
@@ -194,7 +203,8 @@ TEST_F(PrintQueues, ComesPrintsAndGoes) {
     DriverOutcome const stopped = queue.stop(in(60s));
     EXPECT_EQ(stopped.state, ResourceState::offline);
     EXPECT_EQ(stopped.message, "");
-    EXPECT_THAT(cups("lpstat -p laser"), HasSubstr("Invalid destination"));
+    EXPECT_THAT(cups("lpstat -p laser"), HasSubstr("disabled"));
+    EXPECT_THAT(cups("lpoptions -p laser"), HasSubstr("printer-is-shared=false"));
     EXPECT_EQ(queue.stop(in(60s)).state, ResourceState::offline);
 }
 
@@ -205,7 +215,7 @@ TEST_F(PrintQueues, AJobThatCouldNotBePrintedStaysUntilItIsBack) {
     print("kept page");
     DriverOutcome const stopped = queue.stop(in(30s));
     EXPECT_EQ(stopped.state, ResourceState::offline);
-    EXPECT_THAT(stopped.message, HasSubstr("1 job stays in the queue on this node"));
+    EXPECT_THAT(stopped.message, HasSubstr("1 job stays in the queue"));
     EXPECT_EQ(queue.probe(in(20s)).state, ResourceState::offline);
     EXPECT_THAT(cups("sh -c 'echo no | lp -d laser'"), HasSubstr("not accepting"));
     printer_->on();
@@ -217,15 +227,25 @@ TEST_F(PrintQueues, AJobThatCouldNotBePrintedStaysUntilItIsBack) {
 TEST_F(PrintQueues, AJobThatIsBeingPrintedIsWaitedFor) {
     Driver& queue = make({{"wait", "30s"}});
     ASSERT_TRUE(comes_online(queue));
+    printer_->on(3s);
     print("late page");
-    std::thread switched([this] {
-        usleep(700'000);
-        printer_->on();
-    });
+    for (int i = 0; i < 600 && cups("lpstat -p laser").find("Waiting for printer") == std::string::npos && printer_->paper().empty(); ++i) usleep(50'000);
     EXPECT_EQ(queue.stop(in(60s)).message, "");
-    switched.join();
-    EXPECT_TRUE(printed("late page"));
-    EXPECT_THAT(cups("lpstat -p laser"), HasSubstr("Invalid destination"));
+    EXPECT_THAT(printer_->paper(), HasSubstr("late page"));
+}
+
+// A stop that waited for the printer would outlast the test's time limit.
+TEST_F(PrintQueues, APrinterThatIsOffIsNotWaitedForAndTheQueueKeepsItsSettings) {
+    Driver& queue = make({{"wait", "1h"}});
+    ASSERT_TRUE(comes_online(queue));
+    cups("lpadmin -p laser -u deny:mallory");
+    print("kept page");
+    EXPECT_THAT(queue.stop(in(3600s)).message, HasSubstr("1 job stays"));
+    cups("cancel -a laser");
+    ASSERT_TRUE(comes_online(queue));
+    EXPECT_EQ(queue.stop(in(60s)).message, "");
+    ASSERT_TRUE(comes_online(queue));
+    EXPECT_THAT(cups("lpstat -l -p laser"), HasSubstr("mallory"));
 }
 
 TEST_F(PrintQueues, ItsEndIsToldByWhateverEndsIt) {
@@ -243,7 +263,7 @@ TEST_F(PrintQueues, ItsEndIsToldByWhateverEndsIt) {
     EXPECT_EQ(queue.probe(in(20s)).state, ResourceState::offline);
     EXPECT_EQ(queue.stop(in(30s)).state, ResourceState::offline);
     EXPECT_THAT(queue.start(in(30s)).message, HasSubstr("CUPS isn't running on this node; run: systemctl start cups"));
-    start_cupsd();  // it remembers the queue: a clean start takes it over, a stop takes it away
+    start_cupsd();  // it remembers the queue: a clean start takes it over
     ASSERT_TRUE(comes_online(queue));
     EXPECT_EQ(queue.kill(in(30s)).state, ResourceState::offline);
     EXPECT_THAT(cups("lpstat -p laser"), HasSubstr("disabled"));

@@ -7,11 +7,13 @@
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/protect/printer_addition.hpp"
 #include "clusterd/programs/clusterctl/commands/share_addition.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
+#include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/protect/hand_back.hpp"
 #include "clusterd/programs/clusterctl/protect/offer.hpp"
@@ -296,7 +298,7 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
 void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<EditRequest>();
     Syntax const add =
-        app.add_subcommand("add", "Add a service, an address, a file share, a database, a data directory or a mirror");
+        app.add_subcommand("add", "Add a service, an address, a share, a printer, a database, data, a filesystem or a mirror");
     add.require_subcommand();
     auto const command = [&](char const* name, Addition::Kind kind, char const* help) {
         Syntax const verb = add.add_subcommand(name, help);
@@ -355,6 +357,8 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     database.add_option("--port", request->options["port"], "The server's port").type_name("PORT");
 
     add_data_addition(add, options, chosen);
+    add_printer_addition(add, options, chosen);
+    add_filesystem_addition(add, options, chosen);
     add_mirror_creation(add, options, chosen);
     add_removal(app, options, chosen);
 }
