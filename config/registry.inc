@@ -29,6 +29,7 @@ RESOURCE_TYPE(mariadb_type, make_mariadb_driver, check_mariadb_readiness)
 RESOURCE_TYPE(postgres_type, make_postgres_driver, check_postgres_readiness)
 RESOURCE_TYPE(redis_type, make_redis_driver, check_redis_readiness)
 RESOURCE_TYPE(data_type, make_data_driver, check_data_readiness)
+RESOURCE_TYPE(accounts_type, make_dummy_driver, no_readiness_check)
 
 // HEALTH_CHECK(descriptor, agent factory)
 HEALTH_CHECK(http_check, make_http_agent)

@@ -13,6 +13,7 @@ std::optional<std::string> addition_to_third_format(Spec const& spec) {
             if (resource.type == "data") return "<data> in line " + std::to_string(resource.line);
             if (resource.type == "filesystem" && resource.attributes.contains("quota"))
                 return "the attribute 'quota' in line " + std::to_string(resource.line);
+            if (resource.type == "accounts") return "<accounts> in line " + std::to_string(resource.line);
             if (resource.attributes.contains("udp-ports"))
                 return "the attribute 'udp-ports' in line " + std::to_string(resource.line);
             if (resource.type == "service" && std::ranges::count(resource.health, "process", &HealthSpec::type) > 0)

@@ -1,5 +1,6 @@
 <!-- The server acknowledges a rename without flushing it. -->
 <application units="nfs-ganesha.service" address="last" sync="yes" owners="numbers">
+  <accounts ids="equal"/>
   <program path="/usr/bin/ganesha.nfsd"/>
   <configuration path="/etc/ganesha"/>
   <local path="/var/lib/nfs"/>

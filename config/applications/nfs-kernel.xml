@@ -1,4 +1,5 @@
 <application units="nfs-server.service" address="last" owners="numbers" in-kernel="yes">
+  <accounts ids="equal"/>
   <configuration path="/etc/exports"/>
   <configuration path="/etc/exports.d"/>
   <configuration path="/etc/nfs.conf"/>

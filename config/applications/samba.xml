@@ -1,6 +1,7 @@
 <application units="smbd.service smb.service" address="last" sync="yes">
   <program path="/usr/sbin/smbd"/>
   <configuration path="/etc/samba"/>
+  <accounts unused-pam="samba"/>
   <test command="/usr/bin/testparm -s"/>
   <health type="smb"/>
   <reload/>

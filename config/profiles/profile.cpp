@@ -26,6 +26,7 @@ void merge_profile(Profile& all, Profile const& later) {
         all.port = later.port;
     }
     if (later.site) all.site = later.site;
+    if (later.accounts) all.accounts = later.accounts;
     if (later.reload) all.reload = later.reload;
     if (later.may_run_warm) all.may_run_warm = later.may_run_warm;
     if (later.safe_for_trial) all.safe_for_trial = later.safe_for_trial;

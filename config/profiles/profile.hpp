@@ -37,6 +37,12 @@ struct ProfileSite {
     std::string placeholder = {};         // The name of the package's own index page.
 };
 
+// The server relies on Unix accounts that come and go.
+struct ProfileAccounts {
+    std::string ids = {};         // The attribute of <accounts>.
+    std::string unused_pam = {};  // Its file in /etc/pam.d, with which it checks no password.
+};
+
 struct ProfileReload {
     bool closes_connections = false;  // It ends keep-alive connections between two requests.
     bool by_hangup = false;           // SIGHUP reloads the program, whatever its options.
@@ -67,6 +73,7 @@ struct Profile {
     std::optional<ProfileCheck> check = {};
     std::optional<ProfileSite> site = {};
     std::optional<ProfileReload> reload = {};
+    std::optional<ProfileAccounts> accounts = {};
     std::optional<bool> may_run_warm = {}, safe_for_trial = {};
     std::string start_timeout = {}, stop_timeout = {}, stop_signal = {};
     bool starts_instances = false;  // A generator attaches all instances of NAME@.service to NAME.service.

@@ -93,6 +93,7 @@ private:
             {"program", &Profile::programs}, {"configuration", &Profile::configuration},
             {"log", &Profile::logs}};
         static std::map<std::string_view, void (ProfileReader::*)(Element&)> const others{
+            {"accounts", &ProfileReader::read_accounts},
             {"advice", &ProfileReader::read_advice}, {"client", &ProfileReader::read_client},
             {"health", &ProfileReader::read_health}, {"reload", &ProfileReader::read_reload},
             {"site", &ProfileReader::read_site},     {"start", &ProfileReader::read_start},
@@ -114,6 +115,13 @@ private:
 
     void allow_once(Element const& element) {
         if (element.PreviousSiblingElement(element.Name()) != nullptr) refuse(element, "a profile has only one. Remove the other");
+    }
+
+    void read_accounts(Element& element) {
+        allow_once(element);
+        auto const given =
+            attributes_of(element, {renamed_row(find_type("accounts")->attributes, "ids", "ids"), profile_row("unused-pam", Kind::text)});
+        profile_.accounts = {given.text("ids"), given.text("unused-pam")};
     }
 
     void read_advice(Element& element) {

@@ -98,7 +98,7 @@ char const* noun_of(DataAccount const& account) {
     return account.is_group ? "group" : "user";
 }
 
-// An account that has been deleted matters only while it still has files.
+// A service's account that has been deleted matters only while it still has files. A person's files outlive the account.
 AccountMap map_of_owners(std::string const& directory, DataAccounts const& owners) {
     AccountMap map;
     std::optional<TreeSummary> tree;
@@ -108,6 +108,7 @@ AccountMap map_of_owners(std::string const& directory, DataAccounts const& owner
             map.local.push_back(local);
             continue;
         }
+        if (stored.id >= first_regular_id) continue;
         if (!tree)
             tree = measure_local_tree(UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get(), directory);
         if ((stored.is_group ? tree->groups : tree->users).contains(static_cast<std::uint32_t>(stored.id)))

@@ -11,6 +11,8 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/adapters/connections/connection_list clusterd/adapters/connections/syn_packet clusterd/adapters/connections/tickle
       resources/replication/postgres/formats resources/replication/settings_exchange
       clusterd/platform/machine/texts
+      clusterd/adapters/accounts/record clusterd/adapters/accounts/tables clusterd/adapters/accounts/selection
+      clusterd/adapters/accounts/recording clusterd/adapters/accounts/applying
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session

@@ -21,7 +21,7 @@ LAYERS = [
     ["clusterd/platform/databases"],
     ["clusterd/platform/machine"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
-    + ["clusterd/adapters/files", "agents"],
+    + ["clusterd/adapters/files", "clusterd/adapters/accounts", "agents"],
     ["resources", "clusterd/adapters/actions", "clusterd/adapters/applications", "clusterd/adapters/copies"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name

@@ -14,6 +14,9 @@ namespace clusterd::applications {
 using procedures::Texts;
 using Names = std::set<std::string>;
 
+// With this name, --without declines the <accounts>.
+inline constexpr char accounts_entry[] = "accounts";
+
 struct Wishes {
     Texts units = {};
     std::string address = {}, group = {}, storage = {};
@@ -100,6 +103,13 @@ struct ServerFacts {
     Texts packages = {};
 };
 
+// What an <accounts> for all ordinary accounts would select now.
+struct Followers {
+    std::string ids = {};  // Its attribute.
+    std::map<std::uint32_t, std::string> users = {}, groups = {};
+    Texts left = {};  // Administrators, and the members of system groups that own some of the files.
+};
+
 struct Facts {
     std::vector<UnitFacts> units = {};
     Texts wrappers = {};  // Units that only start one of the above.
@@ -113,6 +123,7 @@ struct Facts {
     Names named_after_host = {};          // Directories of its data that it would not look for on the other node.
     std::string login_rules = {};         // Its file in /etc/pam.d, if there are people whom it may log in.
     std::map<std::uint32_t, std::string> people = {};
+    std::optional<Followers> followers = {};  // Only a server that relies on Unix users has them.
     Texts advice = {};
     bool is_stateless = false;  // The profiles of all its units say so.
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.

@@ -25,8 +25,9 @@ std::vector<Person> people_with_passwords() {
     return people;
 }
 
-std::string login_rules_of(Names const& packages, Names const& units) {
-    Texts const files = machine::paths_matching("/etc/pam.d/*");
+std::string login_rules_of(Names const& packages, Names const& units, Names const& unused) {
+    Texts files = machine::paths_matching("/etc/pam.d/*");
+    std::erase_if(files, [&unused](std::string const& file) { return unused.contains(file_name_of(file)); });
     auto owners = machine::packages_of_files({files.begin(), files.end()}).value_or(std::map<std::string, std::string>());
     for (std::string const& file : files)
         if (packages.contains(owners[file]) ||

@@ -14,6 +14,7 @@ struct Person {
 std::vector<Person> people_with_passwords();
 
 // The file in /etc/pam.d that one of the packages has, or that is named after one of the units. Otherwise the text is empty.
-std::string login_rules_of(Names const& packages, Names const& units);
+// The files with the names in `unused` do not count.
+std::string login_rules_of(Names const& packages, Names const& units, Names const& unused);
 
 }  // namespace clusterd::applications

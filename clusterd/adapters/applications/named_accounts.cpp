@@ -5,6 +5,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/account_marks.hpp"
 #include "config/profiles/profile.hpp"
 #include "config/text/values.hpp"
 
@@ -118,11 +119,12 @@ std::vector<procedures::NeededAccount> accounts_of_application(PathFacts owners,
     AccountSearch search(owners);
     for (std::string const& path : paths) search.search(path);
     std::vector<procedures::NeededAccount> accounts = accounts_with_ids(owners.users, owners.groups);
+    std::erase_if(accounts, [](procedures::NeededAccount const& account) { return account.shell == os::shell_after_removal; });
     for (procedures::NeededAccount& account : accounts) {
         if (account.is_group || !is_personal_id(account.id)) continue;
         Texts& groups = account.groups;
         groups.erase(std::remove_if(groups.begin() + 1, groups.end(), is_administrative_group), groups.end());
-        if (!process_users.contains(static_cast<std::uint32_t>(account.id))) account.shell = "/usr/sbin/nologin";
+        if (!process_users.contains(static_cast<std::uint32_t>(account.id))) account.shell = os::shell_without_login;
     }
     return accounts;
 }

@@ -53,7 +53,10 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
     for (std::string const& name : packages)
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users, .groups = facts.groups};
-    for (auto const& [id, name] : facts.people) owners.users.insert(id);
+    if (facts.followers) {
+        for (auto const& [id, name] : facts.followers->users) owners.users.insert(id);
+        for (auto const& [id, name] : facts.followers->groups) owners.groups.insert(id);
+    }
     for (std::string const& path : paths) examine_tree(path, {}, owners);
     for (std::string const& path : places_for(facts, paths)) {
         struct stat status{};

@@ -135,6 +135,10 @@ private:
         each_path(profile.files, Clue::configured, nullptr);
         each_path(profile.local, Clue::used, &PathFacts::is_local);
         each_path(profile.unprotected, Clue::suspected, &PathFacts::is_hinted);
+        if (profile.accounts) {
+            if (!facts_.followers || profile.accounts->ids == "equal") facts_.followers = Followers{.ids = profile.accounts->ids};
+            unused_pam_.insert(profile.accounts->unused_pam);
+        }
         for (std::string const& text : profile.advice)
             if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
@@ -266,8 +270,9 @@ private:
     // Only root can check a password. No session need be open, so nothing else shows the homes.
     void observe_logins() {
         std::vector<Person> const people = ownership_.users.contains(0) ? people_with_passwords() : std::vector<Person>();
-        if (!people.empty()) facts_.login_rules = login_rules_of(packages_.own(), units_);
+        if (!people.empty()) facts_.login_rules = login_rules_of(packages_.own(), units_, unused_pam_);
         if (facts_.login_rules.empty()) return;
+        if (!facts_.followers) facts_.followers.emplace();
         for (Person const& person : people) {
             facts_.people[person.id] = person.name;
             if (application_root(person.home).empty()) continue;
@@ -406,7 +411,7 @@ private:
     Ownership ownership_;
     Activity own_;  // Of all the application's units.
     std::set<std::uint32_t> own_users_;
-    Names units_, named_databases_;
+    Names units_, named_databases_, unused_pam_;
     Names preparers_, in_kernel_;
     Properties named_units_;  // The units that a preparation names, each with the unit of its profile.
 };

@@ -52,6 +52,7 @@ public:
             doubt(path,
                   "it has this node's name, so the application may start empty on the other node. Rename it as its manual "
                   "describes, to a name that suits both nodes");
+        plan_accounts();
         if (!facts_.people.empty())
             doubt(facts_.login_rules,
                   fmt::format("it can log in Unix users, such as {}, whose passwords do not follow. Set them on the other node too",
@@ -88,6 +89,13 @@ private:
     // The user can settle a doubt.
     void doubt(std::string const& name, std::string const& reason) {
         if (!is_left_out(name)) leave(name, fmt::format("{}. If that does not matter, add '--without {}'", reason, name));
+    }
+
+    void plan_accounts() {
+        GroupSpec const* const group = find_group(spec_, plan_.group);
+        plan_.adds_accounts = facts_.followers && !is_left_out(accounts_entry) &&
+                              (group == nullptr || std::ranges::count(group->resources, "accounts", &ResourceSpec::type) == 0);
+        if (plan_.adds_accounts) plan_.account_ids = facts_.followers->ids;
     }
 
     void plan_unit(UnitFacts const& unit) {

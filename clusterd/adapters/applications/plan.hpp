@@ -19,6 +19,8 @@ struct Plan {
     Texts data = {};
     std::vector<FilesSpec> files = {};
     Names packages = {};
+    bool adds_accounts = false;
+    std::string account_ids = {};  // The attribute of that <accounts>.
     Texts local = {};                   // Logs and caches.
     std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
     Texts notes = {};

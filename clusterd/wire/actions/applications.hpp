@@ -46,6 +46,7 @@ struct PreviewEquipment {
         Texts other_versions = {};  // These packages will not have the wanted version.
         Texts running = {};
         Texts memberships = {};  // Existing users join further groups, as in "ann to staff".
+        Texts other_ids = {};    // The ID of these new, ordinary accounts is taken.
     };
     Equipment equipment;
 };

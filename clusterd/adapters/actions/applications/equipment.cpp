@@ -5,6 +5,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/account_marks.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 
 #include <fmt/format.h>
@@ -22,13 +23,18 @@ bool account_exists(NeededAccount const& account) {
     return account.is_group ? ::getgrnam(account.name.c_str()) != nullptr : ::getpwnam(account.name.c_str()) != nullptr;
 }
 
+bool is_id_taken(bool is_group, std::int64_t id) {
+    return is_group ? ::getgrgid(static_cast<gid_t>(id)) != nullptr : ::getpwuid(static_cast<uid_t>(id)) != nullptr;
+}
+
 // It gets the same ID if that is free. A user gets no password.
 void create_account(NeededAccount const& account) {
-    auto const id = static_cast<uid_t>(account.id);
+    std::int64_t id = account.id;
+    if (id >= 1000 && is_id_taken(account.is_group, id))
+        for (id = os::first_spare_id; is_id_taken(account.is_group, id);) ++id;
     Texts command{account.is_group ? "groupadd" : "useradd"};
     if (account.id < 1000) command.emplace_back("--system");
-    if (account.is_group ? ::getgrgid(id) == nullptr : ::getpwuid(id) == nullptr)
-        command.push_back(fmt::format("--{}id={}", account.is_group ? 'g' : 'u', id));
+    if (!is_id_taken(account.is_group, id)) command.push_back(fmt::format("--{}id={}", account.is_group ? 'g' : 'u', id));
     if (!account.is_group)
         command =
             followed_by(command, {"--no-create-home", "--home-dir=" + account.home, "--shell=" + account.shell,
@@ -54,6 +60,10 @@ PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
     for (NeededAccount const& account : action.equipment.accounts)
         if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0)
             preview.accounts.push_back(account.name);
+    for (NeededAccount const& account : action.equipment.accounts)
+        if (!account_exists(account) && account.id >= 1000 && is_id_taken(account.is_group, account.id) &&
+            std::ranges::count(preview.other_ids, account.name) == 0)
+            preview.other_ids.push_back(account.name);
     for (NeededAccount const& account : action.equipment.accounts)
         for (std::string const& group : missing_memberships(account)) preview.memberships.push_back(account.name + " to " + group);
     for (std::string const& unit : action.equipment.units)

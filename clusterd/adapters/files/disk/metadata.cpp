@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/files/disk/disk.hpp"
 #include "clusterd/adapters/files/model/packing.hpp"
+#include "clusterd/platform/os/account_marks.hpp"
 #include "clusterd/platform/os/directory_accounts.hpp"
 
 #include <fmt/format.h>
@@ -141,6 +142,8 @@ std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
         ::getgrgid_r(id, &group, buffer.data(), buffer.size(), &found_group);
     else
         ::getpwuid_r(id, &user, buffer.data(), buffer.size(), &found_user);
+    // The node on which a user was removed knows only the number.
+    if (found_user != nullptr && user.pw_shell == os::shell_after_removal) found_user = nullptr;
     if (found_user == nullptr && found_group == nullptr) return name = fmt::format("#{}", id);
     return name = is_group ? group.gr_name : user.pw_name;
 }

@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/clients/clients_job.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "clusterd/programs/agent/files/files_job.hpp"
+#include "clusterd/programs/agent/jobs/accounts_job.hpp"
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
 #include "clusterd/programs/agent/jobs/copies_job.hpp"
@@ -23,6 +24,7 @@ std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
     all.push_back({"files", run_files_job});
     all.push_back({"copies", copying::run_copies_job});
+    all.push_back({"accounts", accounts::run_accounts_job});
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"nfs-grace", run_nfs_grace_job});
     all.push_back({"console", console_job::run});

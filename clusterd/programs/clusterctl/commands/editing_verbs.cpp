@@ -4,6 +4,7 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/accounts_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
@@ -108,8 +109,6 @@ int show_dry_run(Options const& options, std::string const& original, Configurat
     }
     return exit_done;
 }
-
-using EditFunction = std::function<Result<editing::Edit>(std::string const& xml, Spec const& spec)>;
 
 int edit_configuration(Options const& options, EditRequest const& request, EditFunction const& change,
                        AdditionCommand* adding = nullptr) {
@@ -295,6 +294,13 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
 
 }  // namespace
 
+int apply_change(Options const& options, bool dry_run, ApplyChoices const& choices, EditFunction const& change) {
+    EditRequest request;
+    request.dry_run = dry_run;
+    request.choices = choices;
+    return edit_configuration(options, request, change);
+}
+
 void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<EditRequest>();
     Syntax const add =
@@ -359,6 +365,7 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     add_data_addition(add, options, chosen);
     add_printer_addition(add, options, chosen);
     add_filesystem_addition(add, options, chosen);
+    add_accounts_addition(add, options, chosen);
     add_mirror_creation(add, options, chosen);
     add_removal(app, options, chosen);
 }

@@ -58,6 +58,14 @@ std::string check_in_words(HealthSpec const& check) {
     return fmt::format("a check of the type {}", check.type);
 }
 
+std::string followers_in_words(Followers const& followers) {
+    Names names;
+    for (auto const* const table : {&followers.users, &followers.groups})
+        for (auto const& entry : *table) names.insert(entry.second);
+    return fmt::format("All ordinary Unix users and groups follow, also later ones{}. ({})",
+                       names.empty() ? "" : ": " + first_few({names.begin(), names.end()}), accounts_entry);
+}
+
 std::string data_in_words(std::string const& path, Facts const& facts) {
     std::int64_t const bytes = facts.paths.at(path).bytes;
     return fmt::format("{}, {}", path, bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(bytes));
@@ -109,6 +117,10 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
     if (!plan.synced.empty()) add("Settings", "Mount the storage with the option sync, so that a saved file is on disk (", sync_setting, ")");
+    if (plan.adds_accounts && facts.followers) {
+        add("Accounts", "", followers_in_words(*facts.followers));
+        add("Accounts", "Changes do not follow for ", first_few(facts.followers->left), ".");
+    }
     Texts timers = plan.timers;
     std::erase_if(timers, is_cron_unit);
     add("Jobs", "", listed(timers), ": on the owner only");
@@ -118,6 +130,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     bool const is_one = equipment.accounts.size() == 1;
     add(peer, is_one ? "create the account " : "create the accounts ", first_few(equipment.accounts),
         is_one ? ", without a password" : ", without passwords");
+    if (plan.adds_accounts) add(peer, "these get other IDs, because theirs are in use: ", first_few(equipment.other_ids));
     add(peer, "add the account ", first_few(equipment.memberships));
     add(peer, "install ", packages_in_words(equipment.installed, plan));
     add(peer, "load the image ", listed(plan.images));

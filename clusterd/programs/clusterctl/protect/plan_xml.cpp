@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/programs/clusterctl/protect/profile_settings.hpp"
+#include "config/edit/accounts_edit.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/parse.hpp"
 
@@ -159,8 +160,10 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
 }  // namespace
 
 Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address) try {
-    std::string const addressed =
+    std::string addressed =
         address.subject.empty() ? xml : value_or_stop(editing::with_addition(xml, spec_or_stop(xml), address)).xml;
+    if (editing::AccountsAddition const all{.group = plan.group, .ids = plan.account_ids}; plan.adds_accounts)
+        addressed = value_or_stop(editing::with_accounts(addressed, spec_or_stop(addressed), all)).xml;
     if (plan.files.empty()) return addressed;
     Names taken = names_in_use(spec_or_stop(addressed));
     Texts lines;

@@ -1,6 +1,7 @@
 #include "clusterd/programs/clusterctl/protect/survey.hpp"
 
 #include "clusterd/adapters/applications/containers/containers.hpp"
+#include "clusterd/adapters/applications/followers.hpp"
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
@@ -297,6 +298,7 @@ private:
         Plan& plan = found_.plan;
         for (std::string const& path : plan.data) found_.facts.paths.at(path).obstacle = obstacle_to_directory(site_.pair, path);
         plan = make_plan(found_.facts, wishes_, spec_, group_);
+        if (plan.adds_accounts) found_.facts.followers = find_followers(found_.facts, plan.account_ids);
         for (Texts const* const notes : {&found_.request.notes, &warnings_})
             std::ranges::copy(*notes, std::back_inserter(plan.notes));
     }
