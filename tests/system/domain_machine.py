@@ -35,6 +35,7 @@ class DomainController(Machine):
         super().boot()
         if is_new:
             self._provision()
+            self.run(["sed", "-i", "/^.global.$/a old password allowed period = 0", "/etc/samba/smb.conf"])  # It is an hour.
         self.systemctl("start", "controller")
         wait_for("the domain controller", self._listens, limit=180, every=0.5)
 
@@ -47,7 +48,7 @@ class DomainController(Machine):
             return
         self.tool("domain", "provision", "--server-role=dc", f"--realm={REALM}", f"--domain={WORKGROUP}",
                   "--adminpass=" + ADMINISTRATOR.partition("%")[2], f"--host-ip={self.address}", "--option=dns forwarder = ",
-                  "--option=prefork children = 1", "--option=old password allowed period = 0",
+                  "--option=prefork children = 1",
                   "--option=server services = -dnsupdate -kcc -drepl -ntp_signd")
         self.tool("user", "setexpiry", "administrator", "--noexpiry")
         CACHE.mkdir(exist_ok=True)

@@ -22,6 +22,12 @@ def build_package(bin_dir, folder):
     return glob.glob(f"{folder}/*.deb")[0]
 
 
+def quick_package(bin_dir, folder):
+    run(["cpack", "--config", os.path.join(bin_dir, "../CPackConfig.cmake"), "-G", "DEB", "-B", folder,
+         "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none", "-D", "CPACK_DEBIAN_PACKAGE_SHLIBDEPS=OFF"], timeout=600)
+    return glob.glob(f"{folder}/*.deb")[0]
+
+
 def fetch_page(source):
     """The HTTP status that a client with this address gets, or the error."""
     with contextlib.closing(http.client.HTTPConnection(SERVICE, timeout=3, source_address=(source, 0))) as connection:

@@ -1,0 +1,53 @@
+"""The storage gets quotas, and grows."""
+from applications import shell
+from probe import expect
+from tools import run
+
+from .opening import PACKAGES, SHARE, new_user
+from .site import GROUP, TOP, gets, smbclient
+from .worlds import DISK
+
+MIB = 1 << 20
+MIRROR = f"/var/lib/clusterd-data/volumes/{GROUP}-volume"
+
+
+def size_of(office):
+    return int(shell(office.owner(), f"df --output=size -B1 {SHARE}").split()[-1])
+
+
+def filesystem_of(office):
+    group = office.owner().status()["groups"][0]
+    return next(resource["name"] for resource in group["resources"] if resource["type"] == "filesystem")
+
+
+def quota_holds():
+    gets("OK", "quinn", "first", "put - small", text="x" * 1000)
+    try:
+        gets("DISK_FULL", "quinn", "first", "put - too-large", text="x" * 3 * MIB)
+    finally:
+        smbclient("quinn", "first", "del too-large")
+
+
+def limit_user(office):
+    if not office.world.has_kernels and "CONFIG_QFMT_V2=" not in run(["sh", "-c", "zcat /proc/config.gz || cat /boot/config-$(uname -r)"],
+                                                                   check=False).stdout:
+        office.skipped["A quota holds"] = "the kernel of the containers has no quota format"
+        return
+    office.install(PACKAGES["disk"], None)
+    office.clusterctl("quota", "on", SHARE, "--yes")
+    office.type(new_user("quinn") + f"\nsetquota -u quinn 1024 1024 0 0 {MIRROR if office.world.has_kernels else TOP}")
+    office.holds("A quota holds", quota_holds)
+
+
+def day(office):
+    office.check("Quotas can be switched on", lambda: limit_user(office))
+    before = size_of(office)
+    if office.world.has_kernels:
+        office.clusterctl("grow", filesystem_of(office), "--size", f"{before // MIB + 256}M", "--yes")
+    else:
+        office.world.enlarge_disk(office.owner(), 768 * MIB)
+        office.type(f"resize2fs {DISK}")
+    office.holds("The disk has grown", lambda: expect(size_of(office) > before + 128 * MIB, f"more than {before} bytes", "no more"))
+    office.move()
+    office.power_cut()
+    office.all_well()
