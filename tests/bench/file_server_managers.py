@@ -22,7 +22,8 @@ class Manager:
         self.world, self.timing, self.alpha = world, timing, world["alpha"]
 
     def install(self):
-        script = f"SYSTEMD_OFFLINE=1 {INSTALL} {' '.join((*PACKAGES, *self.packages))}; systemctl daemon-reload; useradd -u 2000 dora"
+        packages = " ".join((*PACKAGES, *self.packages))
+        script = f"SYSTEMD_OFFLINE=1 {INSTALL} {packages}; systemctl daemon-reload; useradd -u 2000 dora"
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda node: shell(node, script), self.world.nodes.values()))
 
@@ -40,7 +41,8 @@ class Clusterd(Manager):
               f"clusterctl setup --peer {ADDRESSES['beta']} --address {ADDRESS_OF['smb']} --group smb --quorum-disk {QUORUM} "
               f"--timing {self.timing} --no-test --yes")
         for group, share in SHARE_OF.items():
-            shell(self.alpha, f"clusterctl add filesystem {DISK_OF[group]} --mount /srv/{group} --group {group} --protection permit --yes")
+            shell(self.alpha, f"clusterctl add filesystem {DISK_OF[group]} --mount /srv/{group} --group {group} "
+                  "--protection permit --yes")
             shell(self.owner_of_disk(group), f"install -d -m 1777 {share}\n"
                   f"clusterctl add share {share} --protocol {group} --group {group} --address {ADDRESS_OF[group]} --yes")
 

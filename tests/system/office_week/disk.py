@@ -29,8 +29,8 @@ def quota_holds():
 
 
 def limit_user(office):
-    if not office.world.has_kernels and "CONFIG_QFMT_V2=" not in run(["sh", "-c", "zcat /proc/config.gz || cat /boot/config-$(uname -r)"],
-                                                                   check=False).stdout:
+    settings = run(["sh", "-c", "zcat /proc/config.gz || cat /boot/config-$(uname -r)"], check=False).stdout
+    if not office.world.has_kernels and "CONFIG_QFMT_V2=" not in settings:
         office.skipped["A quota holds"] = "the kernel of the containers has no quota format"
         return
     office.install(PACKAGES["disk"], None)

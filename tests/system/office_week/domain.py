@@ -75,7 +75,7 @@ def day(office):
     join(office)
     office.holds("Kerberos works with a new ticket", lambda: kerberos_works(office, True))
     office.holds("A domain user logs in with NTLM", lambda: member_gets("OK", "kim"))
-    office.holds("The machine account is valid", lambda: shell(office.owner(), "wbinfo --check-secret; net ads testjoin </dev/null"))
+    office.holds("The machine account is valid", lambda: shell(office.owner(), "wbinfo --check-secret; net ads testjoin"))
     first = shell(office.owner(), f"stat -c '%u %U' {TOP}/team/of-kim")
     office.holds("A domain user's file keeps its owner", lambda: has_one_id(office, first))
     for user in ("lou", "max", "ned"):

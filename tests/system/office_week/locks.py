@@ -45,7 +45,7 @@ def lock_is_held(office, holder):
 
 def day(office):
     office.world.second_client.boot()
-    office.install(office.world.nfs_packages, "nfs-server")
+    office.install(office.world.nfs_packages, "nfs-server" if office.world.has_kernels else "nfs-ganesha")
     office.type(f"install -d -m 1777 {EXPORT}")
     office.clusterctl("add", "share", EXPORT, "--protocol", "nfs", "--address", SERVICE, "--yes")
     mount(office, office.client)

@@ -26,8 +26,8 @@ def new_password(name, password, option=""):
 
 def make_pair(office):
     world = office.world
-    clusterctl(world["alpha"], "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--group", GROUP, "--quorum-disk", QUORUM,
-               "--timing", world.timing, "--no-test", "--yes")
+    clusterctl(world["alpha"], "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--group", GROUP,
+               "--quorum-disk", QUORUM, "--timing", world.timing, "--no-test", "--yes")
     wanted = [name for day, names in (PACKAGES | {"nfs": world.nfs_packages}).items() for name in names
               if day in ("opening", *office.options.days)]
     world.deliver(wanted)
@@ -59,6 +59,7 @@ def expect_intact(writer, node, path):
 
 def close_office(office):
     for path, writer in office.writers.items():
-        office.check(f"Every save in {path} is intact", lambda path=path, writer=writer: expect_intact(writer, office.owner(), path))
+        office.check(f"Every save in {path} is intact",
+                     lambda path=path, writer=writer: expect_intact(writer, office.owner(), path))
     office.all_well()
     office.clusterctl("status")

@@ -41,7 +41,8 @@ def copy_is_intact_or_failed(office, copy):
     wait_for("dd to end", lambda: "exit " in copy.output(), limit=300, every=0.5)
     code, digest = copy.output().split("exit ")[-1].split()[:2]
     announce(f"dd has exited with {code}")
-    expect(code != "0" or shell(office.owner(), f"md5sum <{SHARE}/large").startswith(digest), "an intact file or an error", "neither")
+    is_intact = shell(office.owner(), f"md5sum <{SHARE}/large").startswith(digest)
+    expect(code != "0" or is_intact, "an intact file or an error", "neither")
 
 
 def day(office):

@@ -33,6 +33,7 @@ class Office:
         self.world, self.options, self.on_failure = world, options, on_failure
         self.client, self.facts, self.writers, self.results, self.skipped = world.kernel_client, {}, {}, {}, {}
         self.day, self.moment, self.known_complaints, self.failures = "", "", set(), 0
+        self.servers = []
 
     def has_failed(self):
         return self.failures > 0
@@ -95,6 +96,7 @@ class Office:
     def install(self, packages, unit):
         announce("Installing " + " ".join(packages))
         self.world.install(self.owner(), packages, unit)
+        self.servers += [unit] if unit else []
 
     def has_happened(self, event):
         self.moment = f"{event} in '{self.day}'"

@@ -8,8 +8,8 @@ from .site import gets, smbclient
 
 
 def acl(user, *arguments):
-    return run(["smbcacls", f"//{SERVICE}/office", "--configfile=/dev/null", "--use-kerberos=off", "-U", f"{user}%first", "--numeric",
-                *arguments]).stdout
+    return run(["smbcacls", f"//{SERVICE}/office", "--configfile=/dev/null", "--use-kerberos=off", "-U", f"{user}%first",
+                "--numeric", *arguments]).stdout
 
 
 def sid_of(office, user):
@@ -51,7 +51,7 @@ def day(office):
     office.holds("A disabled user is refused", lambda: gets("ACCOUNT_DISABLED", "bob", "first", "ls"))
     office.holds("A user who has left the group is refused", lambda: gets("ACCESS_DENIED", "cid", "first", "ls"))
     office.holds("A denial by sharesec holds", lambda: gets("ACCESS_DENIED", "eve", "first", "ls"))
-    office.holds("A user who was added on the second owner logs in", lambda: gets("OK", "hal", "first", "put - of-hal", text="Mine."))
+    office.holds("A user added on the second owner logs in", lambda: gets("OK", "hal", "first", "put - of-hal", text="Mine."))
     office.move()
     office.type(new_user("ida"))
 
