@@ -1,5 +1,6 @@
 // The driver and the readiness check of <container>. podman and Docker take the same commands. See docs/types/container.md.
 #include "clusterd/platform/os/container_cgroups.hpp"
+#include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/wire/actions/containers.hpp"
 #include "config/text/words.hpp"
@@ -89,7 +90,8 @@ public:
                       fmt::format("the container has exited; see {} logs {}", Attributes(spec.attributes).text("engine"),
                                   container_name(spec))),
           engine_(attributes().text("engine")),
-          name_(container_name(spec)) {
+          name_(container_name(spec)),
+          lock_(spec.name, attributes().text("container")) {
         set_environment(engine_environment());
     }
 
@@ -114,6 +116,16 @@ private:
         return Done{};
     }
 
+    // Only a start writes the same lock again, so that a late look does not bring back one that has gone with the resource.
+    Result<Done> lock(std::string const& id, Instant deadline) override {
+        if (id == locked_id_) return Done{};
+        auto installed = lock_.install(engine_, id, deadline);
+        if (installed) locked_id_ = id;
+        return installed;
+    }
+
+    void end_launch() override { lock_.close(); }
+
     // Compose gives the policy to each container that it creates again.
     bool switches_policy_off() const { return engine_ == "docker" && !attributes().text("former-restart").empty(); }
 
@@ -129,34 +141,41 @@ private:
         return systemd ? (*systemd)->reload() : systemd.failure();
     }
 
-    // The guard bans an id, but a container that someone creates again has a new one. The engine is asked only when some
-    // container has started.
+    // The lock and the guard's ban are for an id, but a container that someone creates again has a new one. The engine is asked
+    // only at first, and when some container has started or ended.
     void watch_offline() override {
         if (attributes().text("container").empty()) return;
-        online(stray_container_interval, [this, seen = std::map<std::string, std::string>()](OneShot& shot) mutable {
+        online(stray_container_interval, [this, seen = std::optional<std::map<std::string, std::string>>()](OneShot& shot) mutable {
             auto const running = os::container_cgroups();
-            if (std::ranges::includes(seen, running) || ban_successor(shot, running)) seen = running;
+            if (seen != running && look_while_offline(shot, running)) seen = running;
+            if (!seen) seen.emplace();
             return still_online();
         });
     }
 
     // False if the engine did not answer. During maintenance, the guard lets the container run on the owner.
-    bool ban_successor(OneShot& shot, std::map<std::string, std::string> const& running) const {
+    bool look_while_offline(OneShot& shot, std::map<std::string, std::string> const& running) {
         ToolRunner const tool = [&](std::vector<std::string> argv) {
             return run_with(shot, "status", std::move(argv), boot_now() + readiness_query_timeout);
         };
         auto const id = read_container_id(tool, engine_, name_);
-        if (!id || !running.contains(*id)) return static_cast<bool>(id);
-        if (switches_policy_off()) [[maybe_unused]]
+        if (!id || id->empty()) return static_cast<bool>(id);
+        bool const runs = running.contains(*id);
+        if (switches_policy_off() && (runs || *id != locked_id_)) [[maybe_unused]]
             auto const updated = tool({engine_, "update", "--restart=no", *id});
-        return track(guard::ObjectAction::found, guard::ObjectKind::container, *id) && track(guard::ObjectAction::stopped);
+        bool const is_ended =
+            !runs || (track(guard::ObjectAction::found, guard::ObjectKind::container, *id) && track(guard::ObjectAction::stopped));
+        [[maybe_unused]] auto const locked = lock(*id, boot_now() + readiness_query_timeout);
+        if (!runs && !lock_.is_in_maintenance()) clear_interrupted_start(tool, *id);
+        return is_ended;
     }
 
     Result<std::string> create(Instant deadline) override {
+        locked_id_.clear();
         auto id = identify(deadline);
         if (!id) return id;
         if (attributes().text("image").empty()) {
-            if (engine_ == "podman" && !id->empty()) clear_interrupted_start(*id, deadline);
+            if (!id->empty()) clear_interrupted_start(status_tools(deadline), *id);
             auto const problem =
                 id->empty() ? missing_container(resource()) : existing_container_problem(status_tools(deadline), engine_, name_);
             return problem ? Error{problem->message + "; " + problem->next} : id;
@@ -167,13 +186,15 @@ private:
         return identify(deadline);
     }
 
-    // podman 5 does not notice if a container is killed just before its program would run. The start reports what remains.
-    void clear_interrupted_start(std::string const& id, Instant deadline) const {
-        auto const state = run("status", {engine_, "container", "inspect", "--format", "state|{{.State.Status}}", id}, deadline);
+    // podman 5 does not notice if a container is killed just before its program would run. It then refuses a start, and keeps
+    // the rules that forward the container's ports.
+    void clear_interrupted_start(ToolRunner const& tool, std::string const& id) const {
+        if (engine_ != "podman") return;
+        auto const state = tool({engine_, "container", "inspect", "--format", "state|{{.State.Status}}", id});
         auto const rows = tool_records(state ? *state : "", '|', "state", 2);
         if (rows.empty() || rows.front()[1] != "initialized") return;
-        [[maybe_unused]] auto const stopped = run("stop", {engine_, "stop", "-t", "0", id}, deadline);
-        [[maybe_unused]] auto const cleaned = run("stop", {engine_, "container", "cleanup", id}, deadline);
+        [[maybe_unused]] auto const stopped = tool({engine_, "stop", "-t", "0", id});
+        [[maybe_unused]] auto const cleaned = tool({engine_, "container", "cleanup", id});
     }
 
     // Validation has refused the attributes that cannot be split.
@@ -193,6 +214,7 @@ private:
     // podman's monitor may inherit the environment, and must not carry the marks by which clusterd kills a resource's leftovers.
     // podman cannot start a container again whose monitor was killed before it had recorded the exit.
     std::vector<std::string> prepare_launch(std::string const& identity, Instant /*deadline*/) override {
+        lock_.open();
         std::vector<std::string> argv{engine_, "start", identity};
         if (engine_ == "podman") argv.insert(argv.begin(), {"env", "--unset=CLUSTERD_RESOURCE", "--unset=CLUSTERD_RUN"});
         return argv;
@@ -205,6 +227,8 @@ private:
 
     std::string const engine_;
     std::string const name_;
+    os::ContainerLock const lock_;
+    std::string locked_id_;
 };
 
 }  // namespace

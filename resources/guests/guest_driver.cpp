@@ -32,6 +32,7 @@ bool GuestDriver::is_running() const {
 // If the daemon does not respond, the guard still knows every guest that the cluster has started.
 DriverOutcome GuestDriver::probe(Instant deadline) {
     unwatch();
+    end_launch();  // An earlier agent host may have died during a launch.
     is_tracked_ = true;
     auto status = track(guard::ObjectAction::query);
     if (!status) return unknown(status.error());
@@ -40,6 +41,8 @@ DriverOutcome GuestDriver::probe(Instant deadline) {
         confine(std::min(deadline, boot_now() + identify_timeout));  // A start reports a failure.
     auto const identity = identify(std::min(deadline, boot_now() + identify_timeout));
     bool const exists = identity && !identity->empty();
+    if (exists) [[maybe_unused]]
+        auto const locked = lock(*identity, std::min(deadline, boot_now() + identify_timeout));
     status = exists ? track(guard::ObjectAction::found, kind_, *identity) : track(guard::ObjectAction::query);
     if (!status) return unknown(status.error());
     return status->present && !status->banned ? watch() : stay_offline();
@@ -52,6 +55,7 @@ DriverOutcome GuestDriver::start(Instant deadline) {
     if (auto const confined = confine(deadline); !confined) return failed(confined.error());
     auto const identity = create(deadline);
     if (!identity) return failed(identity.error());
+    if (auto const locked = lock(*identity, deadline); !locked) return failed(locked.error());
     auto status = track(guard::ObjectAction::start, kind_, *identity);
     if (!status) return failed(status.error());
     if (auto const launched = status->present ? Result<Done>(Done{}) : launch(*identity, deadline); !launched) {
@@ -70,6 +74,7 @@ DriverOutcome GuestDriver::start(Instant deadline) {
 Result<Done> GuestDriver::launch(std::string const& identity, Instant deadline) {
     OneShot shot = make_shot();
     ToolOutcome const outcome = attempt(shot, "start", prepare_launch(identity, deadline), deadline);
+    end_launch();
     if (outcome.output) return Done{};
     if (outcome.has_finished && !starts_through_daemon()) {
         [[maybe_unused]] auto const reported = track(guard::ObjectAction::found, kind_, identity);
@@ -91,6 +96,7 @@ DriverOutcome GuestDriver::kill(Instant /*deadline*/) {
 }
 
 DriverOutcome GuestDriver::stay_offline() {
+    end_launch();
     DriverOutcome const outcome = offline();
     if (outcome.state == ResourceState::offline) watch_offline();
     return outcome;

@@ -32,6 +32,9 @@ protected:
 
     // Keeps everything but the cluster from starting the guest.
     virtual Result<Done> confine(Instant /*deadline*/) { return Done{}; }
+    // Keeps the guest of this name from starting, until prepare_launch() is called.
+    virtual Result<Done> lock(std::string const& /*identity*/, Instant /*deadline*/) { return Done{}; }
+    virtual void end_launch() {}
     // It is called whenever the resource has been found or made offline.
     virtual void watch_offline() {}
 

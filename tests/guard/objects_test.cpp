@@ -232,6 +232,17 @@ TEST_P(Guests, MayBeStartedManuallyOnlyInMaintenanceOrAfterTheirRemoval) {
     EXPECT_FALSE(track(ObjectAction::forget, GetParam())->recorded);
 }
 
+TEST_F(Objects, TheEndOfThePermitClosesTheLockOfAContainer) {
+    ASSERT_TRUE(track(ObjectAction::start, ObjectKind::container));
+    std::filesystem::path const launch = world.dir + "/run/launches/web", maintenance = world.dir + "/run/units/web/maintenance";
+    for (auto const& marker : {launch, maintenance}) {
+        std::filesystem::create_directories(marker.parent_path());
+        ASSERT_TRUE(std::ofstream(marker).flush());
+    }
+    expire_permit_of_frozen_node();
+    EXPECT_TRUE(until([&] { return !std::filesystem::exists(launch) && !std::filesystem::exists(maintenance); }));
+}
+
 TEST_P(Guests, SurviveAReloadAndAreSweptAfterTheGuardIsKilled) {
     ASSERT_TRUE(track(ObjectAction::start, GetParam()));
     pid_t const guest = start_guest(GetParam());

@@ -91,13 +91,22 @@ class Contained(Application):
         self.alpha.write(f"/etc/systemd/system/{self.units[0]}.service", text)
         shell(self.alpha, f"systemctl daemon-reload; systemctl enable --now {self.units[0]}")
 
+    def expect_no_start(self, command):
+        """The engine notes the time of every start, however soon the container is killed."""
+        before = [self.inspect(self.beta, field) for field in (".ID", ".State.StartedAt")]
+        done = self.beta.run(["sh", "-ec", command], check=False, timeout=300)
+        after = [self.inspect(self.beta, field) for field in (".ID", ".State.StartedAt")]
+        expect(all(before) and after == before, f"no start by '{command}' after {before}", f"{after}: {done.stdout}{done.stderr}")
+        return done
+
     def check_protected(self):
         """The group is on alpha."""
         expect(self.inspect(self.alpha, ".Image") == self.inspect(self.beta, ".Image") != "", "the same image", "another")
         for node in (self.alpha, self.beta):
             expect(self.inspect(node, ".HostConfig.RestartPolicy.Name") in ("", "no"), "no restart policy", node.name)
-        self.beta.run([self.engine, "start", self.container], check=False)
-        wait_for("the standby to end a container that was started by hand", lambda: not self.runs_on(self.beta))
+        for _ in range(3):
+            refusal = self.expect_no_start(f"{self.engine} start {self.container}")
+            expect(refusal.returncode != 0 and "assert" in refusal.stderr, "systemd's refusal", refusal.stderr)
         crashed = self.inspect(self.alpha, ".State.Pid")
         self.alpha.run(["kill", "-KILL", crashed])
         wait_for("a restart", lambda: self.inspect(self.alpha, ".State.Pid") not in (crashed, "0", ""), limit=120, every=1)
@@ -126,6 +135,9 @@ class ComposeProject(InDocker):
     def check_protected(self):
         super().check_protected()
         self.check_pause()
+        expect("assert" in self.expect_no_start("cd /srv/notes; docker-compose up -d").stderr, "a refusal", "none")
+        self.check_restart_policy()
+        self.check_maintenance()
         self.check_stray_project()
         self.check_killed_daemon()
 
@@ -135,9 +147,29 @@ class ComposeProject(InDocker):
         watch = f"until read it </sys/fs/cgroup/system.slice/docker-{proxy}.scope/cgroup.freeze && [ $it = 1 ]; do :; done"
         wait_for("a pause", lambda: self.write("filler") or self.alpha.run(["timeout", "5", "sh", "-c", watch]), limit=90)
 
+    def check_restart_policy(self):
+        """As at a boot, Docker starts while clusterd is down."""
+        self.expect_no_start(f"systemctl stop clusterd; docker update --restart=always {self.container}; systemctl restart docker")
+        expect("assert" in self.inspect(self.beta, ".State.Error"), "a refused start", "none")
+        self.beta.systemctl("start", "clusterd")
+        settle(self.alpha)
+
+    def check_maintenance(self):
+        self.alpha.run(["clusterctl", "maintenance", "on", self.group], timeout=120)
+        wait_for("a start on the owner", lambda: self.alpha.run(["docker", "restart", "-t", "1", self.container], timeout=120))
+        shell(self.alpha, "cd /srv/notes; docker-compose up -d --force-recreate -t 1")
+        self.expect_no_start(f"docker start {self.container}")
+        self.alpha.run(["clusterctl", "maintenance", "off", self.group], timeout=120)
+        audit(self)
+        wait_for("a further run", lambda: self.alpha.run(["clusterctl", "protect", "notes", "--yes", "--no-test"], timeout=600),
+                 limit=120, every=2)
+        self.expect_no_start(f"docker start {self.container}")
+
     def check_stray_project(self):
         """Compose makes new containers on the standby, with their policies. A further run replaces them."""
-        shell(self.beta, "cd /srv/notes; docker-compose up -d --force-recreate")
+        earlier = self.inspect(self.beta, ".ID")
+        self.beta.run(["sh", "-c", "cd /srv/notes; docker-compose up -d --force-recreate"], check=False, timeout=300)
+        expect(self.inspect(self.beta, ".ID") not in (earlier, ""), "a new container", "none")
         wait_for("the standby to end them", lambda: not shell(self.beta, "docker ps -q --filter name=notes"), limit=60, every=1)
         expect(self.inspect(self.beta, ".HostConfig.RestartPolicy.Name") == "no", "no restart policy", "one")
         wait_for("the group to run", lambda: self.alpha.run(["clusterctl", "protect", "notes", "--yes", "--no-test"], timeout=600),
@@ -225,6 +257,20 @@ class PodmanProject(InPodman):
 
     def start(self):
         shell(self.alpha, f"cd {self.write_project('words')}; podman-compose up -d")
+
+    def check_protected(self):
+        super().check_protected()
+        # Version 1.3 waits for ever for a dependency that cannot start.
+        expect("assert" in self.expect_no_start("cd /srv/diary; timeout 20 podman-compose up -d").stderr, "a refusal", "none")
+        self.check_interrupted_start()
+
+    def check_interrupted_start(self):
+        """A new container on the standby is killed before its program runs. Its rules would swallow the test of the firewall."""
+        shell(self.beta, f"podman create --replace --name diary_proxy_1 -p {self.port}:6379 {self.image} /bin/busybox sleep 999\n"
+              "podman init diary_proxy_1")
+        wait_for("the port's rules to go", lambda: f"dport {self.port}" not in shell(self.beta, "nft list ruleset; iptables-save"),
+                 limit=60, every=1)
+        self.alpha.run(["clusterctl", "protect", "diary", "--yes", "--no-test"], timeout=600)
 
 
 class Quadlet(InPodman):

@@ -156,8 +156,8 @@ def frozen_during_starts(world):
         node.run(["kill", "-STOP", *frozen])
         wait_until_served_by(world, "beta")
         node.run(["rm", "/run/hold", "/run/held"])
-        wait_for("the guard to kill the late container", lambda: "resource docker: killed the" in node.journal(), limit=120,
-                 every=0.2)
+        wait_for("systemd to refuse the late container",
+                 lambda: "assert" in node.run(["docker", "inspect", "-f", "{{.State.Error}}", "web"]).stdout, limit=120, every=0.2)
         node.run(["kill", "-CONT", *frozen], check=False)
         expect_only_on(world, "beta")
     come_back(world)

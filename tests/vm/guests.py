@@ -115,10 +115,11 @@ def a_reload_keeps_the_guests_and_a_stop_is_graceful(node):
     assert all(read(f"/srv/starts/{name}.stops") for name in CONTAINERS)
 
 
-def a_manual_start_is_killed(node):
-    for command in ("podman start podman-old", "docker start docker-old", "virsh start defined"):
-        shell(command, check=False)
-    wait_for("the guests to be killed", lambda: all(map(kills_logged, ("podman-old", "docker-old", "defined"))) and not running())
+def a_manual_start_is_refused_or_killed(node):
+    shell("""for name in podman-old clusterd-podman-new; do if podman start $name; then exit 1; fi; done
+        for name in docker-old clusterd-docker-new; do if docker start $name; then exit 1; fi; done""")
+    shell("virsh start defined", check=False)
+    wait_for("the machine to be killed", lambda: kills_logged("defined") and not running())
     for group in node.states():
         node.control(f"online {group}")
     wait_until_all_run(node)
@@ -150,15 +151,15 @@ def a_start_that_completes_after_the_permit_is_killed(node):
         node.control(f"online {group} --no-wait")
     wait_for("both starts to be in progress", lambda: os.path.exists("/run/held-container") and os.path.exists("/run/held-machine"))
     stops, starts, kills = node.completed_emergency_stops(), read("/srv/starts/docker-old"), kills_logged("defined")
-    container_kills = kills_logged("docker-old")
     node.freeze()
     wait_for("the emergency stop", lambda: node.completed_emergency_stops() > stops)
     began = time.monotonic()
     os.remove("/run/hold")
     wait_for("the late machine to be killed", lambda: kills_logged("defined") > kills)
-    wait_for("the late container to be killed", lambda: kills_logged("docker-old") > container_kills)
+    wait_for("the late container to be refused", lambda: "assert" in shell("docker inspect -f {{.State.Error}} docker-old"))
     wait_for("no guest to run", lambda: not running())
-    print(f"  after {time.monotonic() - began:.1f} s; the container's program ran: {read('/srv/starts/docker-old') != starts}")
+    print(f"  after {time.monotonic() - began:.1f} s")
+    assert read("/srv/starts/docker-old") == starts
     node.thaw()
     wait_until_all_run(node)
 
@@ -175,6 +176,6 @@ if __name__ == "__main__":
     atexit.register(shell, "zpool export tank; kill $(cat /run/zfs-fuse.pid)", check=False)
     Node(sys.argv[1], GROUPS, "/srv/quorum", permit="5s").run_steps(
         readiness_names_what_would_start_outside_the_cluster, everything_starts, a_crash_is_noticed_and_repaired,
-        a_reload_keeps_the_guests_and_a_stop_is_graceful, a_manual_start_is_killed,
+        a_reload_keeps_the_guests_and_a_stop_is_graceful, a_manual_start_is_refused_or_killed,
         the_guard_alone_kills_the_guests_while_their_daemons_are_frozen, a_start_that_completes_after_the_permit_is_killed,
         the_clean_up_after_a_killed_guard_kills_the_guests)

@@ -55,6 +55,15 @@ bool may_be_started_by_hand(OwnedObject const& guest) {
     return g.shared != nullptr && !g.stop.active && permit_holds(boot_now()) && access(marker.s, F_OK) == 0;
 }
 
+// Without these markers, systemd refuses the container's scope (clusterd/platform/os/container_lock.hpp).
+void close_lock_of(OwnedObject const& container) {
+    Path launch, maintenance;
+    launch.add("%s/launches/%s", g.options.run_dir.s, container.resource.s);
+    maintenance.add("%s/units/%s/maintenance", g.options.run_dir.s, container.resource.s);
+    unlink(launch.s);
+    unlink(maintenance.s);
+}
+
 char const* noun_for(ObjectKind kind) {
     constexpr std::array<char const*, object_kinds> nouns{"container",    "virtual machine", "encrypted volume",
                                                           "volume group", "mount",           "mount"};
@@ -247,8 +256,11 @@ void kill_guest_of(char const* resource) {
 }
 
 void end_objects() {
-    for (OwnedObject& object : objects)
-        if (!object.resource.empty() && is_guest(object.kind)) ban_guest(object);
+    for (OwnedObject& object : objects) {
+        if (object.resource.empty() || !is_guest(object.kind)) continue;
+        ban_guest(object);
+        if (object.kind == ObjectKind::container) close_lock_of(object);
+    }
     search_all_guests();
     for (OwnedObject& object : objects) {
         if (object.resource.empty() || is_guest(object.kind) || object.child != 0 || !storage_is_present(object)) continue;

@@ -54,7 +54,7 @@ CLUSTERD_MESSAGE(RestoreUnitLinks, (units, links));
 CLUSTERD_MESSAGE(QueryDaemon, (path));
 CLUSTERD_MESSAGE(PushFiles, (set, from));
 
-BOOST_DESCRIBE_STRUCT(HandedContainer, (), (engine, name, former_unit, former_restart))
+BOOST_DESCRIBE_STRUCT(HandedContainer, (), (engine, name, former_unit, former_restart, resource))
 BOOST_DESCRIBE_STRUCT(EngineObject, (), (kind, name, options, addresses, path))
 BOOST_DESCRIBE_STRUCT(ContainerDefinition, (),
                       (container, origin, image, image_names, request, connections, arguments, objects, directories,

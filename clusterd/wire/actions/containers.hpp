@@ -14,6 +14,7 @@ inline constexpr char container_transient_label[] = "org.clusterd.transient";
 struct HandedContainer {
     std::string engine = {}, name = {};
     std::string former_unit = {}, former_restart = {};
+    std::string resource = {};  // It is empty before the container has one.
 };
 
 // A network or a volume.

@@ -8,6 +8,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/containers.hpp"
@@ -167,12 +168,21 @@ void create_container(ContainerDefinition const& definition) {
     engine_output(engine, {"create"}, definition.arguments);
 }
 
+// The driver of an offline resource does not notice a new container before it runs.
+void lock_new_container(HandedContainer const& container) {
+    auto const present = container.resource.empty() ? std::nullopt : present_container(container);
+    if (!present) return;
+    os::ContainerLock const lock(container.resource, container.name);
+    value_or_stop(lock.install(container.engine, present->id, boot_now() + std::chrono::minutes(2)));
+}
+
 void create_containers(CreateContainers const& action) {
     require_system_daemon();
     for (ContainerDefinition const& each : action.definitions) {
         disable_former_unit(each.container.former_unit);
         if (auto const present = present_container(each.container); !present || present->origin != each.origin)
             create_container(each);
+        lock_new_container(each.container);
     }
 }
 
@@ -197,7 +207,7 @@ void seize_containers(SeizeContainers const& action) {
     require_system_daemon();
     for (ContainerDefinition const& each : action.definitions) hold_volumes(each);
     for (ContainerDefinition const& each : ContainerDefinitions(action.definitions.rbegin(), action.definitions.rend())) {
-        auto const& [engine, name, unit, restart] = each.container;
+        auto const& [engine, name, unit, restart, resource] = each.container;
         disable_former_unit(unit);
         if (!unit.empty()) {
             change_container_unit({"stop", "--", unit});
@@ -251,16 +261,17 @@ void restore_container(HandedContainer const& container) {
         restore_podman_policy(container);
 }
 
-// The worker removes the condition a moment after the resource.
-void start_former_unit(std::string const& unit) {
-    std::string const condition = fmt::format("/*/systemd/system/*.d/{}*", unit_files::drop_in_prefix);
-    auto const is_blocked = [&] {
-        return std::ranges::any_of(machine::paths_matching(condition), [&unit](std::filesystem::path const& path) {
-            return path.parent_path().filename() == unit + ".d";
-        });
-    };
-    for (Instant const deadline = boot_now() + std::chrono::seconds(30); is_blocked() && boot_now() < deadline;)
+// The worker removes the container's lock and the former unit's condition a moment after the resource.
+void await_removal_of_drop_ins(HandedContainer const& container) {
+    std::string const pattern = "/*/systemd/system/*.d/" + unit_files::drop_in_name(container.resource);
+    Instant const deadline = boot_now() + std::chrono::seconds(30);
+    for (Texts left; !(left = machine::paths_matching(pattern)).empty();) {
+        if (boot_now() > deadline) throw Stop{exit_failed, fmt::format("{} still keeps {} from starting", left[0], container.name)};
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+}
+
+void start_former_unit(std::string const& unit) {
     run_systemctl({"unmask", "--", unit});
     if (unit_properties(unit, "UnitFileState")["UnitFileState"] == "disabled") run_systemctl({"enable", "--", unit});
     change_container_unit({"start", "--", unit});
@@ -282,11 +293,8 @@ void release_containers(ReleaseContainers const& action) {
         return;
     }
     std::for_each(action.containers.rbegin(), action.containers.rend(), restore_container);
-    for (HandedContainer const& each : action.containers) start_released_container(each);
-    // The guard may still have banned a container whose resource has just been removed.
-    std::this_thread::sleep_for(std::chrono::seconds(2));
-    for (HandedContainer const& each : action.containers)
-        if (auto const present = present_container(each); !present || !present->is_running) start_released_container(each);
+    std::ranges::for_each(action.containers, await_removal_of_drop_ins);
+    std::ranges::for_each(action.containers, start_released_container);
 }
 
 }  // namespace

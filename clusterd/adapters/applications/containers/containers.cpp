@@ -61,8 +61,13 @@ void require_plain_container(Container const& container, Spec const& spec) {
     if (!container.pod.empty() &&
         !trim(engine_answer(container, {"pod", "inspect", "--format={{.InfraContainerID}}", container.pod})).empty())
         refuse_container(container, "it is part of a pod. Run the pod's containers on a podman network instead");
-    if (!os::container_cgroups().contains(container.id) && container.engine() == "docker")
+    auto const cgroups = os::container_cgroups();
+    if (!cgroups.contains(container.id) && container.engine() == "docker")
         refuse_container(container, "clusterd finds no cgroup (version 2) by which it could kill it. Boot with cgroup v2");
+    if (cgroups.contains(container.id) && !cgroups.at(container.id).ends_with(".scope"))
+        refuse_container(container, fmt::format("systemd does not manage its cgroup, so nothing could keep it from starting on the "
+                                                "standby. Remove the setting 'cgroupfs' from {}, and create the container again",
+                                                container.engine() == "docker" ? "/etc/docker/daemon.json" : "containers.conf"));
     Texts const own = machine::own_addresses();
     for (std::string const& address : container.published_addresses) {
         bool const is_virtual = std::ranges::any_of(spec.groups, [&address](GroupSpec const& group) {
@@ -125,6 +130,7 @@ private:
         // The configuration of any other <container> says how each node gets it.
         if (resource != nullptr && !resource->attributes.contains("former-restart")) return;
         procedures::ContainerDefinition& definition = container.definition;
+        if (resource != nullptr) definition.container.resource = resource->name;
         if (Starter const* const starter = census_.starter_of(container)) {
             definition.container.former_unit = starter->unit;
             container.is_transient = container.is_transient || starter->creates_containers;

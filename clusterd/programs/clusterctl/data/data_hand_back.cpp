@@ -63,8 +63,8 @@ procedures::DataHandBack plan_data_hand_back(DaemonPair const& pair, std::string
         if (resource.type == "service" && is_online) plan.units.push_back(resource.attributes.at("unit"));
         if (Attributes const given(resource.attributes); !given.text("former-restart").empty()) {
             if (!plan.containers) plan.containers.emplace();
-            plan.containers->push_back(
-                {given.text("engine"), given.text("container"), given.text("former-unit"), given.text("former-restart")});
+            plan.containers->push_back({given.text("engine"), given.text("container"), given.text("former-unit"),
+                                        given.text("former-restart"), resource.name});
         }
         if (!is_data(resource)) continue;
         if (!is_online)

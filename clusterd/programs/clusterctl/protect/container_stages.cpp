@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/container_engine.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "config/attributes.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/sizes.hpp"
@@ -122,6 +123,18 @@ void copy_containers(procedures::MachinePair& pair, applications::Facts const& f
 
 void seize_containers(procedures::MachinePair& pair, applications::Plan const& plan) {
     if (!plan.containers.empty()) pair.nodes[0]->perform(procedures::SeizeContainers{definitions_of(plan.containers)});
+}
+
+std::vector<procedures::HandedContainer> handed_containers(applications::Plan const& plan, GroupSpec const& group) {
+    std::vector<procedures::HandedContainer> containers;
+    for (ContainerFacts const& each : plan.containers) {
+        procedures::HandedContainer& container = containers.emplace_back(each.definition.container);
+        for (ResourceSpec const& resource : group.resources)
+            if (Attributes const given(resource.attributes);
+                given.text("engine") == container.engine && given.text("container") == container.name)
+                container.resource = resource.name;
+    }
+    return containers;
 }
 
 // Each container starts after the one that was created before it. It may exit until that one is ready, as under its old policy.

@@ -19,4 +19,7 @@ void seize_containers(procedures::MachinePair& pair, applications::Plan const& p
 procedures::Texts container_elements(applications::Plan const& plan, procedures::Texts const& names, procedures::Texts const& base,
                                      std::string const& address);
 
+// The plan's containers, with the names of their resources in `group`.
+std::vector<procedures::HandedContainer> handed_containers(applications::Plan const& plan, GroupSpec const& group);
+
 }  // namespace clusterd::tool::protect

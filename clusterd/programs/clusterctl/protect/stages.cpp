@@ -174,9 +174,8 @@ private:
                                                  .units = edit.units,
                                                  .timeout = options_.timeout,
                                                  .wrappers = protection_.wrappers};
-        if (!plan_.containers.empty()) addition.containers.emplace();
-        for (ContainerFacts const& each : plan_.containers) addition.containers->push_back(each.definition.container);
         Spec const proposed = parsed_configuration(edit.xml).spec;
+        if (!plan_.containers.empty()) addition.containers = handed_containers(plan_, *find_group(proposed, plan_.group));
         Texts const remounted = editing::unsynced_filesystems(*find_group(proposed, plan_.group), plan_.synced);
         edit.xml = editing::with_sync_option(edit.xml, remounted);
         Names users = with_dependents(*find_group(proposed, plan_.group), Names(remounted.begin(), remounted.end()));

@@ -4,6 +4,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/platform/guard/client.hpp"
 #include "clusterd/wire/actions/containers.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -13,6 +14,9 @@
 
 namespace clusterd {
 namespace {
+
+// The guard keeps a ban for five minutes if an interrupted start may still complete.
+constexpr Duration longest_container_ban = std::chrono::seconds(310);
 
 bool has_container(Spec const& spec, procedures::HandedContainer const& container) {
     return std::ranges::any_of(spec.groups, [&container](GroupSpec const& group) {
@@ -80,6 +84,32 @@ private:
                ops::manages_server(spec, {.unit = unpack<StartReleasedUnit>(action.body).unit});
     }
 
+    // The guard would kill a container that the action starts. The ban ends when the resource's driver has gone.
+    bool meets_ban(procedures::PackedAction const& action) const {
+        if (action.name != procedures::ReleaseContainers::name) return false;
+        auto const release = procedures::unpack<procedures::ReleaseContainers>(action.body);
+        return release.is_holder && std::ranges::any_of(release.containers, [this](procedures::HandedContainer const& each) {
+                   auto const status = context_.guard.track_object(each.resource, guard::ObjectAction::query, {}, "");
+                   return status && status->banned;
+               });
+    }
+
+    void begin(procedures::PackedAction const& action, Instant deadline) {
+        auto const finish = [this](Result<std::string> const& line) {
+            outcome_ = line;
+            tell(line);
+            job_.reset();
+        };
+        Instant const now = context_.loop.now().mono;
+        if (!meets_ban(action))
+            job_ = context_.jobs.run("data", pack(action), std::chrono::hours(24 * 7), finish);
+        else if (now > deadline)
+            finish(Error{"clusterd would still kill the containers. Restart clusterd on that node"});
+        else
+            ban_timer_ =
+                context_.loop.at(now + std::chrono::milliseconds(100), [this, action, deadline] { begin(action, deadline); });
+    }
+
     // A new request ends the action of an earlier one, whose runner has died or is undoing it.
     void perform(procedures::DataRequest const& request, DutyReply const& reply) {
         if (request.id != id_ || id_.empty()) {
@@ -87,12 +117,9 @@ private:
             tell(Error{"another command has interrupted the action"});
             id_ = request.id;
             outcome_.reset();
-            job_ = context_.jobs.run("data", pack(request.action), std::chrono::hours(24 * 7),
-                                     [this](Result<std::string> const& line) {
-                                         outcome_ = line;
-                                         tell(line);
-                                         job_.reset();
-                                     });
+            job_.reset();
+            ban_timer_ = {};
+            begin(request.action, context_.loop.now().mono + longest_container_ban);
         }
         if (outcome_) return reply(*outcome_);
         waiting_ = reply;
@@ -111,7 +138,7 @@ private:
     std::unique_ptr<Job> job_;
     std::optional<Result<std::string>> outcome_;
     DutyReply waiting_;
-    Loop::HandlePtr timer_;
+    Loop::HandlePtr timer_, ban_timer_;
 };
 
 }  // namespace

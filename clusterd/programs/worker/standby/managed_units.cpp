@@ -2,8 +2,10 @@
 #include "clusterd/programs/worker/standby/managed_units.hpp"
 
 #include "clusterd/core/model/warm.hpp"
+#include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/server_instance.hpp"
 #include "config/types.hpp"
 
@@ -90,8 +92,9 @@ void ManagedUnits::update_drop_ins() {
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
             else if (resource.traits.replicated)
                 titles.insert(unit_files::drop_in_title(resource.name, server_instance(resource)));
-            else if (auto const former = resource.attributes.find("former-unit"); former != resource.attributes.end())
-                titles.insert(unit_files::drop_in_title(resource.name, former->second));
+            else if (Attributes const given(resource.attributes); resource.type == "container")
+                titles.insert({unit_files::drop_in_title(resource.name, given.text("former-unit")),
+                               os::ContainerLock(resource.name, given.text("container")).title()});
     if (!thread_) thread_ = std::make_unique<IoThread>("units", loop_);
     thread_->run([titles = std::move(titles), run_dir = run_dir_, config = config_] {
         as_any_thread();
