@@ -48,7 +48,8 @@ class OldShare(NewShare):
     """Each node runs a Samba of its own, and only the share and the address move."""
 
     def adopt(self):
-        shell(self.beta, INSTALL + "samba")
+        # Files that are directly on a shared disk need equal IDs.
+        shell(self.beta, f"{INSTALL} samba; userdel other1000; groupdel -f other1000 || true; useradd -u 1000 dora")
         for node in (self.alpha, self.beta):
             shell(node, "printf '[global]\\n include = /run/samba/clusterd.conf\\n' >> /etc/samba/smb.conf; systemctl reload smbd")
         clusterctl(self.alpha, "add", "address", self.service_address, "--group", self.group)

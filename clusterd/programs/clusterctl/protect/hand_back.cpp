@@ -9,8 +9,10 @@
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
 #include "clusterd/wire/actions/units.hpp"
+#include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/resource_types/data_layout.hpp"
 
 #include <fmt/format.h>
 
@@ -137,6 +139,13 @@ private:
             if (each.traits.mirrored && each.attributes.contains("drbd"))
                 pair_.say(fmt::format("Both nodes keep the mirror, until you run 'clusterctl mirror release {}'.",
                                       each.attributes.at("drbd")));
+        for (ResourceSpec const& each : group_.resources) {
+            if (each.type == "filesystem" && !lies_within(each.attributes.at("mount"), data_directory))
+                pair_.say(fmt::format("{} is no longer mounted. Any other files in it stay on {}.", each.attributes.at("mount"),
+                                      each.attributes.at("device")));
+            if (each.type == "file-share")
+                pair_.say(fmt::format("{} is no longer shared. Add it to the server's own configuration.", each.attributes.at("path")));
+        }
         std::string text = paths.empty() ? "" : fmt::format("The newest data is in {} on {}. ", listed(paths), plan_.owner);
         if (!units.empty())
             text += fmt::format("systemd on {} now runs {}. Point the clients to that machine. ", plan_.owner, listed(units));
