@@ -1,8 +1,11 @@
 #include "clusterd/adapters/applications/neighbours.hpp"
 
+#include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/plan.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
+#include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
 
@@ -17,6 +20,22 @@ constexpr std::uint32_t web_server_id = 33, nobody_user_id = 65534;
 bool serves_the_machine(std::string const& unit) {
     return matches_any(
         {"postfix*", "exim*", "sendmail*", "opensmtpd*", "unbound*", "named.*", "dnsmasq*", "winbind*", "*node?exporter*"}, unit);
+}
+
+// A mail server reads a list manager's tables only when mail arrives, so just its settings show the connection.
+std::string data_in_settings_of(Profile const& profile, Facts const& facts) {
+    for (std::string const& pattern : profile.configuration)
+        for (std::string const& top : machine::paths_matching(pattern)) {
+            Names files = files_in_tree(top, {}, [](std::string const& file, struct stat const&) { return !machine::is_dormant(file); });
+            files.insert(top);
+            for (std::string const& file : files)
+                for (std::string const& named : paths_in(machine::text_of_file(file)))
+                    for (auto const& [path, found] : facts.paths)
+                        if (lies_within(named, path) && lies_within(path, "/var/lib") && found.clue >= Clue::used && 
+                            std::ranges::find_first_of(found.users, facts.users) != found.users.end() && treatment_of(path, found) == Treatment::data)
+                            return path;
+        }
+    return {};
 }
 
 }  // namespace
@@ -79,6 +98,8 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
         if (found.clue >= Clue::used && treatment_of(path, found) == Treatment::data && !path.starts_with("/var/lib/misc") &&
             !file_written_in(activity, path).empty())
             return "it writes in " + path;
+    if (std::string const path = data_in_settings_of(profile_of_unit(scene_.profiles, unit), facts); !path.empty())
+        return "its configuration names " + path;
     if (unit.find('@') != std::string::npos) return {};
     auto properties = properties_of(unit);
     if (properties["UnitFileState"] == "disabled") return {};

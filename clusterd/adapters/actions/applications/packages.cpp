@@ -1,6 +1,7 @@
 #include "clusterd/adapters/actions/applications/packages.hpp"
 
 #include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -157,6 +158,7 @@ void disable_new_units(Equipment const& equipment) {
     for (std::string const& unit : units_wanted_at_boot()) {
         if (std::ranges::count(before, unit) > 0 || std::ranges::count(equipment.housekeeping, unit) > 0) continue;
         // An init script's name may belong to a masked unit, or to none.
+        keep_socket_aliases(unit);
         auto const failure = failure_from([&] { output_or_stop({"systemctl", "disable", "--no-reload", "--", unit}); });
         if (failure && !machine::paths_matching("/etc/systemd/system/*.target.wants/" + unit).empty()) throw Stop{*failure};
     }

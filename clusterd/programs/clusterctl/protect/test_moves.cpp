@@ -68,7 +68,8 @@ void test_by_moves(DaemonPair& pair, std::string const& group, std::int64_t data
     auto const second =
         procedures::failure_from([&] { pair.await(2 * patience_with_refusals, [&] { return obstacle_to_return(pair, group); }); });
     std::string const state = second
-                                  ? fmt::format("It could not be brought back to {}: {}", home, trim_end(second->message, ". \n"))
+                                  ? fmt::format("It may be down, because it could not be brought back to {}: {}.\n"
+                                                "'clusterctl remove {} --hand-back' returns it to systemd", home, trim_end(second->message, ". \n"), group)
                                   : "It runs on " + home;
     throw Stop{failure->code,
                fmt::format("the application is in the group {0}, but its test did not pass ({1}).\n{2}. See 'clusterctl why {0}', "
