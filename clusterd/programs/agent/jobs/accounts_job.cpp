@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <sys/stat.h>
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace clusterd::accounts {
