@@ -7,7 +7,7 @@ import shutil
 
 from applications.base import Application, shell
 from probe import expect
-from protect_steps import announce, clusterctl, settle
+from protect_steps import INSTALL, announce, clusterctl, settle
 from tools import wait_for
 
 LOCKING_PROGRAM = pathlib.Path(__file__).parents[1] / "locking_program.py"
@@ -156,6 +156,35 @@ class Ganesha(NfsServer):
         expect(text == "three\n", "a file through NFSv3", text)
 
 
+class GaneshaOnBoth(Ganesha):
+    """Each node runs a server of its own, with grace="yes" and the recovery records on the shared disk."""
+
+    def adopt(self):
+        disk, client = f"/mnt/{self.group}", self.kernel_client
+        shell(self.beta, INSTALL + " ".join(self.packages))
+        shell(self.alpha, f"mkdir -p {disk}/old {disk}/.ganesha/v4recov/node0 {disk}/.ganesha/v4old/node0")
+        settings = f'NFSv4 {{ RecoveryRoot = "{disk}/.ganesha"; Server_Scope = "files"; Grace_Period = 12; Lease_Lifetime = 10; }}\n'
+        for node in (self.alpha, self.beta):
+            node.write("/etc/ganesha/ganesha.conf", settings)
+            node.systemctl("restart", "nfs-ganesha")
+        clusterctl(self.alpha, "add", "address", self.service_address, "--group", self.group)
+        clusterctl(self.alpha, "add", "share", f"{disk}/old", "--protocol", "nfs", "--set", "grace=yes", "--set", "squash=none",
+                   "--no-files", "--yes")
+        self.address = self.service_address
+        client.boot()
+        mount = self.mount("/old")
+        legs = json.loads(clusterctl(self.alpha, "drill", self.group, "--yes", "--json"))["legs"]
+        expect(all(leg["client_ms"] >= 12000 for leg in legs), "the whole grace period as downtime", legs)
+        lock = Lock(client, f"{disk}/old", mount, "old")
+        self.alpha.write("/etc/ganesha/ganesha.conf", settings + GANESHA_EXPORTS)
+        expect("and back" in clusterctl(self.alpha, "protect", "nfs-ganesha", "--yes"), "a test", "none")
+        self.locks, self.mounted_at = [lock], self.address
+        self.mount("/srv/projects")
+
+    def check_protected(self):
+        self.drill()
+
+
 class KernelNfs(NfsServer):
     packages, units = ("nfs-kernel-server",), ("nfs-kernel-server",)
     added_export, crash = "/srv/added", "systemctl kill -s KILL nfs-mountd"
@@ -170,4 +199,4 @@ class KernelNfs(NfsServer):
         self.locks.append(Lock(self.kernel_client, "/srv/projects", self.mount("/srv/projects", "vers=3"), "three"))
 
 
-APPLICATIONS = {"ganesha": Ganesha, "kernel": KernelNfs}
+APPLICATIONS = {"ganesha": Ganesha, "ganesha-on-both": GaneshaOnBoth, "kernel": KernelNfs}
