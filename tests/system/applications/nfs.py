@@ -129,13 +129,17 @@ class NfsServer(Application):
         journal = shell(self.alpha, "journalctl -b -u clusterd | grep 'emergency stop'")
         expect("all resources were stopped" in journal and "could not be confirmed" not in journal, "a complete stop", journal)
 
+    def restart(self):
+        """If the restart is slow, the health check fails, and the cluster's own restart cancels it."""
+        self.alpha.systemctl("reload", self.units[0])
+        self.alpha.systemctl("restart", self.units[0], check=False)
+
     def check_protected(self):
-        unit = self.units[0]
         self.survives("a further share", self.add_share)
         self.check_nfs3()
         self.drill()
         self.survives("there and straight back", self.move_there_and_back)
-        self.survives("a reload and a restart", lambda: shell(self.alpha, f"systemctl reload {unit}; systemctl restart {unit}"))
+        self.survives("a reload and a restart", self.restart)
         self.survives("a crash", lambda: shell(self.alpha, self.crash))
         self.survives("an emergency stop", self.freeze_worker)
         clusterctl(self.alpha, "failovers")
