@@ -32,7 +32,8 @@ std::string const& cause_of_stop(ResourceStatus const& resource) {
 std::string remark_on_grace(View const& view, FailoverRecord const& move) {
     GroupSpec const* const group = find_group(view.spec, move.group);
     if (group == nullptr || nfs_server_with_grace(*group).empty() || !move.may_have_succeeded()) return {};
-    if (move.client_ms >= 0) return fmt::format(". NFS clients could open no file for {:.1f} s", static_cast<double>(move.client_ms) / 1000);
+    if (move.client_ms >= 0)
+        return fmt::format(". NFS clients could open no file for {:.1f} s", static_cast<double>(move.client_ms) / 1000);
     return ". NFS clients can open no file until the server's grace period ends. 'clusterctl failovers' then shows their downtime";
 }
 

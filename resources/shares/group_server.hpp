@@ -1,4 +1,5 @@
-// For the exports of an NFS server that is itself a service of the group. Such a server starts before its exports and stops after them.
+// For the exports of an NFS server that is itself a service of the group. Such a server starts before its exports and stops after
+// them.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

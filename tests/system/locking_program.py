@@ -1,4 +1,4 @@
-"""Runs on an NFS client. It holds a lock and writes under it, and a second thread creates files. Linux fails a write whose lock is lost.
+"""Runs on an NFS client. It writes under a lock, and a second thread creates files. Linux fails a write whose lock is lost.
 
 Each line of the output is "locked", "wrote", "failed ERROR", or "created SECONDS" with the time since the previous file."""
 import fcntl

@@ -57,8 +57,8 @@ class Ganesha(Preparing):
             self.prepare("apply", "nfs-locks", "nfs-lease", "nfs3-no-locks")
         self.assertEqual(self.settings() + self.settings(address=""), [])
         self.assertEqual(self.read("etc/ganesha/v4.conf").split(),
-                         'NFSV4 { Grace_Period = 20; Lease_Lifetime = 10; Server_Owner = "clusterd-10.0.0.5"; # { graceless= false; '
-                         'Server_Scope = "mine"; }'.split())
+                         'NFSV4 { Grace_Period = 20; Lease_Lifetime = 10; Server_Owner = "clusterd-10.0.0.5"; # { '
+                         'graceless= false; Server_Scope = "mine"; }'.split())
         self.assertEqual([self.read(self.main).count(text) for text in ("NFSv4", "%dir", "Enable_NLM = false;")], [0, 1, 1])
 
     def test_nfs3_locks_stay_if_a_client_has_some(self):
@@ -81,7 +81,8 @@ class Kernel(Preparing):
     server = "kernel"
 
     def test_exports_are_data_and_become_synchronous(self):
-        self.write("etc/exports", '/srv/a -async,rw my-async(ro,async)\n#/srv/other *(async)\n"/srv/b c" \\\n *(async)\n/srv/gone *\n')
+        self.write("etc/exports",
+                   '/srv/a -async,rw my-async(ro,async)\n#/srv/other *(async)\n"/srv/b c" \\\n *(async)\n/srv/gone *\n')
         self.write("etc/exports.d/b.exports", "/srv/b\\040c host(sec=krb5p)\n")
         self.assertEqual(self.planned("data"), ["/var/lib/nfs/nfsdcld", "/var/lib/nfs/sm", "/srv/a", "/srv/b c"])
         self.assertTrue(any("keytab" in note for note in self.planned("note")))

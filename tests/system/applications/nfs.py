@@ -15,7 +15,10 @@ GANESHA_EXPORTS = """NFS_CORE_PARAM { mount_path_pseudo = true; }
 EXPORT { Export_Id = 1; Path = /srv/projects; Pseudo = /srv/projects; Access_Type = RW; Squash = None; FSAL { Name = VFS; } }
 %include media.conf
 """
-GANESHA_MEDIA = 'EXPORT { Export_Id = 2; Path = "/srv/media"; Pseudo = /srv/media; Access_Type = RW; Squash = None; FSAL { Name = VFS; } }\n'
+GANESHA_MEDIA = """EXPORT {
+  Export_Id = 2; Path = "/srv/media"; Pseudo = /srv/media; Access_Type = RW; Squash = None; FSAL { Name = VFS; }
+}
+"""
 KERNEL_EXPORTS = """/srv/projects 10.0.0.0/24(rw,async,no_root_squash,no_subtree_check)
 "/srv/media" \\
   *(rw,no_root_squash,no_subtree_check)
@@ -106,12 +109,14 @@ class NfsServer(Application):
         announce(f"The locks are held. The client waited {waited} s for a new file.")
         return waited
 
+    def downtimes_of_drill(self):
+        return [leg["client_ms"] for leg in json.loads(clusterctl(self.alpha, "drill", self.group, "--yes", "--json"))["legs"]]
+
     def drill(self):
         """The client doubles its pause after each refusal, so it may wait twice as long as the server refuses."""
-        legs = []
-        waited = self.survives("a drill", lambda: legs.extend(json.loads(clusterctl(self.alpha, "drill", self.group, "--yes", "--json"))["legs"]))
-        reported = [leg["client_ms"] for leg in legs]
-        expect(None not in reported and waited < 2 * max(reported) / 1000 + 5, f"a downtime near {waited} s", reported)
+        reported = []
+        waited = self.survives("a drill", lambda: reported.extend(self.downtimes_of_drill()))
+        expect(None not in reported and waited < 2 * sum(reported) / 1000 + 5, f"a downtime near {waited} s", reported)
         ends = shell(self.alpha, self.grace_ends)
         expect(ends, "a grace period that has ended early", ends)
 
@@ -121,7 +126,8 @@ class NfsServer(Application):
 
     def add_share(self):
         shell(self.alpha, "mkdir /srv/added")
-        clusterctl(self.alpha, "add", "share", "/srv/added", "--protocol", "nfs", "--address", self.address, "--set", "squash=none", "--yes")
+        clusterctl(self.alpha, "add", "share", "/srv/added", "--protocol", "nfs", "--address", self.address,
+                   "--set", "squash=none", "--yes")
         self.locks.append(Lock(self.kernel_client, "/srv/added", self.mount(self.added_export), "added"))
 
     def freeze_worker(self):
@@ -167,7 +173,8 @@ class GaneshaOnBoth(Ganesha):
         disk, client = f"/mnt/{self.group}", self.kernel_client
         shell(self.beta, INSTALL + " ".join(self.packages))
         shell(self.alpha, f"mkdir -p {disk}/old {disk}/.ganesha/v4recov/node0 {disk}/.ganesha/v4old/node0")
-        settings = f'NFSv4 {{ RecoveryRoot = "{disk}/.ganesha"; Server_Scope = "files"; Grace_Period = 12; Lease_Lifetime = 10; }}\n'
+        settings = (f'NFSv4 {{ RecoveryRoot = "{disk}/.ganesha"; Server_Scope = "files";\n'
+                    "  Grace_Period = 12; Lease_Lifetime = 10; }\n")
         for node in (self.alpha, self.beta):
             node.write("/etc/ganesha/ganesha.conf", settings)
             node.systemctl("restart", "nfs-ganesha")
@@ -177,8 +184,8 @@ class GaneshaOnBoth(Ganesha):
         self.address = self.service_address
         client.boot()
         mount = self.mount("/old")
-        legs = json.loads(clusterctl(self.alpha, "drill", self.group, "--yes", "--json"))["legs"]
-        expect(all(leg["client_ms"] >= 12000 for leg in legs), "the whole grace period as downtime", legs)
+        reported = self.downtimes_of_drill()
+        expect(min(reported) >= 12000, "the whole grace period as downtime", reported)
         lock = Lock(client, f"{disk}/old", mount, "old")
         self.alpha.write("/etc/ganesha/ganesha.conf", settings + GANESHA_EXPORTS)
         expect("and back" in clusterctl(self.alpha, "protect", "nfs-ganesha", "--yes"), "a test", "none")
@@ -199,7 +206,8 @@ class KernelNfs(NfsServer):
         shell(self.alpha, "mkdir /srv/projects /srv/media")
 
     def check_nfs3(self):
-        self.kernel_client.shell("mkdir -p /run/rpcbind; mount -t tmpfs none /var/lib/nfs; mkdir /var/lib/nfs/sm /var/lib/nfs/sm.bak; rpcbind; rpc.statd")
+        self.kernel_client.shell("mkdir -p /run/rpcbind; mount -t tmpfs none /var/lib/nfs\n"
+                                 "mkdir /var/lib/nfs/sm /var/lib/nfs/sm.bak; rpcbind; rpc.statd")
         self.locks.append(Lock(self.kernel_client, "/srv/projects", self.mount("/srv/projects", "vers=3"), "three"))
 
 

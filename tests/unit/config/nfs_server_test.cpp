@@ -21,9 +21,10 @@ GroupSpec checked_group_with(std::string type, std::map<std::string, std::string
 }
 
 TEST(NfsServer, GracePeriodIsMeasuredInsteadOfConnections) {
-    for (auto const& [group, unit] : {std::pair(checked_group_with("service", {{"unit", "nfs-kernel-server.service"}}), kernel_nfs_unit),
-                                      std::pair(checked_group_with("service", {{"unit", "nfs-ganesha.service"}}), ganesha_unit),
-                                      std::pair(checked_group_with("file-share", {{"grace", "yes"}}), ganesha_unit)}) {
+    for (auto const& [group, unit] :
+         {std::pair(checked_group_with("service", {{"unit", "nfs-kernel-server.service"}}), kernel_nfs_unit),
+          std::pair(checked_group_with("service", {{"unit", "nfs-ganesha.service"}}), ganesha_unit),
+          std::pair(checked_group_with("file-share", {{"grace", "yes"}}), ganesha_unit)}) {
         EXPECT_EQ(nfs_server_with_grace(group), unit);
         EXPECT_FALSE(client_address(group));
     }

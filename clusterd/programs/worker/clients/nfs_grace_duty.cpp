@@ -45,9 +45,12 @@ private:
             if (!phase.name.starts_with("prepare on ")) move_ms += std::max<std::int64_t>(phase.ms, 0);
         }
         Measurement& current = measurements_[record.group];
-        if (record.start_wall_ms == current.start_wall_ms || now.wall_ms - record.start_wall_ms - all_ms > oldest_measured_arrival_ms)
+        if (record.start_wall_ms == current.start_wall_ms ||
+            now.wall_ms - record.start_wall_ms - all_ms > oldest_measured_arrival_ms)
             return;
-        auto const done = [this, group = record.group](Result<std::string> const& line) { finish(group, line && *line == "ended"); };
+        auto const done = [this, group = record.group](Result<std::string> const& line) {
+            finish(group, line && *line == "ended");
+        };
         current = {record.start_wall_ms, move_ms, now.mono, context_.jobs.run("nfs-grace", unit, longest_grace_period, done)};
     }
 
