@@ -41,7 +41,7 @@ plan_directories() {
 
 note_new_handles() {
   mountpoint -q "$root$monitored_clients" ||
-    echo "note Clients must mount the exports again, at the group's address. A directory that is copied to new storage gets new file handles."
+    echo "note A directory that is copied to new storage gets new file handles, so its clients must mount it again, at the group's address."
 }
 
 note_kerberos() {

@@ -11,7 +11,9 @@ from protect_steps import INSTALL, announce, clusterctl, settle
 from tools import wait_for
 
 LOCKING_PROGRAM = pathlib.Path(__file__).parents[1] / "locking_program.py"
-GANESHA_EXPORTS = """NFS_CORE_PARAM { mount_path_pseudo = true; }
+# Version 6 needs the second setting in a container. Version 4 only warns about it.
+GANESHA_CORE = "NFS_CORE_PARAM { mount_path_pseudo = true; allow_set_io_flusher_fail = true; }\n"
+GANESHA_EXPORTS = """\
 EXPORT { Export_Id = 1; Path = /srv/projects; Pseudo = /srv/projects; Access_Type = RW; Squash = None; FSAL { Name = VFS; } }
 %include media.conf
 """
@@ -158,7 +160,8 @@ class Ganesha(NfsServer):
 
     def configure(self):
         self.alpha.write("/etc/ganesha/media.conf", GANESHA_MEDIA)
-        self.alpha.run(["tee", "-a", "/etc/ganesha/ganesha.conf"], input=GANESHA_EXPORTS + "NFSv4 { Graceless = true; }\n")
+        self.alpha.run(["tee", "-a", "/etc/ganesha/ganesha.conf"],
+                       input=GANESHA_CORE + GANESHA_EXPORTS + "NFSv4 { Graceless = true; }\n")
         shell(self.alpha, "mkdir /srv/projects /srv/media; systemctl restart nfs-ganesha")
 
     def check_nfs3(self):
@@ -174,7 +177,7 @@ class GaneshaOnBoth(Ganesha):
         shell(self.beta, INSTALL + " ".join(self.packages))
         shell(self.alpha, f"mkdir -p {disk}/old {disk}/.ganesha/v4recov/node0 {disk}/.ganesha/v4old/node0")
         settings = (f'NFSv4 {{ RecoveryRoot = "{disk}/.ganesha"; Server_Scope = "files";\n'
-                    "  Grace_Period = 12; Lease_Lifetime = 10; }\n")
+                    "  Grace_Period = 12; Lease_Lifetime = 10; }\n" + GANESHA_CORE)
         for node in (self.alpha, self.beta):
             node.write("/etc/ganesha/ganesha.conf", settings)
             node.systemctl("restart", "nfs-ganesha")
