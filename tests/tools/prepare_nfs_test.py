@@ -52,9 +52,9 @@ class Ganesha(Preparing):
     def test_settings_go_into_the_present_block_once(self):
         self.write(self.main, '%include "v4.conf"\n')
         self.write("etc/ganesha/v4.conf", 'NFSV4\n{ # {\n graceless=yes ; Server_Scope = "mine"; }\n')
-        self.assertEqual(self.settings(), ["nfs-locks", "nfs-lease", "nfs3-no-locks"])
+        self.assertEqual(self.settings(), ["nfs-locks", "nfs-lease", "nfs3-no-locks", "nfs-tcp"])
         for _ in range(2):
-            self.prepare("apply", "nfs-locks", "nfs-lease", "nfs3-no-locks")
+            self.prepare("apply", "nfs-locks", "nfs-lease", "nfs3-no-locks", "nfs-tcp")
         self.assertEqual(self.settings() + self.settings(address=""), [])
         self.assertEqual(self.read("etc/ganesha/v4.conf").split(),
                          'NFSV4 { Grace_Period = 20; Lease_Lifetime = 10; Server_Owner = "clusterd-10.0.0.5"; # { '
