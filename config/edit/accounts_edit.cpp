@@ -51,13 +51,18 @@ ElementText new_accounts_element(Spec const& spec, AccountsAddition const& addit
 
 Result<Edit> with_accounts(std::string const& xml, Spec const& spec, AccountsAddition const& addition) {
     ElementText const root = outline_of(xml);
-    auto const group = std::ranges::find_if(
-        root.children, [&addition](ElementText const& each) { return each.tag == "group" && each.value("name") == addition.group; });
+    auto const group = std::ranges::find_if(root.children, [&addition](ElementText const& each) {
+        return each.tag == "group" && each.value("name") == addition.group;
+    });
     if (group == root.children.end()) return Error{fmt::format("there is no group '{}'", addition.group)};
     auto const present = std::ranges::find(group->children, "accounts", &ElementText::tag);
     bool const is_new = present == group->children.end();
     Attributes const attributes = changed_selection(is_new ? new_accounts_element(spec, addition) : *present, addition);
-    Edit edit{.xml = xml, .added = {start_tag("accounts", attributes, true)}, .notes = {}, .resource = attributes[0].second, .group = addition.group};
+    Edit edit{.xml = xml,
+              .added = {start_tag("accounts", attributes, true)},
+              .notes = {},
+              .resource = attributes[0].second,
+              .group = addition.group};
     if (is_new) {
         TextEditor editor(xml);
         editor.append(*group, edit.added);

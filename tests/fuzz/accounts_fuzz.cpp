@@ -8,7 +8,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     std::string const text(reinterpret_cast<char const*>(data), size);
     parse_sudoers(text);
     Record const facts = facts_of(parse_tables(text, text, text));
-    if (auto const again = parse_record(record_text(facts)); size < longest_record / 16 && (!again || *again != facts)) std::abort();
+    if (auto const again = parse_record(record_text(facts)); size < longest_record / 16 && (!again || *again != facts))
+        std::abort();
     auto record = parse_record(text);
     if (!record) return 0;
     if (size > longest_record || *parse_record(record_text(*record)) != *record) std::abort();

@@ -41,6 +41,7 @@ public:
         for_each(Kind::uid, false, &Applier::provide);
         for_each(Kind::uid, false, &Applier::update_user);
         for_each(Kind::gid, false, &Applier::update_members);
+        report_harmless_clashes();
         return std::move(result_);
     }
 
@@ -56,8 +57,8 @@ private:
 
     void report(Key const& account, Weight weight, std::string message, std::string next) {
         AccountSelection const& selection = *result_.covered.at(account);
-        result_.problems.try_emplace(account,
-                                     AccountProblem{weight, selection.group, selection.resource, std::move(message), std::move(next)});
+        result_.problems.try_emplace(
+            account, AccountProblem{weight, selection.group, selection.resource, std::move(message), std::move(next)});
     }
 
     std::string exception_of(Key const& account) const {
@@ -78,7 +79,8 @@ private:
         bool const is_privileged = tables_.is_privileged(account, id);
         if (!is_privileged && (!exists(account) || memory_.standing.contains(account))) {
             admitted_.insert(account);
-        } else if (is_removed(record_, account)) {
+        } else if (is_removed(record_, account) ||
+                   (account.is_of_group() && result_.problems.contains({Kind::uid, account.name}))) {
             return;
         } else if (is_privileged) {
             report(account, memory_.standing.contains(account) ? Weight::note : Weight::differs,
@@ -147,7 +149,8 @@ private:
     }
 
     bool may_renumber(Key const& account, AccountSelection const& selection) const {
-        bool const is_ours = memory_.agreed.contains(account) || account.is_of_group() || !tables_.users.at(account.name).has_login();
+        bool const is_ours =
+            memory_.agreed.contains(account) || account.is_of_group() || !tables_.users.at(account.name).has_login();
         return is_ours && selection.needs_equal_ids && !selection.has_named_copies && !selection.is_owned &&
                !tables_.is_privileged(account, number(account));
     }
@@ -176,15 +179,17 @@ private:
     }
 
     void report_clash(Key const& account, std::string const& holder) {
+        if (!result_.covered.at(account)->needs_equal_ids) {
+            harmless_.insert(account);
+            return;
+        }
         bool const is_group = account.is_of_group();
         std::int64_t const wanted = number(account);
-        std::string const fact = exists(account)
-                                     ? fmt::format("The {} has the ID {} on {}, and not {}", account_in_words(account),
-                                                   tables_.id_of(account), node_, wanted)
-                                     : fmt::format("The {} with the ID {} is missing on {}", account_in_words(account), wanted, node_);
+        std::string const fact =
+            exists(account) ? fmt::format("The {} has the ID {} on {}, and not {}", account_in_words(account),
+                                          tables_.id_of(account), node_, wanted)
+                            : fmt::format("The {} with the ID {} is missing on {}", account_in_words(account), wanted, node_);
         std::string const message = holder.empty() ? fact + "." : fmt::format("{}, because {} has that ID there.", fact, holder);
-        if (!result_.covered.at(account)->needs_equal_ids)
-            return report(account, Weight::note, message, "Nothing needs to be done, because files are copied by name.");
         std::string const& name = holder.empty() ? account.name : holder;
         std::int64_t const free = holder.empty() ? wanted : spare_id(is_group);
         std::string const command = fmt::format("{}", fmt::join(renumbering(is_group, name, free), " "));
@@ -193,6 +198,19 @@ private:
             next += fmt::format(" Or, if {} has no files yet, run '{}' on {}.", account.name,
                                 fmt::join(renumbering(is_group, account.name, free), " "), peer_);
         report(account, exists(account) ? Weight::differs : Weight::missing, message, next);
+    }
+
+    void report_harmless_clashes() {
+        constexpr std::size_t most = 8;
+        Names names;
+        for (Key const& account : harmless_) names.insert(account.name);
+        if (names.empty()) return;
+        Texts shown(names.begin(), names.end());
+        shown.resize(std::min(shown.size(), most));
+        report(*harmless_.begin(), Weight::note,
+               fmt::format("These Unix accounts have other IDs on {}, which does no harm with copied data: {}{}.", node_,
+                           fmt::join(shown, ", "), names.size() > most ? fmt::format(" and {} more", names.size() - most) : ""),
+               "");
     }
 
     // A lock or an expiry date of an account that can log in is lifted only if it came from the record.
@@ -239,6 +257,7 @@ private:
     Tables tables_;
     std::string const &node_, &peer_;
     Keys admitted_;  // They may be created or changed.
+    Keys harmless_;  // They have another ID here, which does not matter.
     std::set<std::pair<bool, std::int64_t>> spent_;
     Application result_;
 };

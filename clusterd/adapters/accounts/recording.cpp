@@ -95,7 +95,7 @@ private:
     void record_change(Key const& key, std::string const& after) {
         if (key.kind == Kind::member) return set(key, after.empty() ? "0" : "1");
         if (key == key.account() && after.empty()) return set(key.removal(), "1");
-        if (!after.empty() && (key != key.account() || memory_.agreed.contains(key))) set(key, after);
+        if (!after.empty() && memory_.seen.contains(key) && (key != key.account() || memory_.agreed.contains(key))) set(key, after);
     }
 
     void adopt(Key const& account) {

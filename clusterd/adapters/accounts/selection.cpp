@@ -18,7 +18,8 @@ AccountSelection selection_of(GroupSpec const& group, ResourceSpec const& resour
     for (ResourceSpec const& each : group.resources) {
         Attributes const others(each.attributes);
         bool const is_filesystem = each.type == "filesystem" || each.type == "zfs";
-        shows_ids = shows_ids || is_filesystem || (each.type == "file-share" && others.text("protocol") == "nfs");
+        shows_ids = shows_ids || is_filesystem || (is_data(each) && has_numeric_owners(each)) ||
+                    (each.type == "file-share" && others.text("protocol") == "nfs");
         if (each.type == "filesystem" && each.traits.on_shared_disk) selection.mounts.push_back(others.text("mount"));
         if (each.traits.copied && !has_numeric_owners(each)) selection.has_named_copies = true;
     }
@@ -57,12 +58,7 @@ Keys covered_by(AccountSelection const& selection, Record const& facts) {
 }
 
 Keys eligible_among(Keys covered, Tables const& tables) {
-    std::erase_if(covered, [&tables](Key const& account) {
-        if (tables.is_privileged(account, tables.id_of(account))) return true;
-        auto const user = tables.users.find(account.name);
-        return account.is_of_group() && user != tables.users.end() && user->second.group_id == tables.id_of(account) &&
-               tables.is_privileged_user(account.name, user->second.id);
-    });
+    std::erase_if(covered, [&tables](Key const& account) { return tables.is_privileged(account, tables.id_of(account)); });
     return covered;
 }
 

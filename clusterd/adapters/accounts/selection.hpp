@@ -19,7 +19,7 @@ AccountSelections selections_in(Spec const& spec);
 // keeps the ended membership. A user's primary group is covered with the user.
 Keys covered_by(AccountSelection const& selection, Record const& facts);
 
-// The covered local accounts that may follow: none that is privileged, and no private group of such a user.
+// The covered local accounts that are not privileged.
 Keys eligible_among(Keys covered, Tables const& tables);
 
 }  // namespace clusterd::accounts

@@ -69,13 +69,17 @@ bool Tables::is_privileged_user(std::string const& name, std::int64_t id) const 
     if (!is_ordinary_id(id) || sudoers.contains(name) || sudoers.contains("#" + std::to_string(id))) return true;
     auto const user = users.find(name);
     return std::ranges::any_of(groups, [&](auto const& entry) {
-        bool const is_member = entry.second.members.contains(name) || (user != users.end() && user->second.group_id == entry.second.id);
+        bool const is_member =
+            entry.second.members.contains(name) || (user != users.end() && user->second.group_id == entry.second.id);
         return is_member && grants_sudo(*this, entry.first, entry.second.id);
     });
 }
 
 bool Tables::is_privileged(Key const& account, std::int64_t id) const {
-    return account.is_of_group() ? is_privileged_group(account.name, id) : is_privileged_user(account.name, id);
+    if (!account.is_of_group()) return is_privileged_user(account.name, id);
+    auto const user = users.find(account.name);
+    return is_privileged_group(account.name, id) ||
+           (user != users.end() && user->second.group_id == id && is_privileged_user(account.name, user->second.id));
 }
 
 std::int64_t Tables::id_of(Key const& account) const {
@@ -99,6 +103,7 @@ Tables parse_tables(std::string_view passwd, std::string_view group, std::string
         LocalUser user{number_in(fields[2]).value_or(-1), number_in(fields[3]).value_or(-1), std::string(fields[5]),
                        std::string(fields[6])};
         take_password(user, fields[1]);
+        user.lacks_shadow = fields[1] == "x";
         if (user.id >= 0) tables.users.try_emplace(std::string(fields[0]), std::move(user));
     }
     for (std::string_view const line : split_lines(shadow)) {
@@ -106,6 +111,7 @@ Tables parse_tables(std::string_view passwd, std::string_view group, std::string
         auto const user = tables.users.find(std::string(fields[0]));
         if (fields.size() < 8 || user == tables.users.end()) continue;
         take_password(user->second, fields[1]);
+        user->second.lacks_shadow = false;
         user->second.expires = number_in(fields[7]).value_or(-1);
     }
     for (std::string_view const line : split_lines(group)) {
@@ -144,6 +150,7 @@ Record facts_of(Tables const& tables) {
         if (!add({Kind::uid, name}, std::to_string(user.id))) continue;
         add({Kind::primary, name}, group_names[user.group_id]);
         add({Kind::home, name}, user.home);
+        if (user.lacks_shadow) continue;
         add({Kind::locked, name}, user.is_locked ? "1" : "0");
         add({Kind::expires, name}, std::to_string(user.expires));
     }

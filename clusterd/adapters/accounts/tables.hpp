@@ -20,6 +20,7 @@ struct LocalUser {
     Password password = Password::usable;  // Apart from its lock.
     bool is_locked = false;
     std::int64_t expires = -1;
+    bool lacks_shadow = false;  // Its lock and expiry date are unknown, as while that file is being restored.
 
     bool has_shell() const;
     bool has_login() const { return has_shell() || password == Password::usable; }
@@ -38,6 +39,7 @@ struct Tables {
     // Both also answer for an account that does not exist yet. A system account counts too.
     bool is_privileged_user(std::string const& name, std::int64_t id) const;
     bool is_privileged_group(std::string const& name, std::int64_t id) const;
+    // Here the private group of a privileged user counts as well.
     bool is_privileged(Key const& account, std::int64_t id) const;
     // -1 if there is no such account.
     std::int64_t id_of(Key const& account) const;

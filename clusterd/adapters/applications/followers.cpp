@@ -21,7 +21,9 @@ Followers find_followers(Facts const& facts, std::string const& ids) {
             found.left.push_back(account.name);
     }
     for (auto const& [name, group] : tables.groups) {
-        auto const owns_files = [id = static_cast<std::uint32_t>(group.id)](auto const& path) { return path.second.groups.contains(id); };
+        auto const owns_files = [id = static_cast<std::uint32_t>(group.id)](auto const& path) {
+            return path.second.groups.contains(id);
+        };
         auto const follows = [&eligible](std::string const& member) { return eligible.contains({accounts::Kind::uid, member}); };
         if (tables.is_privileged_group(name, group.id) && std::ranges::any_of(facts.paths, owns_files) &&
             std::ranges::any_of(group.members, follows))

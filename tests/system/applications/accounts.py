@@ -136,7 +136,7 @@ class Accounts(Application):
             expect(findings(self.alpha, "accounts-note") and entry(self.beta, "passwd", "hal") != [""], "a note", "none")
             return
         finding = wait_for("the clash", lambda: findings(self.alpha, "accounts-differ"), limit=60)[0]
-        expect(self.alpha.run(["clusterctl", "move", "smbd", "beta"], check=False).returncode, "no move", "a move")
+        clusterctl(self.alpha, "move", "smbd", "beta", code=5)
         shell(self.beta, finding["next"].split("'")[1])
         wait_for("hal", lambda: entry(self.beta, "passwd", "hal")[2:3] == ["3000"], limit=60)
 
@@ -151,8 +151,7 @@ class Accounts(Application):
     def await_copy(self):
         """Samba's password reaches the standby with a moment."""
         if self.has_copies:
-            shell(self.owner(), "touch /var/lib/samba/copied-$$; echo $$ > /root/mark")
-            mark = "copied-" + shell(self.owner(), "cat /root/mark").strip()
+            mark = shell(self.owner(), "cd /var/lib/samba; mktemp mark-XXXXXX").strip()
             standby = self.beta if self.owner() is self.alpha else self.alpha
             wait_for("the copy", lambda: shell(standby, "find /var/lib/clusterd-data/copies -name " + mark), limit=60)
 
@@ -168,7 +167,9 @@ class Accounts(Application):
         self.beta.boot()
 
     def replacement(self):
+        """A deleted user's file has only a number, which is that of an account of the new machine."""
         old = self.beta
+        shell(self.alpha, "chown 1000 /srv/shares/office/carl.txt")
         settle(self.alpha)
         old.down()
         new = self.beta = self.world.nodes["beta"] = type(old)(old.directory, self.world.run_name, "beta", old.number, old.quorum)
@@ -181,13 +182,27 @@ class Accounts(Application):
         shell(self.alpha, "rm -f /root/.ssh/known_hosts")
         clusterctl(self.alpha, "replace-node", "beta", "--yes")
         self.move_to(new)
+        owners = shell(new, "cd /srv/shares/office; stat -c %U dora.txt carl.txt").split()
+        expect(owners[0] == "dora" and (owners[1] == "UNKNOWN" or not self.has_copies), "dora and no owner", owners)
+        self.await_copy()
         expect(entry(new, "passwd", "carl") == [""], "no removed user", "carl")
+
+    def narrower_selection(self):
+        owner = self.owner()
+        clusterctl(owner, "remove", "smbd-accounts", "--yes")
+        plan = clusterctl(owner, "protect", "smbd", "--dry-run", "--without", "accounts")
+        expect("Accounts" not in plan and "Accounts" in clusterctl(owner, "protect", "smbd", "--dry-run"), "a choice", plan)
+        shell(owner, "useradd --uid 3100 kim; useradd --uid 3101 --groups sales lee")
+        clusterctl(owner, "add", "accounts", "--group", "smbd", "--members-of", "sales,office", "--except", "joe")
+        expect(entry(self.alpha, "passwd", "lee") != [""] and entry(self.alpha, "passwd", "kim") == [""], "only lee", "others")
+        expect("kim" in clusterctl(owner, "add", "accounts", "--user", "kim").split("Users that follow")[1], "kim too", "not")
 
     def check_protected(self):
         plan = json.loads(clusterctl(self.alpha, "protect", "smbd", "--dry-run", "--json"))
         expect(not plan["at_risk"], "nothing at risk", plan)
         for step in (self.changes_just_before_a_move, self.no_login, self.changes_on_the_second_owner, self.restored_files,
-                     self.later_administrator, self.clash, self.power_cut, self.node_that_was_off, self.replacement):
+                     self.later_administrator, self.clash, self.power_cut, self.node_that_was_off, self.replacement,
+                     self.narrower_selection):
             announce("accounts: " + step.__name__.replace("_", " "))
             step()
 

@@ -134,7 +134,10 @@ TEST_F(Following, ARestoredMachineBringsNobodyBack) {
     exchange();
     for (bool const has_state : {true, false}) {
         alpha = backup;
-        if (!has_state) alpha.record = {}, alpha.memory = {};
+        if (!has_state) {
+            alpha.record = {};
+            alpha.memory = {};
+        }
         exchange();
         EXPECT_EQ(alpha.user("bob").expires, 1);
         EXPECT_FALSE(alpha.is_in("bob", "office"));
@@ -181,7 +184,8 @@ TEST_F(Following, PrivilegeNeverFollows) {
     alpha.tables().sudoers = parse_sudoers("ops ALL=(ALL) ALL\n%dbas ALL=(postgres) ALL\n").names;
     exchange();
     EXPECT_EQ(beta.tables().users.size(), 2U);
-    for (char const* const name : {"boss", "ops", "dba", "dbas", "docker"}) EXPECT_FALSE(beta.tables().groups.contains(name)) << name;
+    for (char const* const name : {"boss", "ops", "dba", "dbas", "docker"})
+        EXPECT_FALSE(beta.tables().groups.contains(name)) << name;
     EXPECT_FALSE(beta.is_in("bob", "staff"));
 }
 
@@ -220,6 +224,24 @@ TEST_F(Following, TheReceiverChecksItsOwnSudoersAndSelection) {
     EXPECT_FALSE(beta.tables().groups.contains("office") || beta.has("eve") || beta.has("fay"));
     EXPECT_THAT(beta.problems.at({Kind::gid, "office"}).message, HasSubstr("privileged"));
     EXPECT_TRUE(beta.has("bob"));
+}
+
+TEST_F(Following, NobodyJoinsThePrivateGroupOfTheReceiversAdministrator) {
+    alpha.adduser("eve", 1002);
+    alpha.type("gpasswd -a eve bob");
+    beta.adduser("bob", 1001);
+    beta.type("gpasswd -a bob sudo");
+    exchange();
+    EXPECT_FALSE(beta.is_in("eve", "bob") || beta.is_in("bob", "office"));
+}
+
+TEST_F(Following, AMissingShadowLineUnlocksNobody) {
+    alpha.type("usermod --lock bob");
+    exchange();
+    alpha.user("bob").is_locked = false;
+    alpha.user("bob").lacks_shadow = true;
+    exchange();
+    EXPECT_TRUE(beta.user("bob").is_locked);
 }
 
 TEST_F(Following, ALockOfTheReceiverIsNotLifted) {

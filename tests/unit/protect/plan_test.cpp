@@ -106,6 +106,15 @@ TEST_F(ProtectPlan, PasswordsAndHomesOfUnixUsersAreAtRisk) {
     EXPECT_THAT(at_risk(), ElementsAre("/home/scanner", "/etc/pam.d/shop"));
 }
 
+TEST_F(ProtectPlan, AccountsFollowAServerThatNeedsThemUnlessTheyAreDeclined) {
+    EXPECT_FALSE(plan().adds_accounts);
+    facts.followers = Followers{.ids = "equal"};
+    EXPECT_TRUE(plan().adds_accounts);
+    EXPECT_EQ(plan().account_ids, "equal");
+    wishes.without = {"accounts"};
+    EXPECT_FALSE(plan().adds_accounts);
+}
+
 TEST_F(ProtectPlan, OnlyADatabaseThatIsUsedIsAdopted) {
     facts.servers = {{"mariadb.service", "mariadb", true}, {"redis-server.service", "redis", false}, {"php-fpm.service", "", true}};
     EXPECT_THAT(plan().databases, ElementsAre("mariadb.service"));

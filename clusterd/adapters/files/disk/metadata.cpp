@@ -22,6 +22,15 @@
 namespace clusterd::files {
 namespace {
 
+// The files of a deleted user have only a number, which may be that of an account of the receiving node. They must not become its
+// files, so they get a higher number there.
+constexpr std::string_view ownerless_mark = "?";
+constexpr std::uint32_t ownerless_offset = 40000;
+
+bool is_first_personal_id(std::uint32_t id) {
+    return id >= 1000 && id < os::first_spare_id - ownerless_offset;
+}
+
 constexpr std::size_t account_buffer_size = 256U << 10U;
 constexpr std::uint32_t acl_attribute_version = 2;
 
@@ -73,13 +82,13 @@ std::vector<std::string> copied_attributes(std::string const& path, std::string 
 }  // namespace
 
 Entry Metadata::read(int fd, std::string const& shown) {
-    struct stat status{};
+    struct stat status {};
     if (::fstat(fd, &status) != 0) fail_to("read", shown);
     return S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ? read_any(fd, shown) : Entry{};
 }
 
 Entry Metadata::read_any(int fd, std::string const& shown) {
-    struct stat status{};
+    struct stat status {};
     if (::fstat(fd, &status) != 0) fail_to("read", shown);
     Entry entry{.kind = EntryKind::link, .user = account_name(false, status.st_uid), .group = account_name(true, status.st_gid)};
     if (S_ISLNK(status.st_mode)) {
@@ -134,7 +143,9 @@ void Metadata::check_accounts(Entry const& entry, std::string const& shown, Unna
 std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
     std::string& name = names_[{is_group, id}];
     if (!name.empty()) return name;
-    if (by_number_ || (is_for_data_ && os::is_directory_id(is_group, id))) return name = fmt::format("#{}", id);
+    std::string const number =
+        fmt::format("#{}{}", id, is_for_data_ && !by_number_ && is_first_personal_id(id) ? ownerless_mark : "");
+    if (by_number_ || (is_for_data_ && os::is_directory_id(is_group, id))) return name = number;
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
     ::group group{}, *found_group = nullptr;
@@ -144,14 +155,17 @@ std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
         ::getpwuid_r(id, &user, buffer.data(), buffer.size(), &found_user);
     // The node on which a user was removed knows only the number.
     if (found_user != nullptr && user.pw_shell == os::shell_after_removal) found_user = nullptr;
-    if (found_user == nullptr && found_group == nullptr) return name = fmt::format("#{}", id);
+    if (found_user == nullptr && found_group == nullptr) return name = number;
     return name = is_group ? group.gr_name : user.pw_name;
 }
 
 std::uint32_t Metadata::account_id(bool is_group, std::string const& name, std::string const& shown) {
     if (auto const known = ids_.find({is_group, name}); known != ids_.end()) return known->second;
     std::uint32_t id = 0;
-    if (name.starts_with('#') && std::from_chars(name.data() + 1, name.data() + name.size(), id).ec == std::errc()) return id;
+    if (name.starts_with('#') && std::from_chars(name.data() + 1, name.data() + name.size(), id).ec == std::errc()) {
+        bool const is_anothers = name.ends_with(ownerless_mark) && !Metadata(false).account_name(is_group, id).starts_with('#');
+        return ids_[{is_group, name}] = is_anothers ? id + ownerless_offset : id;
+    }
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
     ::group group{}, *found_group = nullptr;

@@ -43,19 +43,11 @@ std::string failure_of_tool(Texts words) {
     return lines.empty() ? program + " has failed" : std::string(trim_end(lines.back(), ". "));
 }
 
-// A user and its private group have one cause, and all notes of a group share one line.
+// The worst problems come first.
 std::vector<AccountProblem> summary_of(std::map<Key, AccountProblem> const& problems) {
     std::vector<AccountProblem> all;
-    std::size_t further_notes = 0;
-    for (auto const& [account, problem] : problems) {
-        bool const has_user = account.is_of_group() && problems.contains({Kind::uid, account.name});
-        if (problem.weight != Weight::note || std::ranges::count(all, problem.next, &AccountProblem::next) == 0)
-            all.push_back(problem);
-        else if (!has_user)
-            ++further_notes;
-    }
+    for (auto const& entry : problems) all.push_back(entry.second);
     std::ranges::stable_sort(all, std::greater(), &AccountProblem::weight);
-    if (further_notes > 0) all.back().message += fmt::format(" There are {} more such notes.", further_notes);
     if (all.size() <= most_account_problems) return all;
     all[most_account_problems - 1].message += fmt::format(" There are {} more such problems.", all.size() - most_account_problems);
     all.resize(most_account_problems);
@@ -92,9 +84,7 @@ public:
     }
 
 private:
-    void attempt(std::function<void()> const& step) try {
-        step();
-    } catch (Stop const& stop) {
+    void attempt(std::function<void()> const& step) try { step(); } catch (Stop const& stop) {
         AccountSelection const& first = order_.selections.at(0);
         AccountProblem const problem{Weight::differs, first.group, first.resource,
                                      fmt::format("The accounts on {} may not follow: {}.", order_.node, stop.message),
@@ -106,7 +96,8 @@ private:
         look_ = look_at_accounts();
         stamps_ = look_.stamps;
         look_.selections = order_.selections;
-        look_.now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+        look_.now_ms =
+            std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
         if (is_restored(memory_, look_))
             report_.events.push_back(fmt::format(
                 "the account files on {} were replaced without the account tools, so no removal or other change was recorded",
@@ -173,7 +164,8 @@ private:
             report_.events.push_back(
                 changed.size() > most_named_commands
                     ? fmt::format("{} accounts on {} were changed to match the record", changed.size(), order_.node)
-                    : fmt::format("these accounts on {} were changed to match the record: {}", order_.node, fmt::join(changed, ", ")));
+                    : fmt::format("these accounts on {} were changed to match the record: {}", order_.node,
+                                  fmt::join(changed, ", ")));
         look();
         due_ = long_ago;  // An administrator's change may have come in between.
         if (!failed.empty() || std::exchange(last_done_, done) == done) due_ = boot_now() + full_look_interval;

@@ -19,7 +19,6 @@
 namespace clusterd::tool {
 namespace {
 
-
 struct AccountsRequest {
     editing::AccountsAddition addition;
     bool dry_run = false;
@@ -44,7 +43,8 @@ void check_selected_names(editing::AccountsAddition const& addition) {
                 throw Stop{exit_refused, fmt::format("refused: the {} is {}, and such accounts never follow. Keep it on each node",
                                                      subject, accounts::is_ordinary_id(id) ? "privileged" : "a system account")};
             if (id < 0 && accounts::is_account_name(name))
-                fmt::print(stderr, "clusterctl: note: this node has no local {}. It follows once it is created on the owner.\n", subject);
+                fmt::print(stderr, "clusterctl: note: this node has no local {}. It follows once it is created on the owner.\n",
+                           subject);
         }
 }
 
@@ -56,7 +56,8 @@ void print_following(accounts::Record const& record, Spec const& spec, std::stri
         procedures::Texts names;
         for (accounts::Key const& account : covered)
             if (account.kind == kind && !accounts::is_removed(record, account)) names.push_back(account.name);
-        fmt::print("{} that follow: {}\n", kind == accounts::Kind::uid ? "Users" : "Unix groups", names.empty() ? "none yet" : listed(names));
+        fmt::print("{} that follow: {}\n", kind == accounts::Kind::uid ? "Users" : "Unix groups",
+                   names.empty() ? "none yet" : listed(names));
     }
 }
 
@@ -66,10 +67,12 @@ void show_settled_accounts(Options const& options, std::string const& group) {
     std::optional<accounts::Record> record;
     for (NodeSpec const& node : spec.nodes) {
         auto const failure = procedures::failure_from([&] {
-            auto const report = procedures::unpack<procedures::AccountsReport>(ask_duty(daemon, "accounts/settle", "{}", node.name));
+            auto const report =
+                procedures::unpack<procedures::AccountsReport>(ask_duty(daemon, "accounts/settle", "{}", node.name));
             record = procedures::value_or_stop(accounts::parse_record(report.record));
             for (procedures::AccountProblem const& problem : report.problems)
-                fmt::print(stderr, "clusterctl: {}: {}\n", problem.weight == procedures::AccountProblem::Weight::note ? "note" : "warning",
+                fmt::print(stderr, "clusterctl: {}: {}\n",
+                           problem.weight == procedures::AccountProblem::Weight::note ? "note" : "warning",
                            printable(problem.message + " " + problem.next));
         });
         if (failure) fmt::print(stderr, "clusterctl: note: {} will catch up later: {}\n", node.name, printable(failure->message));
@@ -109,8 +112,10 @@ void add_accounts_addition(Syntax const& add, Options const& options, Chosen& ch
     verb.add_option("--members-of", addition.groups, "Select this Unix group and its members; can be repeated").type_name("NAME");
     verb.add_option("--except", addition.except, "Each node keeps its own user or group of this name; can be repeated")
         .type_name("NAME");
-    verb.add_option("--ids", addition.ids, "equal, or any if an account may get another ID where its own is taken").type_name("RULE");
-    verb.add_flag("--yes", request->choices.yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
+    verb.add_option("--ids", addition.ids, "equal, or any if an account may get another ID where its own is taken")
+        .type_name("RULE");
+    verb.add_flag("--yes", request->choices.yes,
+                  "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
     verb.add_flag("--dry-run", request->dry_run, "Show the changes without making them");
     verb.callback([&options, &chosen, request] { chosen = [&options, request] { return add_accounts(options, *request); }; });
 }

@@ -156,10 +156,10 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
     for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
     return fmt::format(
         R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},)"
-        R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{})",
+        R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{},"adds_accounts":{})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(settings));
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(settings), plan.adds_accounts);
 }
 
 }  // namespace clusterd::tool::protect

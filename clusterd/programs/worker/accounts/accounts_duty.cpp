@@ -115,14 +115,15 @@ private:
 
     void catch_up(Next const& then) {
         if (!post_.has_peer()) return order(then);
-        post_.ask(other(context_.self), {"accounts", "record"}, peers_record_patience, [this, then](Result<std::string> const& text) {
-            try {
-                peers_record_ = procedures::unpack<std::string>(procedures::value_or_stop(text));
-            } catch (procedures::Stop const&) {
-                return order(then);
-            }
-            order(then, peers_record_);
-        });
+        post_.ask(other(context_.self), {"accounts", "record"}, peers_record_patience,
+                  [this, then](Result<std::string> const& text) {
+                      try {
+                          peers_record_ = procedures::unpack<std::string>(procedures::value_or_stop(text));
+                      } catch (procedures::Stop const&) {
+                          return order(then);
+                      }
+                      order(then, peers_record_);
+                  });
     }
 
     void catch_up_for_starts() {
@@ -154,8 +155,9 @@ private:
                 "accounts", {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
         }
         Spec const& spec = context_.node.spec();
-        job_->send(procedures::pack(procedures::AccountsOrder{++last_id_, context_.options.state_dir, name_of(spec, context_.self),
-                                                              name_of(spec, other(context_.self)), selections_, std::move(record)}));
+        job_->send(
+            procedures::pack(procedures::AccountsOrder{++last_id_, context_.options.state_dir, name_of(spec, context_.self),
+                                                       name_of(spec, other(context_.self)), selections_, std::move(record)}));
         if (then) waiting_[last_id_] = then;
     }
 
@@ -188,7 +190,8 @@ private:
     void job_ended(std::string const& why) {
         if (now() < std::exchange(last_end_, now()) + std::chrono::minutes(1))
             publish({{.weight = AccountProblem::Weight::differs,
-                      .message = fmt::format("The accounts on {} do not follow: {}.", name_of(context_.node.spec(), context_.self), why),
+                      .message =
+                          fmt::format("The accounts on {} do not follow: {}.", name_of(context_.node.spec(), context_.self), why),
                       .next = "Look for the cause with 'journalctl -u clusterd'."}});
         restart_ = context_.loop.at(now() + accounts_job_pause, [this] { order({}); });
         end_job();
