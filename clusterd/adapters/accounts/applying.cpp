@@ -23,6 +23,15 @@ Texts renumbering(bool is_group, std::string const& name, std::int64_t id) {
     return {is_group ? "groupmod" : "usermod", is_group ? "-g" : "-u", std::to_string(id), name};
 }
 
+std::string command_line(Texts const& words) {
+    return fmt::format("{}", fmt::join(words, " "));
+}
+
+// Either ends a clash.
+struct Remedies {
+    std::string here, there;
+};
+
 // `tables_` shows the node as it will be after the commands so far.
 class Applier {
 public:
@@ -92,7 +101,7 @@ private:
                    fmt::format("The {} has the ID {} on {}, but {} on {}, so it does not follow.", account_in_words(account), id,
                                node_, number(account), peer_),
                    fmt::format("If both are the same, run '{}' on {}, and give its files there that ID. If not, rename one.",
-                               fmt::join(renumbering(account.is_of_group(), account.name, number(account)), " "), node_));
+                               command_line(renumbering(account.is_of_group(), account.name, number(account))), node_));
         }
     }
 
@@ -178,6 +187,7 @@ private:
         tables_.users[account.name] = user;
     }
 
+    // `holder` has the account's ID here. If it is empty, the account itself must change.
     void report_clash(Key const& account, std::string const& holder) {
         if (!result_.covered.at(account)->needs_equal_ids) {
             harmless_.insert(account);
@@ -185,19 +195,25 @@ private:
         }
         bool const is_group = account.is_of_group();
         std::int64_t const wanted = number(account);
-        std::string const fact =
-            exists(account) ? fmt::format("The {} has the ID {} on {}, and not {}", account_in_words(account),
-                                          tables_.id_of(account), node_, wanted)
-                            : fmt::format("The {} with the ID {} is missing on {}", account_in_words(account), wanted, node_);
-        std::string const message = holder.empty() ? fact + "." : fmt::format("{}, because {} has that ID there.", fact, holder);
-        std::string const& name = holder.empty() ? account.name : holder;
         std::int64_t const free = holder.empty() ? wanted : spare_id(is_group);
-        std::string const command = fmt::format("{}", fmt::join(renumbering(is_group, name, free), " "));
-        std::string next = fmt::format("On {}, run '{}', and give that account's files there the new ID.", node_, command);
+        Remedies remedies{command_line(renumbering(is_group, holder.empty() ? account.name : holder, free)),
+                          command_line(renumbering(is_group, account.name, free))};
+        // A user and its private group share one message.
+        if (is_group) remedies_of_groups_[account.name] = remedies;
+        if (auto const group = remedies_of_groups_.find(account.name); !is_group && group != remedies_of_groups_.end()) {
+            result_.problems.erase({Kind::gid, account.name});
+            remedies = {remedies.here + "; " + group->second.here, remedies.there + "; " + group->second.there};
+        }
+        std::string const fact = exists(account)
+                                     ? fmt::format("has the ID {} on {}, and not {}", tables_.id_of(account), node_, wanted)
+                                     : fmt::format("with the ID {} is missing on {}", wanted, node_);
+        std::string next = fmt::format("On {}, run '{}', and give that account's files there the new ID.", node_, remedies.here);
         if (!holder.empty())
-            next += fmt::format(" Or, if {} has no files yet, run '{}' on {}.", account.name,
-                                fmt::join(renumbering(is_group, account.name, free), " "), peer_);
-        report(account, exists(account) ? Weight::differs : Weight::missing, message, next);
+            next += fmt::format(" Or, if {} has no files yet, run '{}' on {}.", account.name, remedies.there, peer_);
+        report(account, exists(account) ? Weight::differs : Weight::missing,
+               fmt::format("The {} {}{}.", account_in_words(account), fact,
+                           holder.empty() ? "" : ", because " + holder + " has that ID there"),
+               next);
     }
 
     void report_harmless_clashes() {
@@ -257,6 +273,7 @@ private:
     Tables tables_;
     std::string const &node_, &peer_;
     Keys admitted_;  // They may be created or changed.
+    std::map<std::string, Remedies> remedies_of_groups_;
     Keys harmless_;  // They have another ID here, which does not matter.
     std::set<std::pair<bool, std::int64_t>> spent_;
     Application result_;

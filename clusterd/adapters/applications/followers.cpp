@@ -3,6 +3,7 @@
 #include "clusterd/adapters/accounts/account_files.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
 
+#include <pwd.h>
 #include <algorithm>
 
 namespace clusterd::applications {
@@ -30,6 +31,25 @@ Followers find_followers(Facts const& facts, std::string const& ids) {
             found.left.push_back("the members of " + name);
     }
     return found;
+}
+
+void add_followers(std::vector<procedures::NeededAccount>& needed, Followers const& followers) {
+    auto const is_new = [&needed](bool is_group, std::string const& name) {
+        return std::ranges::none_of(needed, [&](auto const& each) { return each.is_group == is_group && each.name == name; });
+    };
+    for (auto const& [id, name] : followers.groups)
+        if (is_new(true, name)) needed.insert(needed.begin(), {true, name, id});
+    for (auto const& [id, name] : followers.users) {
+        passwd const* const user = ::getpwuid(id);
+        if (user == nullptr || !is_new(false, name)) continue;
+        auto const primary = followers.groups.find(user->pw_gid);
+        needed.push_back({false,
+                          name,
+                          id,
+                          user->pw_dir,
+                          std::string(os::shell_without_login),
+                          {primary == followers.groups.end() ? "nogroup" : primary->second}});
+    }
 }
 
 }  // namespace clusterd::applications

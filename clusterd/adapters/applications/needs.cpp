@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/needs.hpp"
 
+#include "clusterd/adapters/applications/followers.hpp"
 #include "clusterd/adapters/applications/named_accounts.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
@@ -53,10 +54,6 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
     for (std::string const& name : packages)
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users, .groups = facts.groups};
-    if (facts.followers) {
-        for (auto const& [id, name] : facts.followers->users) owners.users.insert(id);
-        for (auto const& [id, name] : facts.followers->groups) owners.groups.insert(id);
-    }
     for (std::string const& path : paths) examine_tree(path, {}, owners);
     for (std::string const& path : places_for(facts, paths)) {
         struct stat status{};
@@ -69,6 +66,7 @@ procedures::Equipment equipment_for(Facts const& facts, Names const& packages, T
                                     status.st_mode & 07777U, S_ISREG(status.st_mode)});
     }
     equipment.accounts = accounts_of_application(owners, paths, facts.users);
+    if (facts.followers) add_followers(equipment.accounts, *facts.followers);
     return equipment;
 }
 

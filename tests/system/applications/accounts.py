@@ -39,7 +39,8 @@ class Accounts(Application):
             self.choose_free_ids()
         shell(self.alpha, "addgroup office; install -d -g office -m 2770 /srv/shares/office; mkdir /srv/shares/sales\n"
               f"printf '{SHARES}' >> /etc/samba/smb.conf; {''.join(map(hire, sorted(self.admitted)))}"
-              "adduser --quiet --disabled-password --gecos '' boss; adduser boss sudo; systemctl restart smbd")
+              "useradd --uid 1600 --groups staff max\n"
+              "adduser --quiet --disabled-password --gecos '' --uid 1500 boss; adduser boss sudo; systemctl restart smbd")
 
     def choose_free_ids(self):
         for node in (self.alpha, self.beta):
@@ -75,6 +76,7 @@ class Accounts(Application):
 
     def changes_just_before_a_move(self):
         expect(entry(self.beta, "passwd", "boss") == [""], "no administrator on beta", "boss")
+        expect(shell(self.beta, "id -Gn max") == "max\n", "no system group on beta", shell(self.beta, "id max"))
         self.client("carl", "put - carl.txt", input="carl")
         settle(self.alpha)
         self.change(self.alpha, f"addgroup sales; chgrp sales /srv/shares/sales; chmod 2770 /srv/shares/sales\n{hire('eve')}"
@@ -147,6 +149,7 @@ class Accounts(Application):
         wait_for("the change", lambda: "gus" not in entry(self.beta, "group", "office")[3], limit=60)
         self.alpha.power_cut()
         self.check_access()
+        clusterctl(self.beta, "failovers")
 
     def await_copy(self):
         """Samba's password reaches the standby with a moment."""

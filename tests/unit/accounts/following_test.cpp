@@ -260,7 +260,7 @@ TEST_F(Following, ATakenIdIsReportedAndBothRemediesWork) {
     EXPECT_FALSE(beta.has("bob"));
     EXPECT_EQ(beta.user("first").id, 1001);
     EXPECT_EQ(beta.problems.at({Kind::uid, "bob"}).weight, Weight::missing);
-    EXPECT_THAT(beta.problems.at({Kind::uid, "bob"}).next, HasSubstr("usermod -u 50000 first"));
+    EXPECT_THAT(beta.problems.at({Kind::uid, "bob"}).next, HasSubstr("usermod -u 50000 first; groupmod -g 50000 first"));
     for (char const* const tool : {"usermod -u ", "groupmod -g "}) {
         beta.type(tool + std::string("50000 first"));
         alpha.type(tool + std::string("50001 eve"));

@@ -114,7 +114,8 @@ private:
     }
 
     void catch_up(Next const& then) {
-        if (!post_.has_peer()) return order(then);
+        // After a takeover, the connection to the lost peer may still seem open.
+        if (!post_.has_peer() || context_.node.resume_state().role != Role::joined) return order(then);
         post_.ask(other(context_.self), {"accounts", "record"}, peers_record_patience,
                   [this, then](Result<std::string> const& text) {
                       try {
