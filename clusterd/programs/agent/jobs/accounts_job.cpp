@@ -163,9 +163,8 @@ private:
         if (!changed.empty())
             report_.events.push_back(
                 changed.size() > most_named_commands
-                    ? fmt::format("{} accounts on {} were changed to match the record", changed.size(), order_.node)
-                    : fmt::format("these accounts on {} were changed to match the record: {}", order_.node,
-                                  fmt::join(changed, ", ")));
+                    ? fmt::format("{} accounts were changed to match the record", changed.size())
+                    : fmt::format("these accounts were changed to match the record: {}", fmt::join(changed, ", ")));
         look();
         due_ = long_ago;  // An administrator's change may have come in between.
         if (!failed.empty() || std::exchange(last_done_, done) == done) due_ = boot_now() + full_look_interval;

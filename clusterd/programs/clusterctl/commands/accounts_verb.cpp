@@ -86,6 +86,13 @@ int add_accounts(Options const& options, AccountsRequest request) {
         std::string text = fmt::format("{}", fmt::join(*names, " "));
         std::ranges::replace(text, ',', ' ');
         *names = split_blanks(text);
+        for (std::string const& name : *names) {
+            std::string plain = name;
+            std::ranges::replace_if(
+                plain, [](char letter) { return letter == '*' || letter == '?'; }, 'x');
+            if (!accounts::is_account_name(plain))
+                throw Stop{exit_usage, fmt::format("'{}': expected the name of a local user or group", printable(name))};
+        }
     }
     for (std::string const& name : addition.except)
         if (std::ranges::count(addition.users, name) + std::ranges::count(addition.groups, name) > 0)
