@@ -39,7 +39,7 @@ class Accounts(Application):
             self.choose_free_ids()
         shell(self.alpha, "addgroup office; install -d -g office -m 2770 /srv/shares/office; mkdir /srv/shares/sales\n"
               f"printf '{SHARES}' >> /etc/samba/smb.conf; {''.join(map(hire, sorted(self.admitted)))}"
-              "useradd --uid 1600 --groups staff max\n"
+              "useradd --uid 1600 --groups staff mia\n"
               "adduser --quiet --disabled-password --gecos '' --uid 1500 boss; adduser boss sudo; systemctl restart smbd")
 
     def choose_free_ids(self):
@@ -76,7 +76,7 @@ class Accounts(Application):
 
     def changes_just_before_a_move(self):
         expect(entry(self.beta, "passwd", "boss") == [""], "no administrator on beta", "boss")
-        expect(shell(self.beta, "id -Gn max") == "max\n", "no system group on beta", shell(self.beta, "id max"))
+        expect(shell(self.beta, "id -Gn mia") == "mia\n", "no system group on beta", shell(self.beta, "id mia"))
         self.client("carl", "put - carl.txt", input="carl")
         settle(self.alpha)
         self.change(self.alpha, f"addgroup sales; chgrp sales /srv/shares/sales; chmod 2770 /srv/shares/sales\n{hire('eve')}"
