@@ -224,7 +224,7 @@ void TreeIndex::end_moment() {
         blocks_ -= object->blocks.size();
         inodes_.erase(object->inode);
     }
-    metadata_ = {};
+    metadata_ = files::Metadata(false);
 }
 
 // Data that grows beyond the limits is still copied, until its index would take too much memory.
