@@ -27,7 +27,7 @@ std::string text_if_present(std::string const& path) {
 // The lock of lckpwdf(3). vipw holds it while its editor is open, but replaces the file at once, so the wait is short.
 UniqueFd lock_account_files() {
     UniqueFd file(::open("/etc/.pwd.lock", O_RDONLY | O_CLOEXEC));
-    struct flock lock {};
+    struct flock lock{};
     lock.l_type = F_RDLCK;
     for (int attempt = 0; file && attempt < 200 && ::fcntl(file.get(), F_SETLK, &lock) != 0; ++attempt)
         std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -58,7 +58,7 @@ Stamps read_stamps() {
     Stamps stamps;
     for (std::size_t index = 0; index < account_files.size(); ++index) {
         std::string const path = account_files.at(index);
-        struct stat status {};
+        struct stat status{};
         if (::stat(path.c_str(), &status) == 0) stamps.written.at(index) = nanoseconds_of(status.st_mtim);
         if (::stat((path + "-").c_str(), &status) == 0) stamps.backed_up.at(index) = nanoseconds_of(status.st_ctim);
     }

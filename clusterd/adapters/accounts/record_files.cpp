@@ -30,8 +30,8 @@ Keys keys_in(std::string const& text) {
 // The users of a share may be able to write to the top of its filesystem, so only a folder that root alone can change counts.
 UniqueFd private_folder_on(std::string const& mount, bool creates) {
     UniqueFd const top(::open(mount.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    struct stat status {};
-    struct stat above {};
+    struct stat status{};
+    struct stat above{};
     if (!top || ::fstat(top.get(), &status) != 0 || ::fstatat(top.get(), "..", &above, 0) != 0 || status.st_dev == above.st_dev)
         return {};
     if (creates && ::mkdirat(top.get(), "clusterd-data", 0700) == 0) ::fsync(top.get());
@@ -79,7 +79,7 @@ void AccountsFile::store(Record const& record, Memory const& memory) {
 Record record_on(std::string const& mount) {
     UniqueFd const folder = private_folder_on(mount, false);
     UniqueFd const file(folder ? ::openat(folder.get(), stored_record_name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1);
-    struct stat status {};
+    struct stat status{};
     if (!file || ::fstat(file.get(), &status) != 0 || status.st_uid != 0 || !S_ISREG(status.st_mode)) return {};
     auto const text = os::read_up_to(file.get(), longest_record + 1);
     auto record = text ? parse_record(*text) : text.failure();

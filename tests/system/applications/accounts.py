@@ -7,7 +7,8 @@ from probe import expect
 from protect_steps import INSTALL, announce, clusterctl, move, patiently, settle
 from tools import wait_for
 
-SHARES = "".join(f"[{name}]\n  path = /srv/shares/{name}\n  read only = no\n  valid users = @{name}\n" for name in ("office", "sales"))
+SHARES = "".join(f"[{name}]\n  path = /srv/shares/{name}\n  read only = no\n  valid users = @{name}\n"
+                 for name in ("office", "sales"))
 FREE_IDS = "printf 'FIRST_UID=2000\\nFIRST_GID=2000\\n' >> /etc/adduser.conf"
 
 
@@ -175,7 +176,8 @@ class Accounts(Application):
         shell(self.alpha, "chown 1000 /srv/shares/office/carl.txt")
         settle(self.alpha)
         old.down()
-        new = self.beta = self.world.nodes["beta"] = type(old)(old.directory, self.world.run_name, "beta", old.number, old.quorum)
+        new = type(old)(old.directory, self.world.run_name, "beta", old.number, old.quorum)
+        self.beta = self.world.nodes["beta"] = new
         new.devices, new.address = dict(old.devices), old.address
         self.world.make_disk(new)
         self.world.furnish(new)

@@ -82,13 +82,13 @@ std::vector<std::string> copied_attributes(std::string const& path, std::string 
 }  // namespace
 
 Entry Metadata::read(int fd, std::string const& shown) {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(fd, &status) != 0) fail_to("read", shown);
     return S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ? read_any(fd, shown) : Entry{};
 }
 
 Entry Metadata::read_any(int fd, std::string const& shown) {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(fd, &status) != 0) fail_to("read", shown);
     Entry entry{.kind = EntryKind::link, .user = account_name(false, status.st_uid), .group = account_name(true, status.st_gid)};
     if (S_ISLNK(status.st_mode)) {

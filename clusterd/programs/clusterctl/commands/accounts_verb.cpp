@@ -88,8 +88,7 @@ int add_accounts(Options const& options, AccountsRequest request) {
         *names = split_blanks(text);
         for (std::string const& name : *names) {
             std::string plain = name;
-            std::ranges::replace_if(
-                plain, [](char letter) { return letter == '*' || letter == '?'; }, 'x');
+            std::ranges::replace_if(plain, [](char letter) { return letter == '*' || letter == '?'; }, 'x');
             if (!accounts::is_account_name(plain))
                 throw Stop{exit_usage, fmt::format("'{}': expected the name of a local user or group", printable(name))};
         }
