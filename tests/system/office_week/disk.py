@@ -1,4 +1,6 @@
 """The storage gets quotas, and grows."""
+import pathlib
+
 from applications import shell
 from probe import expect
 from tools import run
@@ -7,7 +9,7 @@ from .opening import PACKAGES, SHARE, new_user
 from .site import GROUP, TOP, gets, smbclient
 from .worlds import DISK
 
-MIB = 1 << 20
+MIB, CAP_SYS_RESOURCE = 1 << 20, 24
 MIRROR = f"/var/lib/clusterd-data/volumes/{GROUP}-volume"
 
 
@@ -28,25 +30,43 @@ def quota_holds():
         smbclient("quinn", "first", "del too-large")
 
 
-def limit_user(office):
+def has_quotas(office):
     settings = run(["sh", "-c", "zcat /proc/config.gz || cat /boot/config-$(uname -r)"], check=False).stdout
-    if not office.world.has_kernels and "CONFIG_QFMT_V2=" not in settings:
-        office.skipped["A quota holds"] = "the kernel of the containers has no quota format"
-        return
+    return office.world.has_kernels or "CONFIG_QFMT_V2=" in settings
+
+
+def limit_user(office):
     office.install(PACKAGES["disk"], None)
     office.clusterctl("quota", "on", SHARE, "--yes")
     office.type(new_user("quinn") + f"\nsetquota -u quinn 1024 1024 0 0 {MIRROR if office.world.has_kernels else TOP}")
     office.holds("A quota holds", quota_holds)
 
 
+def may_resize_online():
+    capabilities = pathlib.Path("/proc/self/status").read_text().split("CapBnd:")[1].split()[0]
+    return int(capabilities, 16) >> CAP_SYS_RESOURCE & 1
+
+
+def grow_by_hand(office):
+    """Only the owner is rescanned."""
+    office.world.enlarge_disk(office.owner(), 768 * MIB)
+    if may_resize_online():
+        office.type(f"resize2fs {DISK}")
+    else:
+        office.type(f"clusterctl offline files-data >/dev/null\ne2fsck -fp {DISK}; resize2fs {DISK}\n"
+                    f"clusterctl online files-data >/dev/null; clusterctl online {GROUP} >/dev/null")
+
+
 def day(office):
-    office.check("Quotas can be switched on", lambda: limit_user(office))
+    if has_quotas(office):
+        office.check("Quotas can be switched on", lambda: limit_user(office))
+    else:
+        office.skipped["A quota holds"] = "the kernel of the containers has no quota format"
     before = size_of(office)
     if office.world.has_kernels:
         office.clusterctl("grow", filesystem_of(office), "--size", f"{before // MIB + 256}M", "--yes")
     else:
-        office.world.enlarge_disk(office.owner(), 768 * MIB)
-        office.type(f"resize2fs {DISK}")
+        grow_by_hand(office)
     office.holds("The disk has grown", lambda: expect(size_of(office) > before + 128 * MIB, f"more than {before} bytes", "no more"))
     office.move()
     office.power_cut()

@@ -6,8 +6,8 @@ def day(office):
     office.world.replace(lost.name)
     office.type(f"[ ! -e /root/.ssh/known_hosts ] || ssh-keygen -R {lost.address}")
     office.clusterctl("replace-node", lost.name, "--yes")
-    for unit in office.servers:  # This installs their packages on the new machine.
-        office.clusterctl("protect", unit, "--no-test", "--yes")
+    office.excuse(lost)
+    office.clusterctl("protect", "smbd", "--no-test", "--yes")  # This installs the packages of the whole group.
     office.all_well()
     office.move()
     office.all_well()

@@ -33,7 +33,6 @@ class Office:
         self.world, self.options, self.on_failure = world, options, on_failure
         self.client, self.facts, self.writers, self.results, self.skipped = world.kernel_client, {}, {}, {}, {}
         self.day, self.moment, self.known_complaints, self.failures = "", "", set(), 0
-        self.servers = []
 
     def has_failed(self):
         return self.failures > 0
@@ -96,7 +95,6 @@ class Office:
     def install(self, packages, unit):
         announce("Installing " + " ".join(packages))
         self.world.install(self.owner(), packages, unit)
-        self.servers += [unit] if unit else []
 
     def has_happened(self, event):
         self.moment = f"{event} in '{self.day}'"
@@ -148,4 +146,13 @@ class Office:
         return owner
 
     def power_cut(self, just_before=lambda: None):
-        self.cut_power(just_before).boot()
+        node = self.cut_power(just_before)
+        node.boot()
+        self.excuse(node)
+
+    def excuse(self, node):
+        """The week passes in minutes, so status rightly warns of a node that is lost again and again."""
+        owner = self.owner()
+        wait_for(f"{node.name} to join", lambda: all(each["state"] == "up" for each in owner.status()["nodes"]), limit=240, every=1)
+        if any(each["code"] == "node-flapping" for each in owner.status()["diagnosis"]["findings"]):
+            clusterctl(owner, "resume", node.name)

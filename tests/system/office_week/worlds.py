@@ -57,7 +57,6 @@ class SharedDiskOffice(Premises, SharedDiskWorld):
         shell(node, INSTALL + " ".join(packages))
 
     def enlarge_disk(self, node, size):
-        """Only this node is rescanned."""
         os.truncate(os.path.join(self.base, os.path.basename(DISK)), size)
         run(["losetup", "--set-capacity", node.devices[DISK]])
 
