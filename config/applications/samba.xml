@@ -3,7 +3,8 @@
   <configuration path="/etc/samba"/>
   <accounts unused-pam="samba"/>
   <test command="/usr/bin/testparm -s"/>
-  <health type="smb"/>
+  <!-- A restart disconnects every client, so a stall of the disk must not cause one. -->
+  <health type="smb" every="5s" timeout="5s" failures="3"/>
   <reload/>
   <prepare command="/usr/libexec/clusterd/prepare-samba"/>
   <advice storage="copy" text="With copies, a failover can lose the last saves, locks and password changes."/>
