@@ -20,6 +20,7 @@
 #include "clusterd/programs/clusterctl/protect/own_command.hpp"
 #include "clusterd/programs/clusterctl/setup/survey_actions.hpp"
 #include "config/attributes.hpp"
+#include "config/credential_files.hpp"
 #include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
@@ -347,6 +348,16 @@ private:
         return timers;
     }
 
+    // A machine that has replaced a node lacks them.
+    Texts mount_points() const {
+        Texts points;
+        if (GroupSpec const* const group = find_group(spec_, group_))
+            for (ResourceSpec const& each : group->resources)
+                if (each.type == "filesystem" && !is_on_cluster_mount(spec_, each.attributes.at("mount")))
+                    points.push_back(each.attributes.at("mount"));
+        return points;
+    }
+
     void preview_equipment() {
         Plan& plan = found_.plan;
         Texts paths = plan.data;
@@ -359,6 +370,7 @@ private:
         if (!plan.services.empty()) std::ranges::copy(found_.wrappers, std::back_inserter(equipment.units));
         if (!plan.cron_files.empty()) equipment.helpers.emplace_back("cron.service");
         for (std::string const& path : paths) equipment.directories.push_back(std::filesystem::path(path).parent_path());
+        std::ranges::copy(mount_points(), std::back_inserter(equipment.directories));
         equipment.housekeeping = housekeeping_timers();
         for (JobFacts const& job : found_.facts.jobs)
             if (job.name.starts_with("/etc/cron.") && !job.package.empty()) equipment.cron_files.push_back(job.name);

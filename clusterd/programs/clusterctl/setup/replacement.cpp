@@ -3,9 +3,13 @@
 
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/attributes.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <algorithm>
 
 namespace clusterd::tool::setup {
 namespace {
@@ -18,6 +22,21 @@ std::string json_array_of_texts(std::vector<std::string> texts) {
     return fmt::format("[{}]", fmt::join(texts, ","));
 }
 
+// `protect` installs what a group needs. It is proposed only where it has little else to do, because the state is already <data>.
+Texts commands_that_install(NodeReplacement const& done) {
+    auto const spec = parse_config(done.xml, "", Standing::counts).spec;
+    if (!spec || done.stored.replacement.missing_packages.empty()) return {};
+    Texts commands;
+    for (GroupSpec const& group : spec->groups) {
+        auto const service = std::ranges::find_if(group.resources, [](ResourceSpec const& each) {
+            return Attributes(each.attributes).text("unit").ends_with(".service");
+        });
+        if (service != group.resources.end() && std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0)
+            commands.push_back("protect " + service->attributes.at("unit") + " --no-test");
+    }
+    return commands;
+}
+
 void print_replacement_outcome(Session& session) {
     NodeReplacement const& done = session.replacement;
     session.dialog.print("\n");
@@ -28,8 +47,11 @@ void print_replacement_outcome(Session& session) {
     if (!done.stored.replacement.rotates_key)
         session.warn(std::string(danger_of_old_key) + " 'clusterctl key rotate' locks it out.");
     session.say("If the old machine still exists, erase its disk before you connect it to the network again.");
-    if (!done.remaining.empty())
-        session.dialog.print(fmt::format("To finish, run:\n  clusterctl {}\n", fmt::join(done.remaining, "\n  clusterctl ")));
+    Texts commands = commands_that_install(done);
+    if (!commands.empty()) session.say("'clusterctl protect' installs an application's packages on the new machine.");
+    std::ranges::copy(done.remaining, std::back_inserter(commands));
+    if (!commands.empty())
+        session.dialog.print(fmt::format("To finish, run:\n  clusterctl {}\n", fmt::join(commands, "\n  clusterctl ")));
 }
 
 void confirm_replacement(Session& session) {
