@@ -1,15 +1,13 @@
 """The storage gets quotas, and grows."""
-import pathlib
-
 from applications import shell
 from probe import expect
 from tools import run
 
 from .opening import PACKAGES, SHARE, new_user
 from .site import GROUP, TOP, gets, smbclient
-from .worlds import DISK
+from .worlds import DISK, has_resource_capability
 
-MIB, CAP_SYS_RESOURCE = 1 << 20, 24
+MIB = 1 << 20
 MIRROR = f"/var/lib/clusterd-data/volumes/{GROUP}-volume"
 
 
@@ -42,15 +40,10 @@ def limit_user(office):
     office.holds("A quota holds", quota_holds)
 
 
-def may_resize_online():
-    capabilities = pathlib.Path("/proc/self/status").read_text().split("CapBnd:")[1].split()[0]
-    return int(capabilities, 16) >> CAP_SYS_RESOURCE & 1
-
-
 def grow_by_hand(office):
     """Only the owner is rescanned."""
     office.world.enlarge_disk(office.owner(), 768 * MIB)
-    if may_resize_online():
+    if has_resource_capability():
         office.type(f"resize2fs {DISK}")
     else:
         office.type(f"clusterctl offline files-data >/dev/null\ne2fsck -fp {DISK}; resize2fs {DISK}\n"

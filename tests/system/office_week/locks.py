@@ -5,6 +5,7 @@ from saved_files import Writer
 from tools import wait_for
 
 from .site import GROUP, TOP
+from .worlds import has_resource_capability
 
 EXPORT = f"{TOP}/projects"
 HOLDER = """import fcntl, os, time
@@ -46,6 +47,9 @@ def lock_is_held(office, holder):
 def day(office):
     office.world.second_client.boot()
     office.install(office.world.nfs_packages, "nfs-server" if office.world.has_kernels else "nfs-ganesha")
+    if not office.world.has_kernels and office.options.release != "bookworm" and not has_resource_capability():
+        office.type("echo 'NFS_CORE_PARAM { Allow_Set_Io_Flusher_Fail = true; }' >>/etc/ganesha/ganesha.conf\n"
+                    "systemctl restart nfs-ganesha")
     office.type(f"install -d -m 1777 {EXPORT}")
     office.clusterctl("add", "share", EXPORT, "--protocol", "nfs", "--address", SERVICE, "--yes")
     mount(office, office.client)

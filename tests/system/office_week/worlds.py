@@ -1,5 +1,6 @@
 """The office's machines, with a shared disk or with kernels for a mirror."""
 import os
+import pathlib
 
 from applications import shell
 from bare_world import REPOSITORY
@@ -10,6 +11,11 @@ from tools import run
 
 DISK = "/dev/disk/by-id/scsi-shared0"
 SERVERS = "smbd nmbd winbind cups.service cups.socket cups.path nfs-server".split()
+
+
+def has_resource_capability():
+    """Without CAP_SYS_RESOURCE, a container cannot grow a mounted filesystem, and nfs-ganesha 6 needs a setting to start."""
+    return int(pathlib.Path("/proc/self/status").read_text().split("CapBnd:")[1].split()[0], 16) >> 24 & 1
 
 
 class Premises:
