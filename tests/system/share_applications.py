@@ -16,6 +16,7 @@ class NewShare(Samba):
     """Only alpha has Samba, and the pair has its address already."""
 
     def configure(self):
+        shell(self.beta, "userdel other1000; groupdel -f other1000 || true")  # On a shared disk, dora needs her own ID.
         shell(self.alpha, f"{USERS}install -d -g staff -m 2770 /srv/office\n"
               "printf '[office]\\n  path = /srv/office\\n  read only = no\\n' >> /etc/samba/smb.conf; systemctl restart smbd")
 
@@ -49,7 +50,7 @@ class OldShare(NewShare):
 
     def adopt(self):
         # Files that are directly on a shared disk need equal IDs.
-        shell(self.beta, f"{INSTALL} samba; userdel other1000; groupdel -f other1000 || true; useradd -u 1000 dora")
+        shell(self.beta, f"{INSTALL} samba; useradd -u 1000 dora")
         for node in (self.alpha, self.beta):
             shell(node, "printf '[global]\\n include = /run/samba/clusterd.conf\\n' >> /etc/samba/smb.conf; systemctl reload smbd")
         clusterctl(self.alpha, "add", "address", self.service_address, "--group", self.group)
