@@ -234,7 +234,8 @@ private:
         std::size_t longest = 0;
         for (Located const& each : resources_) {
             std::string const mount = std::string(trim_end(attribute_of(*each.resource, "mount"), "/")) + "/";
-            if (wanted_.kind != Kind::share || (each.resource->type != "filesystem" && each.resource->type != "data") || !(wanted_.subject + "/").starts_with(mount))
+            if (wanted_.kind != Kind::share || (each.resource->type != "filesystem" && each.resource->type != "data") ||
+                !(wanted_.subject + "/").starts_with(mount))
                 continue;
             if (mount.size() > longest) best = each;
             longest = std::max(longest, mount.size());
@@ -247,7 +248,8 @@ private:
         ResourceSpec share;
         share.type = new_.type;
         for (auto const& [name, value] : new_.attributes) share.attributes[name] = value;
-        auto const server = std::ranges::find_if(resources_, [&](Located const& each) { return is_server_of(*each.resource, share); });
+        auto const server =
+            std::ranges::find_if(resources_, [&](Located const& each) { return is_server_of(*each.resource, share); });
         return server == resources_.end() ? Located() : *server;
     }
 
@@ -436,10 +438,12 @@ private:
         std::set<std::string> earlier;
         for (std::string const& name : needed_in_group(Kind::share)) earlier.merge(with_dependencies(*group_, name));
         for (ResourceSpec const& each : group_->resources) {
-            if (!each.traits.floating_address || earlier.contains(each.name) || (!address_.empty() && &each != known_address_.resource))
+            if (!each.traits.floating_address || earlier.contains(each.name) ||
+                (!address_.empty() && &each != known_address_.resource))
                 continue;
             add_dependencies(editor, child_named(group, each.name, each.type), resource_name_);
-            edit.notes.push_back(fmt::format("The address {} will wait for the share. It restarts once, which disconnects its clients.", each.name));
+            edit.notes.push_back(
+                fmt::format("The address {} will wait for the share. It restarts once, which disconnects its clients.", each.name));
         }
     }
 
@@ -451,7 +455,8 @@ private:
             if (AttributeText const* const attribute = group.attribute(name)) editor.change(*attribute, "");
         editor.add(group, "with", anchor->name);
         if (group_->after.empty()) editor.add(group, "after", anchor->name);
-        edit.notes.push_back(fmt::format("The group {} now stays with the group {}, which has the server.", group_->name, anchor->name));
+        edit.notes.push_back(
+            fmt::format("The group {} now stays with the group {}, which has the server.", group_->name, anchor->name));
     }
 
     Edit insert() {

@@ -55,7 +55,8 @@ std::vector<std::string> server_units_of(ResourceSpec const& resource) {
 }
 
 bool is_server_of(ResourceSpec const& service, ResourceSpec const& resource) {
-    return service.type == "service" && std::ranges::count(server_units_of(resource), clusterd::Attributes(service.attributes).text("unit")) > 0;
+    return service.type == "service" &&
+           std::ranges::count(server_units_of(resource), clusterd::Attributes(service.attributes).text("unit")) > 0;
 }
 
 }  // namespace clusterd::editing

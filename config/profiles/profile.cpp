@@ -7,9 +7,9 @@ namespace clusterd {
 namespace {
 
 void merge_profile(Profile& all, Profile const& later) {
-    for (auto const list :
-         {&Profile::units, &Profile::data, &Profile::files, &Profile::local, &Profile::unprotected, &Profile::clients,
-          &Profile::advice, &Profile::losses, &Profile::programs, &Profile::configuration, &Profile::logs, &Profile::sources, &Profile::preparers})
+    for (auto const list : {&Profile::units, &Profile::data, &Profile::files, &Profile::local, &Profile::unprotected,
+                            &Profile::clients, &Profile::advice, &Profile::losses, &Profile::programs, &Profile::configuration,
+                            &Profile::logs, &Profile::sources, &Profile::preparers})
         for (std::string const& entry : later.*list)
             if (std::ranges::count(all.*list, entry) == 0) (all.*list).push_back(entry);
     for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})

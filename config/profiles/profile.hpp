@@ -56,14 +56,14 @@ struct Profile {
     std::vector<std::string> unprotected = {};  // State that only the user can choose to protect.
     std::vector<std::string> clients = {};      // The file names of a server's client libraries.
     std::vector<std::string> advice = {};
-    std::vector<std::string> losses = {};  // What a failover can cost if the data is copied.
+    std::vector<std::string> losses = {};     // What a failover can cost if the data is copied.
     std::vector<std::string> preparers = {};  // Programs that give the server the settings that a pair needs.
-    bool needs_sync = false;  // Its clients take a write for saved that it has not flushed.
+    bool needs_sync = false;                  // Its clients take a write for saved that it has not flushed.
     bool precedes_address = false;            // Its clients must not reach the node before it is ready.
     bool has_numeric_owners = false;          // Its clients know the owners of its files by number.
     bool runs_in_kernel = false;              // It has no process, and no sandbox holds a second instance.
-    int port = 0;                          // That of a check that selects its port.
-    bool is_stateless = false;             // Only what it is seen to write is state, and not everything that its account owns.
+    int port = 0;                             // That of a check that selects its port.
+    bool is_stateless = false;                // Only what it is seen to write is state, and not everything that its account owns.
 
     std::vector<std::string> sources = {};  // The operator's files that it was read from.
     std::vector<std::string> programs = {};

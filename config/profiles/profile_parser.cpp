@@ -66,11 +66,15 @@ private:
     }
 
     void read_root(Element const& root) {
-        auto const given = attributes_of(root, {profile_row("units", Kind::text, true), profile_row("stateless", Kind::yes_no),
-                                                profile_row("warm", Kind::yes_no), profile_row("trial", Kind::yes_no),
-                                                profile_row("starts-instances", Kind::yes_no), profile_row("in-kernel", Kind::yes_no),
- {.name = "owners", .kind = Kind::choice, .description = {}, .choices = {"numbers"}},
- profile_row("sync", Kind::yes_no), {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
+        auto const given = attributes_of(root, {profile_row("units", Kind::text, true),
+                                                profile_row("stateless", Kind::yes_no),
+                                                profile_row("warm", Kind::yes_no),
+                                                profile_row("trial", Kind::yes_no),
+                                                profile_row("starts-instances", Kind::yes_no),
+                                                profile_row("in-kernel", Kind::yes_no),
+                                                {.name = "owners", .kind = Kind::choice, .description = {}, .choices = {"numbers"}},
+                                                profile_row("sync", Kind::yes_no),
+                                                {.name = "address", .kind = Kind::choice, .description = {}, .choices = {"last"}}});
         profile_.units = split_blanks(given.text("units"));
         if (profile_.units.empty()) refuse(root, "the attribute 'units' names no unit");
         for (std::string const& unit : profile_.units)
@@ -93,12 +97,11 @@ private:
             {"program", &Profile::programs}, {"configuration", &Profile::configuration},
             {"log", &Profile::logs}};
         static std::map<std::string_view, void (ProfileReader::*)(Element&)> const others{
-            {"accounts", &ProfileReader::read_accounts},
-            {"advice", &ProfileReader::read_advice}, {"client", &ProfileReader::read_client},
-            {"health", &ProfileReader::read_health}, {"reload", &ProfileReader::read_reload},
-            {"site", &ProfileReader::read_site},     {"start", &ProfileReader::read_start},
-            {"stop", &ProfileReader::read_stop},     {"test", &ProfileReader::read_test},
-{"prepare", &ProfileReader::read_prepare}};
+            {"accounts", &ProfileReader::read_accounts}, {"advice", &ProfileReader::read_advice},
+            {"client", &ProfileReader::read_client},     {"health", &ProfileReader::read_health},
+            {"reload", &ProfileReader::read_reload},     {"site", &ProfileReader::read_site},
+            {"start", &ProfileReader::read_start},       {"stop", &ProfileReader::read_stop},
+            {"test", &ProfileReader::read_test},         {"prepare", &ProfileReader::read_prepare}};
         std::string_view const name = element.Name();
         if (paths.contains(name)) {
             (profile_.*paths.at(name)).push_back(attributes_of(element, {profile_row("path", Kind::path, true)}).text("path"));
@@ -119,8 +122,8 @@ private:
 
     void read_accounts(Element& element) {
         allow_once(element);
-        auto const given =
-            attributes_of(element, {renamed_row(find_type("accounts")->attributes, "ids", "ids"), profile_row("unused-pam", Kind::text)});
+        auto const given = attributes_of(
+            element, {renamed_row(find_type("accounts")->attributes, "ids", "ids"), profile_row("unused-pam", Kind::text)});
         profile_.accounts = {given.text("ids"), given.text("unused-pam")};
     }
 

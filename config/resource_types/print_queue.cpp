@@ -55,7 +55,8 @@ TypeInfo print_queue_type() {
          .default_value = "yes"},
         {.name = "wait",
          .kind = AttributeKind::duration,
-         .description = "how long a stop waits for a working printer to print the queued jobs; the remaining jobs stay in the queue",
+         .description =
+             "how long a stop waits for a working printer to print the queued jobs; the remaining jobs stay in the queue",
          .default_value = "20s",
          .max = "1h"},
         {.name = "check-every",

@@ -125,7 +125,8 @@ DataAccounts accounts_of(TreeSummary const& tree) {
     for (bool const is_group : {false, true})
         for (std::int64_t const id : is_group ? tree.groups : tree.users)
             if (id != 0 && (id < first_lent_id || id > last_lent_id))
- accounts.push_back(os::is_directory_id(is_group, static_cast<std::uint32_t>(id)) ? DataAccount{is_group, "", id} : looked_up({is_group, "", id}));
+                accounts.push_back(os::is_directory_id(is_group, static_cast<std::uint32_t>(id)) ? DataAccount{is_group, "", id}
+                                                                                                 : looked_up({is_group, "", id}));
     return accounts;
 }
 

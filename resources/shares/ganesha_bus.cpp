@@ -38,7 +38,9 @@ struct Unref {
 using Message = std::unique_ptr<sd_bus_message, Unref>;
 
 // Tests bring a bus of their own.
-char const* address_for_tests() { return std::getenv("CLUSTERD_GANESHA_ADDRESS"); }
+char const* address_for_tests() {
+    return std::getenv("CLUSTERD_GANESHA_ADDRESS");
+}
 
 int on_owner_changed(sd_bus_message*, void* changed, sd_bus_error*) {
     *static_cast<bool*>(changed) = true;
@@ -59,16 +61,23 @@ Result<std::unique_ptr<GaneshaBus>> GaneshaBus::connect(Instant deadline) {
     } else {
         r = sd_bus_open_system(&bus);
     }
-    if (r < 0) return Error{fmt::format("cannot connect to the system D-Bus: {}. clusterd needs D-Bus to manage nfs-ganesha; run: systemctl start dbus", std::strerror(-r))};
+    if (r < 0)
+        return Error{fmt::format(
+            "cannot connect to the system D-Bus: {}. clusterd needs D-Bus to manage nfs-ganesha; run: systemctl start dbus",
+            std::strerror(-r))};
     std::unique_ptr<GaneshaBus> made(new GaneshaBus(bus));
     made->deadline(deadline);
     made->limit();
-    r = sd_bus_add_match(bus, nullptr, "type='signal',sender='org.freedesktop.DBus',member='NameOwnerChanged',arg0='org.ganesha.nfsd'", on_owner_changed, made->changed_.get());
+    r = sd_bus_add_match(bus, nullptr,
+                         "type='signal',sender='org.freedesktop.DBus',member='NameOwnerChanged',arg0='org.ganesha.nfsd'",
+                         on_owner_changed, made->changed_.get());
     if (r < 0) return Error{fmt::format("cannot subscribe to D-Bus signals: {}", std::strerror(-r))};
     return made;
 }
 
-GaneshaBus::~GaneshaBus() { sd_bus_close_unref(bus_); }
+GaneshaBus::~GaneshaBus() {
+    sd_bus_close_unref(bus_);
+}
 
 void GaneshaBus::limit() {
     auto const ms = static_cast<std::uint64_t>(deadline_ == forever ? 25'000 : std::max(1, ms_left(deadline_)));
@@ -79,7 +88,8 @@ Result<bool> GaneshaBus::runs() {
     limit();
     BusError error;
     sd_bus_message* raw = nullptr;
-    int r = sd_bus_call_method(bus_, "org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus", "NameHasOwner", &error.e, &raw, "s", service);
+    int r = sd_bus_call_method(bus_, "org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus", "NameHasOwner",
+                               &error.e, &raw, "s", service);
     Message const reply(raw);
     int has = 0;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "b", &has);
@@ -91,7 +101,8 @@ Result<int> GaneshaBus::pid() {
     limit();
     BusError error;
     sd_bus_message* raw = nullptr;
-    int r = sd_bus_call_method(bus_, "org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus", "GetConnectionUnixProcessID", &error.e, &raw, "s", service);
+    int r = sd_bus_call_method(bus_, "org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus",
+                               "GetConnectionUnixProcessID", &error.e, &raw, "s", service);
     Message const reply(raw);
     std::uint32_t pid = 0;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "u", &pid);
@@ -132,7 +143,8 @@ Result<std::string> GaneshaBus::path_of(int id) {
     limit();
     BusError error;
     sd_bus_message* raw = nullptr;
-    int r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "DisplayExport", &error.e, &raw, "q", static_cast<std::uint16_t>(id));
+    int r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "DisplayExport", &error.e, &raw, "q",
+                               static_cast<std::uint16_t>(id));
     Message const reply(raw);
     std::uint16_t same = 0;
     char const* path = nullptr;
@@ -145,7 +157,8 @@ Result<Done> GaneshaBus::add(std::string const& file, int id) {
     limit();
     BusError error;
     std::string const which = fmt::format("EXPORT(Export_Id={})", id);
-    int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "AddExport", &error.e, nullptr, "ss", file.c_str(), which.c_str());
+    int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "AddExport", &error.e, nullptr, "ss",
+                                     file.c_str(), which.c_str());
     if (r < 0) return Error{fmt::format("nfs-ganesha failed to add the export: {}", error.say(r))};
     return Done{};
 }
@@ -153,7 +166,8 @@ Result<Done> GaneshaBus::add(std::string const& file, int id) {
 Result<Done> GaneshaBus::remove(int id) {
     limit();
     BusError error;
-    int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "RemoveExport", &error.e, nullptr, "q", static_cast<std::uint16_t>(id));
+    int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "RemoveExport", &error.e, nullptr, "q",
+                                     static_cast<std::uint16_t>(id));
     if (r < 0) return Error{fmt::format("nfs-ganesha failed to remove export {}: {}", id, error.say(r))};
     return Done{};
 }
@@ -162,7 +176,8 @@ Result<Done> GaneshaBus::grace(std::string const& why) {
     limit();
     BusError error;
     sd_bus_message* raw = nullptr;
-    int r = sd_bus_call_method(bus_, service, admin_path, admin_interface, "grace", &error.e, &raw, "s", fmt::format("{}:{}", update_clients, why).c_str());
+    int r = sd_bus_call_method(bus_, service, admin_path, admin_interface, "grace", &error.e, &raw, "s",
+                               fmt::format("{}:{}", update_clients, why).c_str());
     Message const reply(raw);
     int started = 0;
     char const* text = nullptr;

@@ -1,5 +1,5 @@
-// nfs-ganesha, asked over its D-Bus interface (org.ganesha.nfsd) with sd-bus: exports listed, added and removed, a grace period started. For
-// the driver file-share.
+// nfs-ganesha, asked over its D-Bus interface (org.ganesha.nfsd) with sd-bus: exports listed, added and removed, a grace period
+// started. For the driver file-share.
 //
 // Every call may block until the deadline it was given. Not thread-safe: a connection per thread.
 #pragma once
@@ -42,7 +42,8 @@ public:
     Result<Done> grace(std::string const& why);
     Result<bool> is_in_grace();
 
-    // Waits until nfs-ganesha comes, goes or is replaced, `wake_fd` becomes readable, or for `at_most_ms`. False: the connection is lost.
+    // Waits until nfs-ganesha comes, goes or is replaced, `wake_fd` becomes readable, or for `at_most_ms`. False: the connection is
+    // lost.
     bool wait_for_change(int wake_fd, int at_most_ms);
 
 private:

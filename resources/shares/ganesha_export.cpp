@@ -1,11 +1,11 @@
 // An export of the nfs-ganesha that runs on this node. See share_server.hpp.
 #include "resources/shares/share_server.hpp"
 
-#include "config/resource_types/shares.hpp"
-#include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "config/attributes.hpp"
 #include "config/nfs_server.hpp"
+#include "config/resource_types/shares.hpp"
 #include "resources/shares/ganesha_bus.hpp"
 #include "resources/shares/group_server.hpp"
 #include "resources/shares/nfs_words.hpp"
@@ -64,7 +64,8 @@ public:
         if (!bus) return {ResourceState::failed, say(bus.error()), false};
         bool const is_groups = runs_only_on_owner(ganesha_unit);
         auto runs = (*bus)->runs();
-        for (Instant const until = std::min(deadline, boot_now() + server_start_within); is_groups && runs && !*runs && boot_now() < until; runs = (*bus)->runs())
+        for (Instant const until = std::min(deadline, boot_now() + server_start_within);
+             is_groups && runs && !*runs && boot_now() < until; runs = (*bus)->runs())
             std::this_thread::sleep_for(look_again);
         if (!runs) return failed(runs.error());
         if (!*runs) return {ResourceState::failed, say(not_running), false};
@@ -73,7 +74,8 @@ public:
         if (!present) return failed(present.error());
         if (*present == Found::other) return {ResourceState::failed, say(taken_), false};
         std::string const block = ganesha_export_block(attributes_, name_);
-        if (is_groups && *present == Found::ours && unit_files::read_text(file()) == block) return online();  // its clients keep their locks
+        if (is_groups && *present == Found::ours && unit_files::read_text(file()) == block)
+            return online();  // its clients keep their locks
         if (*present == Found::ours)
             if (auto const removed = (*bus)->remove(id_); !removed) return failed(removed.error());
         std::error_code error;
@@ -83,7 +85,8 @@ public:
         if (error || !out) return failed(fmt::format("{} can't be written: {}", file(), std::strerror(errno)));
         if (grace_ && !is_groups)  // before anybody can take a lock that another client is to reclaim
             if (auto const begun = (*bus)->grace(name_); !begun) return failed(begun.error());
-        if (auto const added = (*bus)->add(file(), id_); !added) return failed(added.error() + "; see the log of nfs-ganesha, and the export definition in " + file());
+        if (auto const added = (*bus)->add(file(), id_); !added)
+            return failed(added.error() + "; see the log of nfs-ganesha, and the export definition in " + file());
         auto const now = find(**bus);
         if (!now) return failed(now.error());
         if (*now != Found::ours) return failed("nfs-ganesha accepted the export, but does not list the export");
@@ -143,13 +146,18 @@ public:
         DriverOutcome outcome = look_with(*watched_);
         // Its service reports a failure, and a restart brings the export back.
         if (outcome.state == ResourceState::offline && !runs_ && runs_only_on_owner(ganesha_unit)) return online();
-        if (outcome.state == ResourceState::offline) outcome = failed(runs_ ? fmt::format("export {} has disappeared from nfs-ganesha: the export was removed outside the cluster, or nfs-ganesha was restarted", id_) : not_running);
+        if (outcome.state == ResourceState::offline)
+            outcome = failed(runs_ ? fmt::format("export {} has disappeared from nfs-ganesha: the export was removed outside the "
+                                                 "cluster, or nfs-ganesha was restarted",
+                                                 id_)
+                                   : not_running);
         if (outcome.state == ResourceState::unknown) watched_.reset();
         return outcome;
     }
 
 private:
-    static constexpr char not_running[] = "nfs-ganesha isn't running on this node; run: systemctl start nfs-ganesha (see journalctl -u nfs-ganesha)";
+    static constexpr char not_running[] =
+        "nfs-ganesha isn't running on this node; run: systemctl start nfs-ganesha (see journalctl -u nfs-ganesha)";
     enum class Found { none, ours, other };
 
     std::string say(std::string const& what) const { return fmt::format("export {} ({}): {}", pseudo_, path_, what); }
@@ -183,10 +191,13 @@ private:
         auto const path = bus.path_of(id_);
         if (!path) return Error{path.error()};
         std::error_code error;
-        if (*path == path_ || std::filesystem::exists(file(), error)) return Found::ours;  // the latter: as it was before the configuration changed
-        taken_ = fmt::format("nfs-ganesha already has a different export with ID {} on this node ({}); remove that export from ganesha.conf, or choose another ID with "
-                             "export-id=\"...\"",
-                             id_, *path);
+        if (*path == path_ || std::filesystem::exists(file(), error))
+            return Found::ours;  // the latter: as it was before the configuration changed
+        taken_ = fmt::format(
+            "nfs-ganesha already has a different export with ID {} on this node ({}); remove that export from ganesha.conf, or "
+            "choose another ID with "
+            "export-id=\"...\"",
+            id_, *path);
         return Found::other;
     }
 
@@ -209,8 +220,8 @@ private:
     std::string const path_, pseudo_;
     int const id_;
     bool const grace_;
-    bool runs_ = false;   // of the last look
-    std::string taken_;   // of the last find
+    bool runs_ = false;  // of the last look
+    std::string taken_;  // of the last find
     std::unique_ptr<GaneshaBus> watched_;
 };
 

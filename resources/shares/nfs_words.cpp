@@ -2,9 +2,9 @@
 #include "resources/shares/nfs_words.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/shares.hpp"
 #include "config/text/values.hpp"
-#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 
@@ -23,7 +23,10 @@ std::string kernel_export_options(std::map<std::string, std::string> const& all,
     Attributes const attributes(all);
     std::string const squash = attributes.text("squash", "root"), more = attributes.text("options");
     return fmt::format("{},fsid={},{}{}{}", attributes.yes("read-only") ? "ro" : "rw", export_id(all, resource),
-                       squash == "all" ? "all_squash" : squash == "none" ? "no_root_squash" : "root_squash", more.empty() ? "" : ",", more);
+                       squash == "all"    ? "all_squash"
+                       : squash == "none" ? "no_root_squash"
+                                          : "root_squash",
+                       more.empty() ? "" : ",", more);
 }
 
 }  // namespace
@@ -33,9 +36,14 @@ std::string ganesha_export_block(std::map<std::string, std::string> const& all, 
     int const id = export_id(all, resource);
     char const* const access = attributes.yes("read-only") ? "RO" : "RW";
     std::string const squash = attributes.text("squash", "root");
-    std::string text = fmt::format("# resource {}, written by clusterd when it adds the export\nEXPORT {{\n\tExport_Id = {};\n\tPath = \"{}\";\n\tPseudo = \"{}\";\n", resource, id,
-                                   attributes.text("path"), share_name(all, resource));
-    text += fmt::format("\tFilesystem_Id = {}.{};\n\tSquash = {};\n", id, id, squash == "all" ? "All_Squash" : squash == "none" ? "No_Root_Squash" : "Root_Squash");
+    std::string text = fmt::format(
+        "# resource {}, written by clusterd when it adds the export\nEXPORT {{\n\tExport_Id = {};\n\tPath = \"{}\";\n\tPseudo = "
+        "\"{}\";\n",
+        resource, id, attributes.text("path"), share_name(all, resource));
+    text += fmt::format("\tFilesystem_Id = {}.{};\n\tSquash = {};\n", id, id,
+                        squash == "all"    ? "All_Squash"
+                        : squash == "none" ? "No_Root_Squash"
+                                           : "Root_Squash");
     if (auto const options = parse_ganesha_options(attributes.text("options")))
         for (auto const& [name, value] : *options) text += fmt::format("\t{} = {};\n", name, value);
     std::string const clients = attributes.text("clients", "*");
@@ -49,7 +57,8 @@ std::string ganesha_export_block(std::map<std::string, std::string> const& all, 
     return text + "\tFSAL { Name = VFS; }\n}\n";
 }
 
-std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& all, std::string const& resource) {
+std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& all,
+                                                        std::string const& resource) {
     Attributes const attributes(all);
     std::string const options = kernel_export_options(all, resource);
     std::vector<std::vector<std::string>> commands;
@@ -62,14 +71,17 @@ std::string exports_lines(std::map<std::string, std::string> const& all, std::st
     std::string path, lines;
     for (char const letter : Attributes(all).text("path")) {
         auto const code = static_cast<unsigned char>(letter);
-        path += code <= ' ' || std::string_view("\"#\\").find(letter) != std::string_view::npos ? fmt::format("\\{:03o}", code) : std::string(1, letter);
+        path += code <= ' ' || std::string_view("\"#\\").find(letter) != std::string_view::npos ? fmt::format("\\{:03o}", code)
+                                                                                                : std::string(1, letter);
     }
     for (std::string const& client : split_blanks(Attributes(all).text("clients", "*")))
         lines += fmt::format("{} {}({})\n", path, client, kernel_export_options(all, resource));
     return lines;
 }
 
-std::vector<std::string> unexportfs_command(KernelExport const& e) { return {"exportfs", "-u", client_of_exportfs(e.client) + ":" + e.path}; }
+std::vector<std::string> unexportfs_command(KernelExport const& e) {
+    return {"exportfs", "-u", client_of_exportfs(e.client) + ":" + e.path};
+}
 
 std::vector<KernelExport> read_etab(std::string_view text) {
     std::vector<KernelExport> all;

@@ -17,7 +17,8 @@ struct KernelExport {
     bool operator==(KernelExport const&) const = default;
 };
 // exportfs -o OPTIONS CLIENT:PATH, a command for each client.
-std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& attributes, std::string const& resource);
+std::vector<std::vector<std::string>> exportfs_commands(std::map<std::string, std::string> const& attributes,
+                                                        std::string const& resource);
 // The same exports as lines of exports(5).
 std::string exports_lines(std::map<std::string, std::string> const& attributes, std::string const& resource);
 std::vector<std::string> unexportfs_command(KernelExport const& e);

@@ -3,8 +3,8 @@
 
 #include "config/attributes.hpp"
 #include "resources/common/one_shot.hpp"
-#include "resources/shares/print_words.hpp"
 #include "resources/common/status_watch.hpp"
+#include "resources/shares/print_words.hpp"
 
 #include <fmt/format.h>
 
@@ -26,7 +26,11 @@ constexpr Duration leave_time = std::chrono::seconds(3);         // of a stop's 
 class PrintQueue final : public Driver {
 public:
     PrintQueue(ResourceSpec const& resource, DriverContext context)
-        : resource_(resource), name_(resource.name), context_(std::move(context)), attributes_(resource_.attributes), watch_(context_.guard, context_.events, context_.changed) {
+        : resource_(resource),
+          name_(resource.name),
+          context_(std::move(context)),
+          attributes_(resource_.attributes),
+          watch_(context_.guard, context_.events, context_.changed) {
         queue_ = attributes_.text("queue", name_);
         model_ = attributes_.text("model", "everywhere");
         socket_ = attributes_.text("cups-socket", usual_cups_socket);
@@ -49,21 +53,30 @@ public:
     DriverOutcome start(Instant deadline) override {
         watch_.end();
         OneShot shot(context_.guard, context_.events);
-        std::vector<std::string> add{"lpadmin", "-p", queue_, "-v", attributes_.text("device"), "-D", attributes_.text("info", queue_)};
-        if (std::string const ppd = attributes_.text("ppd"); !ppd.empty()) add.insert(add.end(), {"-P", ppd});
-        else if (model_ != "everywhere" || !knows_printer(shot, deadline)) add.insert(add.end(), {"-m", model_});
+        std::vector<std::string> add{
+            "lpadmin", "-p", queue_, "-v", attributes_.text("device"), "-D", attributes_.text("info", queue_)};
+        if (std::string const ppd = attributes_.text("ppd"); !ppd.empty())
+            add.insert(add.end(), {"-P", ppd});
+        else if (model_ != "everywhere" || !knows_printer(shot, deadline))
+            add.insert(add.end(), {"-m", model_});
         if (std::string const where = attributes_.text("location"); !where.empty()) add.insert(add.end(), {"-L", where});
         // A printer that is off keeps its jobs waiting, and the queue as it is: CUPS would disable it.
-        add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false"), "-o", "printer-error-policy=retry-job"});
+        add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false"), "-o",
+                               "printer-error-policy=retry-job"});
         for (auto const& argv : {add, {"cupsenable", queue_}, {"cupsaccept", queue_}}) {
             OneShotResult const result = shot.run(name_, "start", argv, settings_, before_deadline(deadline));
             if (!result.succeeded()) return cannot_start(shot, argv.front(), result, deadline);
         }
         if (model_ != "raw" && attributes_.text("ppd").empty()) {
             // lpadmin says that all is well, also where it could not ask the printer what it can do.
-            OneShotResult const can = shot.run(name_, "start", {"lpoptions", "-p", queue_, "-l"}, settings_, before_deadline(deadline));
+            OneShotResult const can =
+                shot.run(name_, "start", {"lpoptions", "-p", queue_, "-l"}, settings_, before_deadline(deadline));
             if (!can.succeeded() || can.output.find("Unable to get PPD") != std::string::npos)
-                return {ResourceState::failed, say(fmt::format("CUPS could not create the queue with model {}. Check that the printer at {} is powered on and supports IPP Everywhere, or set the attribute 'ppd' or model=\"raw\"", model_, attributes_.text("device"))), true};
+                return {ResourceState::failed,
+                        say(fmt::format("CUPS could not create the queue with model {}. Check that the printer at {} is powered on "
+                                        "and supports IPP Everywhere, or set the attribute 'ppd' or model=\"raw\"",
+                                        model_, attributes_.text("device"))),
+                        true};
         }
         DriverOutcome const outcome = judged(look(shot, deadline));
         if (outcome.state == ResourceState::online) watch();
@@ -78,9 +91,12 @@ public:
         auto const seen = look(shot, deadline);
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         if (!seen->server || !seen->there) return gone({});
-        if (OneShotResult const result = shot.run(name_, "stop", {"cupsreject", queue_}, settings_, before_deadline(deadline)); !result.succeeded()) return not_ended(what_happened("cupsreject", result));
+        if (OneShotResult const result = shot.run(name_, "stop", {"cupsreject", queue_}, settings_, before_deadline(deadline));
+            !result.succeeded())
+            return not_ended(what_happened("cupsreject", result));
         Instant const until = std::min(boot_now() + (seen->enabled ? wait_ : Duration{0}), before_deadline(deadline) - leave_time);
-        for (Instant progress = boot_now(); boot_now() < std::min(until, progress + stall_time) && left_in_it(shot, deadline) != 0;) {
+        for (Instant progress = boot_now();
+             boot_now() < std::min(until, progress + stall_time) && left_in_it(shot, deadline) != 0;) {
             std::this_thread::sleep_for(look_again);  // CUPS tells nobody when a job is done
             if (makes_progress(shot, deadline)) progress = boot_now();
         }
@@ -99,8 +115,12 @@ public:
     std::string obstacle(Instant) override { return server_obstacle(); }
 
 private:
-    std::string server_obstacle() const { return cups_is_listening(socket_) ? "" : "CUPS isn't running on this node; run: systemctl start cups"; }
-    std::string say(std::string const& what) const { return fmt::format("print queue {}{}: {}", name_, queue_ == name_ ? "" : " (" + queue_ + ")", what); }
+    std::string server_obstacle() const {
+        return cups_is_listening(socket_) ? "" : "CUPS isn't running on this node; run: systemctl start cups";
+    }
+    std::string say(std::string const& what) const {
+        return fmt::format("print queue {}{}: {}", name_, queue_ == name_ ? "" : " (" + queue_ + ")", what);
+    }
     static std::string what_happened(std::string const& program, OneShotResult const& r) {
         if (r.end == OneShotResult::End::not_run) return fmt::format("{} can't be run: {}", program, r.error);
         if (r.end != OneShotResult::End::exited) return fmt::format("{} did not finish in time", program);
@@ -113,27 +133,35 @@ private:
         auto seen = look_once(shot, deadline);
         // A queue that is deleted while lpstat runs appears to be enabled without accepting jobs.
         if (!seen || !seen->server || (seen->there && (seen->accepting || !seen->enabled))) return seen;
-        return look_once(shot, deadline);  // a cupsd that is just ending cuts lpstat off, which then says that there is no such queue
+        return look_once(shot,
+                         deadline);  // a cupsd that is just ending cuts lpstat off, which then says that there is no such queue
     }
 
     Result<QueueSeen> look_once(OneShot& shot, Instant deadline) const {
-        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-r", "-p", queue_, "-a", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline)));
-        if (result.end != OneShotResult::End::exited || WEXITSTATUS(result.wait_status) == 127) return Error{what_happened("lpstat", result)};  // 1: no such queue
+        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-r", "-p", queue_, "-a", queue_}, settings_,
+                                              std::min(boot_now() + look_takes, before_deadline(deadline)));
+        if (result.end != OneShotResult::End::exited || WEXITSTATUS(result.wait_status) == 127)
+            return Error{what_happened("lpstat", result)};  // 1: no such queue
         return read_lpstat(result.output, queue_);
     }
 
     // The printer need not be on for a queue that has already asked it.
     bool knows_printer(OneShot& shot, Instant deadline) const {
-        std::string const options = " " + shot.run(name_, "start", {"lpoptions", "-p", queue_}, settings_, before_deadline(deadline)).output;
-        return options.find(" device-uri=" + attributes_.text("device") + " ") != std::string::npos && options.find("IPP Everywhere") != std::string::npos;
+        std::string const options =
+            " " + shot.run(name_, "start", {"lpoptions", "-p", queue_}, settings_, before_deadline(deadline)).output;
+        return options.find(" device-uri=" + attributes_.text("device") + " ") != std::string::npos &&
+               options.find("IPP Everywhere") != std::string::npos;
     }
 
     bool makes_progress(OneShot& shot, Instant deadline) const {
-        return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline))).output);
+        return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_,
+                                           std::min(boot_now() + look_takes, before_deadline(deadline)))
+                                      .output);
     }
 
     std::optional<int> left_in_it(OneShot& shot, Instant deadline) const {
-        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-o", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline)));
+        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-o", queue_}, settings_,
+                                              std::min(boot_now() + look_takes, before_deadline(deadline)));
         if (!result.succeeded()) return std::nullopt;
         return count_jobs(result.output, queue_);
     }
@@ -142,34 +170,51 @@ private:
     DriverOutcome judged(Result<QueueSeen> const& seen) const {
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         std::string const why = seen->reason.empty() ? "" : " (" + seen->reason + ")";
-        if (!seen->server) return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true, server_obstacle()};
+        if (!seen->server)
+            return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true,
+                    server_obstacle()};
         if (!seen->there) return {ResourceState::failed, say("the queue was deleted from CUPS outside the cluster"), true};
-        if (!seen->enabled) return {ResourceState::failed, say("the queue was disabled outside the cluster" + why + "; before you work on a printer, run: clusterctl maintenance on"), true};
+        if (!seen->enabled)
+            return {ResourceState::failed,
+                    say("the queue was disabled outside the cluster" + why +
+                        "; before you work on a printer, run: clusterctl maintenance on"),
+                    true};
         if (!seen->accepting) return {ResourceState::failed, say("the queue no longer accepts jobs" + why), true};
         return {ResourceState::online, {}, true};
     }
 
     DriverOutcome cannot_start(OneShot& shot, std::string const& program, OneShotResult const& result, Instant deadline) const {
         bool const missing = result.end == OneShotResult::End::not_run && lasting_start_error(result.error);
-        if (missing) return {ResourceState::failed, say(fmt::format("{} isn't installed on this node; install the package cups", program)), false};
+        if (missing)
+            return {ResourceState::failed, say(fmt::format("{} isn't installed on this node; install the package cups", program)),
+                    false};
         auto const seen = look(shot, deadline);
-        if (seen && !seen->server) return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true};
+        if (seen && !seen->server)
+            return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true};
         return {ResourceState::failed, say(what_happened(program, result)), true};
     }
 
     DriverOutcome disabled(OneShot& shot, Instant deadline) {
-        shot.run(name_, "stop", {"lpadmin", "-p", queue_, "-o", "printer-is-shared=false"}, settings_, before_deadline(deadline));  // or CUPS would announce it
+        shot.run(name_, "stop", {"lpadmin", "-p", queue_, "-o", "printer-is-shared=false"}, settings_,
+                 before_deadline(deadline));  // or CUPS would announce it
         shot.run(name_, "stop", {"cupsdisable", "-r", "offline in the cluster", queue_}, settings_, before_deadline(deadline));
         auto const seen = look(shot, deadline);
         if (!seen) return not_ended(seen.error());
-        if (seen->there && (seen->enabled || seen->accepting)) return not_ended("the queue still " + std::string(seen->enabled ? "prints" : "accepts jobs"));
+        if (seen->there && (seen->enabled || seen->accepting))
+            return not_ended("the queue still " + std::string(seen->enabled ? "prints" : "accepts jobs"));
         auto const jobs = left_in_it(shot, deadline);
-        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue; unless CUPS is protected and moves too, {} printed when the group returns to this node; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "it is" : "they are", queue_) : "");
+        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue; unless CUPS is protected and moves too, {} "
+                                                       "printed when the group returns to this node; see lpstat -o {}",
+                                                       *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "",
+                                                       *jobs == 1 ? "it is" : "they are", queue_)
+                                         : "");
     }
 
     DriverOutcome not_ended(std::string const& why) const { return {ResourceState::failed, say(why), true}; }
     DriverOutcome gone(std::string const& remark) {
-        if (auto const left = end_processes(context_.guard, name_, [this](std::string const& what) { return say(what); }); left.state != ResourceState::offline) return left;
+        if (auto const left = end_processes(context_.guard, name_, [this](std::string const& what) { return say(what); });
+            left.state != ResourceState::offline)
+            return left;
         return {ResourceState::offline, remark.empty() ? "" : say(remark), true};
     }
 
@@ -194,7 +239,8 @@ bool cups_is_listening(std::string const& path) {
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, sizeof address.sun_path - 1);
     int const fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    bool const refused = fd >= 0 && connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 && (errno == ENOENT || errno == ECONNREFUSED);
+    bool const refused = fd >= 0 && connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 &&
+                         (errno == ENOENT || errno == ECONNREFUSED);
     if (fd >= 0) close(fd);
     return !refused;
 }

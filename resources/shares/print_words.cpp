@@ -8,7 +8,9 @@ namespace clusterd {
 
 namespace {
 
-bool begins(std::string_view line, std::string const& with) { return line.substr(0, with.size()) == with; }
+bool begins(std::string_view line, std::string const& with) {
+    return line.substr(0, with.size()) == with;
+}
 
 }  // namespace
 

@@ -67,7 +67,8 @@ void inspect_print_server(ResourceSpec const& resource, InspectionRequest const&
         found.lacks.push_back({.message = ppd + " cannot be read", .next = "let a <files> element copy the file"});
     // A cupsd with another socket has its configuration in an unknown place.
     std::string const file = path_for_tests_or("CLUSTERD_CUPSD_CONF", socket == usual_cups_socket ? "/etc/cups/cupsd.conf" : "");
-    if (attributes.yes("shared", true) && !comes_with_group(file, request) && !(request.addresses.empty() && request.dns_names.empty()))
+    if (attributes.yes("shared", true) && !comes_with_group(file, request) &&
+        !(request.addresses.empty() && request.dns_names.empty()))
         check_cups_access(file, request, found);
 }
 

@@ -140,7 +140,8 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
         return fail("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
                     "see testparm -s " + facts.configuration);
     // The accounts and the ID mappings then move too.
-    bool const is_one_server = comes_with_group(facts.global.contains("statedirectory") ? facts.global.at("statedirectory") : "/var/lib/samba", request);
+    bool const is_one_server =
+        comes_with_group(facts.global.contains("statedirectory") ? facts.global.at("statedirectory") : "/var/lib/samba", request);
     if (!is_one_server) add_samba_settings(facts, found);
     if (request.runs_here) return;
     if (!facts.responds && !request.provided) fail("smbd is not running, or does not respond", "systemctl enable --now smbd");

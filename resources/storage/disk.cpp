@@ -1,17 +1,17 @@
 // See disk.hpp.
 #include "resources/storage/disk.hpp"
 
-#include "config/text/values.hpp"
-#include "config/attributes.hpp"
-#include "resources/storage/block_reader.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "resources/storage/disk_identity.hpp"
-#include "resources/storage/missing_device.hpp"
+#include "config/attributes.hpp"
+#include "config/text/values.hpp"
 #include "resources/common/patience.hpp"
-#include "resources/storage/rescan.hpp"
-#include "resources/storage/reservation.hpp"
 #include "resources/common/state_file.hpp"
 #include "resources/common/status_watch.hpp"
+#include "resources/storage/block_reader.hpp"
+#include "resources/storage/disk_identity.hpp"
+#include "resources/storage/missing_device.hpp"
+#include "resources/storage/rescan.hpp"
+#include "resources/storage/reservation.hpp"
 
 #include <fmt/format.h>
 
@@ -28,8 +28,9 @@ namespace {
 
 constexpr Duration keys_every = std::chrono::seconds(1);   // that a disk was taken is seen so soon, however seldom it is read
 constexpr Duration release_has = std::chrono::seconds(1);  // of a stop's time; the next owner can do without
-constexpr Duration claim_has = std::chrono::seconds(45);   // Linux' own target may wait 30 s before it aborts what the other node had under way
-constexpr std::string_view online_word = "online";         // of the state file; ":KEY" follows where it is reserved
+constexpr Duration claim_has =
+    std::chrono::seconds(45);  // Linux' own target may wait 30 s before it aborts what the other node had under way
+constexpr std::string_view online_word = "online";  // of the state file; ":KEY" follows where it is reserved
 
 class Disk final : public Driver {
 public:
@@ -128,19 +129,30 @@ private:
         return {seen.device ? what_is_wrong(*seen.device) : seen.device.error()};
     }
     Seen silent(char const* what, Duration patience) const {
-        return {fmt::format("{} does not respond: {} did not complete within {}; check the disk's cable or network path, and see `dmesg`", path_, what, format_duration(patience)), true};
+        return {fmt::format(
+                    "{} does not respond: {} did not complete within {}; check the disk's cable or network path, and see `dmesg`",
+                    path_, what, format_duration(patience)),
+                true};
     }
     std::string what_is_wrong(BlockDevice const& device) const {
-        if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: the device is a different disk, or the disk was resized", path_, device.size, size_);
+        if (size_ != 0 && device.size != size_)
+            return fmt::format("{} has {} bytes, not {}: the device is a different disk, or the disk was resized", path_,
+                               device.size, size_);
         if (uuid_.empty()) return {};
         DiskIdentity const is = identify_disk(device.first_bytes);
         if (!is.error.empty()) return path_ + ": " + is.error;
-        if (is.kind.empty()) return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so the device is not the disk with the UUID {}", path_, uuid_);
-        if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: the device is a different disk, or the disk was reformatted", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
+        if (is.kind.empty())
+            return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so the device is not the disk with the UUID {}",
+                               path_, uuid_);
+        if (is.uuid != uuid_)
+            return fmt::format(
+                "the UUID of the {} on {} is {}, not {}: the device is a different disk, or the disk was reformatted",
+                is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
         return {};
     }
 
-    // `work` is told whether the disk is still to be this node's: not once nobody waits for the call any more, and not after the permit.
+    // `work` is told whether the disk is still to be this node's: not once nobody waits for the call any more, and not after the
+    // permit.
     using Work = ReservationStanding (*)(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
     Seen ask_for_reservation(Work work, Instant deadline, Duration limit) {
         Instant const until = std::min(deadline, boot_now() + limit);
@@ -204,7 +216,9 @@ private:
             }
             Seen seen;
             if (reserves_) seen = twice([this] { return look_at_reservation(boot_now() + limit_); });
-            if (reserves_ && seen.wrong.empty()) new_paths_.look(claim_.key, [permit_end = context_.permit_end] { return !permit_end || boot_now() < permit_end(); });
+            if (reserves_ && seen.wrong.empty())
+                new_paths_.look(claim_.key,
+                                [permit_end = context_.permit_end] { return !permit_end || boot_now() < permit_end(); });
             if (seen.wrong.empty() && boot_now() >= next_read) {
                 seen = twice([this] { return look(boot_now() + limit_); });
                 next_read = boot_now() + every;
@@ -235,7 +249,7 @@ private:
     bool const reserves_;
     Duration const limit_;
     StateFile const file_;
-    ClaimOf claim_;  // the watch only reads it
+    ClaimOf claim_;     // the watch only reads it
     std::string told_;  // what was wrong last; the watch's while it runs
     std::string uuid_;
     std::uint64_t size_ = 0;

@@ -9,7 +9,8 @@
 namespace clusterd {
 namespace {
 
-// libblkid needs a GPT's entries, which may lie beyond the bytes that were read. The first three fields of the UUID are little-endian.
+// libblkid needs a GPT's entries, which may lie beyond the bytes that were read. The first three fields of the UUID are
+// little-endian.
 DiskIdentity identity_in_gpt_header(std::string_view bytes) {
     constexpr std::size_t uuid_offset = 56, uuid_size = 16;
     for (std::size_t const sector : {512U, 4096U}) {

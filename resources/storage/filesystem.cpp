@@ -6,15 +6,15 @@
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/storage_rules.hpp"
+#include "resources/common/one_shot.hpp"
+#include "resources/common/patience.hpp"
+#include "resources/common/status_watch.hpp"
 #include "resources/storage/block_reader.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
 #include "resources/storage/quota.hpp"
 #include "resources/storage/rescan.hpp"
-#include "resources/common/one_shot.hpp"
-#include "resources/common/patience.hpp"
-#include "resources/common/status_watch.hpp"
 #include "resources/storage/stray_mount.hpp"
 #include "resources/volumes/plain_mount.hpp"
 
@@ -39,8 +39,8 @@ using guard::DeviceNumber;
 
 constexpr Duration holders_have = std::chrono::seconds(2);  // from SIGTERM to SIGKILL
 constexpr auto look_again = std::chrono::milliseconds(20);
-constexpr Duration ends_wait = std::chrono::milliseconds(100);  // for holders' ends; one may also let go without ending
-constexpr Duration looking_takes = std::chrono::seconds(1);             // for who they are
+constexpr Duration ends_wait = std::chrono::milliseconds(100);           // for holders' ends; one may also let go without ending
+constexpr Duration looking_takes = std::chrono::seconds(1);              // for who they are
 constexpr Duration looking_at_the_end = std::chrono::milliseconds(100);  // of what is left until the deadline
 constexpr Duration rescan_has = std::chrono::seconds(5);
 constexpr std::size_t most_named = 6;
@@ -66,8 +66,11 @@ void wait_for_ends(std::vector<int> const& pids, Instant until) {
 class Filesystem final : public Driver {
 public:
     Filesystem(ResourceSpec const& resource, DriverContext context)
-        : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes),
-          stray_({resource_.name, attributes_.text("device"), attributes_.text("mount"), [this](Instant deadline) { return end(deadline, holders_have); }, context_.report_stray,
+        : resource_(resource),
+          context_(std::move(context)),
+          attributes_(resource_.attributes),
+          stray_({resource_.name, attributes_.text("device"), attributes_.text("mount"),
+                  [this](Instant deadline) { return end(deadline, holders_have); }, context_.report_stray,
                   [this](DeviceNumber device) { return adopt(device); }}) {
         path_ = attributes_.text("device");
         point_ = attributes_.text("mount");
@@ -79,10 +82,18 @@ public:
         watch_.reset();
     }
 
-    DriverOutcome probe(Instant deadline) override { return unless_stray(deadline, false, [this] { return find_out(); }); }
-    DriverOutcome start(Instant deadline) override { return unless_stray(deadline, true, [&] { return mount(deadline); }); }
-    DriverOutcome stop(Instant deadline) override { return unless_stray(deadline, false, [&] { return end(deadline, holders_have); }); }
-    DriverOutcome kill(Instant deadline) override { return unless_stray(deadline, false, [&] { return end(deadline, Duration{0}); }); }
+    DriverOutcome probe(Instant deadline) override {
+        return unless_stray(deadline, false, [this] { return find_out(); });
+    }
+    DriverOutcome start(Instant deadline) override {
+        return unless_stray(deadline, true, [&] { return mount(deadline); });
+    }
+    DriverOutcome stop(Instant deadline) override {
+        return unless_stray(deadline, false, [&] { return end(deadline, holders_have); });
+    }
+    DriverOutcome kill(Instant deadline) override {
+        return unless_stray(deadline, false, [&] { return end(deadline, Duration{0}); });
+    }
     std::string obstacle(Instant) override { return online_ ? std::string() : missing_device_obstacle(path_); }
 
 private:
@@ -92,8 +103,10 @@ private:
         stray_.unwatch();
         StrayMount::Outcome const stray = mounted_ ? StrayMount::Outcome{} : stray_.clear(deadline);
         DriverOutcome outcome{ResourceState::offline, {}, true};
-        if (stray.kind == Kind::none) outcome = action();
-        else if (starting || stray.kind == Kind::writable) outcome = {ResourceState::failed, say(stray.message), false};
+        if (stray.kind == Kind::none)
+            outcome = action();
+        else if (starting || stray.kind == Kind::writable)
+            outcome = {ResourceState::failed, say(stray.message), false};
         online_ = outcome.state == ResourceState::online;
         stray_.watch(outcome.state == ResourceState::offline);
         return outcome;
@@ -138,7 +151,9 @@ private:
         if (!device) return failed(device.error());
         auto const seen = look(*device);
         if (!seen) return failed(seen.error());
-        if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device) + "; unmount the device from that mount point");
+        if (*seen == Seen::elsewhere)
+            return failed("the device is mounted at another mount point: " + where(*device) +
+                          "; unmount the device from that mount point");
         if (auto const known = own(*device, true); !known) return failed(known.error());
         if (*seen == Seen::here) return online(*device);
         if (auto const other = other_on_point(); !other.empty()) return failed(other);
@@ -175,7 +190,8 @@ private:
 
     QuotaSubject quota_subject(Instant until) const {
         auto const seen = BlockReader(path_).look(until);
-        return {attributes_.text("type"), attributes_.text("options"), attributes_.text("quota"), seen.device ? seen.device->first_bytes : ""};
+        return {attributes_.text("type"), attributes_.text("options"), attributes_.text("quota"),
+                seen.device ? seen.device->first_bytes : ""};
     }
 
     // Both return why there are no quotas, or nothing. The service matters more, so the filesystem is mounted anyway.
@@ -183,7 +199,8 @@ private:
         if (!quotas.adds_feature) return {};
         std::string obstacle = obstacle_to_quotas("ext4");
         if (obstacle.empty())
-            if (auto const result = run("start", {"tune2fs", "-O", "quota", path_}, until); !result.succeeded()) obstacle = said("tune2fs", result);
+            if (auto const result = run("start", {"tune2fs", "-O", "quota", path_}, until); !result.succeeded())
+                obstacle = said("tune2fs", result);
         if (!obstacle.empty()) quotas.options = attributes_.text("options");
         return obstacle;
     }
@@ -216,7 +233,7 @@ private:
     }
 
     Result<DeviceNumber> find_device() {
-        struct stat st {};
+        struct stat st{};
         is_missing_ = false;
         if (stat(path_.c_str(), &st) != 0) {
             is_missing_ = errno == ENOENT;
@@ -240,8 +257,7 @@ private:
 
     // A mount point is where nothing else is mounted, or this would hide it.
     std::string other_on_point() const {
-        struct stat here {
-        }, above{};
+        struct stat here{}, above{};
         if (stat(point_.c_str(), &here) != 0) return fmt::format("{}: {}; create the mount point", point_, std::strerror(errno));
         if (!S_ISDIR(here.st_mode)) return point_ + " is not a directory";
         if (stat((point_ + "/..").c_str(), &above) == 0 && here.st_dev != above.st_dev)
@@ -254,7 +270,8 @@ private:
     // `forget`: what this node's cache still holds of it, from before the other node wrote to it. It holds it as long as anybody (a
     // monitoring tool, multipathd) has the device open; e2fsck would find a superblock that doesn't fit the journal.
     Result<bool> is_free(bool forget = false) const {
-        int const fd = open(path_.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | (forget ? 0 : O_NONBLOCK));  // DRBD 9 would wait for its peer
+        int const fd =
+            open(path_.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | (forget ? 0 : O_NONBLOCK));  // DRBD 9 would wait for its peer
         if (fd >= 0) {
             bool const forgotten = !forget || ioctl(fd, BLKFLSBUF, 0) == 0;
             Error const error{fmt::format("{}: cannot drop this node's cache of the device: {}", path_, std::strerror(errno))};
@@ -263,7 +280,7 @@ private:
             return true;
         }
         if (errno == EBUSY) return false;
-        if (errno == ENOENT && !forget) return true;  // nobody has what isn't there
+        if (errno == ENOENT && !forget) return true;            // nobody has what isn't there
         if (device_is_inactive(errno) && !forget) return true;  // DRBD's, and secondary here: it would not be, if anybody had it
         return Error{fmt::format("{}: {}", path_, std::strerror(errno))};
     }
@@ -307,7 +324,8 @@ private:
         bool const damaged =
             result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 4;
         return {ResourceState::failed,
-                say(said("e2fsck", result) + (damaged ? "; the filesystem needs manual repair: run `e2fsck " + path_ + "`" : "")), !damaged};
+                say(said("e2fsck", result) + (damaged ? "; the filesystem needs manual repair: run `e2fsck " + path_ + "`" : "")),
+                !damaged};
     }
 
     DriverOutcome online(DeviceNumber device) {
@@ -317,18 +335,18 @@ private:
     void watch(DeviceNumber device) {
         mounted_ = device;
         watch_.reset();
-        watch_ = std::make_unique<MountWatch>(device, point_, read_only_,
-                                              [this](std::string const& what) {
-                                                  stray_.note_failure();
-                                                  context_.changed(failed(what));
-                                              });
+        watch_ = std::make_unique<MountWatch>(device, point_, read_only_, [this](std::string const& what) {
+            stray_.note_failure();
+            context_.changed(failed(what));
+        });
     }
 
     struct Holders {
         std::vector<int> pids;
         std::string names;
     };
-    // To know it for certain every file that a process has open is asked about, and one on a dead server's never answers: then names have to do.
+    // To know it for certain every file that a process has open is asked about, and one on a dead server's never answers: then
+    // names have to do.
     Holders holders(DeviceNumber device, Duration patience) {
         Holders found;
         auto const asked = holders_.run(
@@ -338,8 +356,12 @@ private:
                 return pids;
             },
             boot_now() + patience, false);
-        if (asked) found.pids = *asked;
-        else if (guard::is_mounted(device)) guard::for_each_process([&](int pid) { if (guard::seems_to_hold(pid, point_.c_str())) found.pids.push_back(pid); });
+        if (asked)
+            found.pids = *asked;
+        else if (guard::is_mounted(device))
+            guard::for_each_process([&](int pid) {
+                if (guard::seems_to_hold(pid, point_.c_str())) found.pids.push_back(pid);
+            });
         for (std::size_t i = 0; i < found.pids.size() && i < most_named; ++i)
             found.names += fmt::format("{}{} ({})", i ? ", " : "", program_of(found.pids[i]), found.pids[i]);
         if (found.pids.size() > most_named) found.names += fmt::format(" and {} more", found.pids.size() - most_named);
@@ -348,14 +370,15 @@ private:
 
     DriverOutcome end(Instant deadline, Duration patience) {
         watch_.reset();
-        // An e2fsck or mount that a host before this one had begun runs on without it. An umount may be writing out yet: that is waited for below.
-        if (auto const busy = context_.guard.count(resource_.name); !busy || *busy > 0) [[maybe_unused]] auto const left = context_.guard.kill_all(resource_.name);
+        // An e2fsck or mount that a host before this one had begun runs on without it. An umount may be writing out yet: that is
+        // waited for below.
+        if (auto const busy = context_.guard.count(resource_.name); !busy || *busy > 0) [[maybe_unused]]
+            auto const left = context_.guard.kill_all(resource_.name);
         auto device = find_device();
         // It was taken away while it was mounted, and may be back under another number: what is mounted is what has to end.
         if (mounted_ && (!device || !(*device == *mounted_)) && guard::is_mounted(*mounted_)) device = *mounted_;
         // A device that is gone may still be mounted; its number isn't known any more, so what the guard remembers of it stays.
-        if (!device)
-            return is_missing_ && !mounted_here() ? end_commands({}) : unknown(device.error());
+        if (!device) return is_missing_ && !mounted_here() ? end_commands({}) : unknown(device.error());
         Instant const until = deadline == forever ? boot_now() + std::chrono::minutes(1) : before_deadline(deadline);
         Instant const kill_from = boot_now() + patience;
         std::string why;    // of the last umount(8) that ended
@@ -378,7 +401,8 @@ private:
             bool const by_force = boot_now() >= kill_from;
             if (!asked || by_force)
                 for (int pid : held.pids)
-                    if (program_of(pid) != "cluster-agent") ::kill(pid, by_force ? SIGKILL : SIGTERM);  // a check of it, which is over soon; the host has others
+                    if (program_of(pid) != "cluster-agent")
+                        ::kill(pid, by_force ? SIGKILL : SIGTERM);  // a check of it, which is over soon; the host has others
             asked = true;
             if (ended.empty()) ended = held.names;
             if (boot_now() >= until || !in_time) return failed(why);
@@ -395,8 +419,9 @@ private:
     }
 
     // Unmounted to all that can be seen. The kernel says whether it really is.
-    // A copy of the mount in another namespace, or an open file after a lazy unmount, would keep the device in use for ever. They are removed only if
-    // this driver has had the device mounted: on a standby, the same name may belong to a local disk that a container uses.
+    // A copy of the mount in another namespace, or an open file after a lazy unmount, would keep the device in use for ever. They
+    // are removed only if this driver has had the device mounted: on a standby, the same name may belong to a local disk that a
+    // container uses.
     DriverOutcome gone(DeviceNumber device, Instant until, Instant kill_from, std::string ended) {
         for (Instant next_attempt = boot_now() + ends_wait;;) {
             auto const given_up = is_free();
@@ -404,7 +429,8 @@ private:
             if (*given_up) break;
             if (boot_now() >= until) return failed(in_use());
             if (mounted_ == device && boot_now() >= next_attempt) {
-                holders_.run([device](auto const& wanted) { return detach_in_other_namespaces(device, wanted); }, std::min(until, boot_now() + looking_takes), false);
+                holders_.run([device](auto const& wanted) { return detach_in_other_namespaces(device, wanted); },
+                             std::min(until, boot_now() + looking_takes), false);
                 auto const held = holders(device, looking_takes);
                 for (int pid : held.pids)
                     if (program_of(pid) != "cluster-agent") ::kill(pid, boot_now() >= kill_from ? SIGKILL : SIGTERM);
@@ -415,7 +441,9 @@ private:
         }
         mounted_.reset();
         [[maybe_unused]] auto const disowned = context_.guard.disown_mount(resource_.name);
-        return end_commands(ended.empty() ? std::string() : say("the filesystem was in use by " + ended + "; these processes were killed so that the filesystem could be unmounted"));
+        return end_commands(ended.empty() ? std::string()
+                                          : say("the filesystem was in use by " + ended +
+                                                "; these processes were killed so that the filesystem could be unmounted"));
     }
     // What is left of them would mount or check the device after the stop.
     DriverOutcome end_commands(std::string offline) {
@@ -429,7 +457,7 @@ private:
     Attributes const attributes_;
     std::string path_, point_;
     bool read_only_ = false;
-    bool is_missing_ = false;  // of find_device(): there is no such device
+    bool is_missing_ = false;              // of find_device(): there is no such device
     std::optional<DeviceNumber> mounted_;  // as this host saw it last
     std::unique_ptr<MountWatch> watch_;
     Patience<std::vector<int>> holders_{"holders"};
@@ -441,7 +469,8 @@ private:
 
 DriverPtr make_filesystem_driver(ResourceSpec const& resource, DriverContext context) {
     os::load_mount_library();
-    if (!can_be_shut_down(Attributes(resource.attributes).text("type"))) return make_plain_mount_driver(resource, std::move(context));
+    if (!can_be_shut_down(Attributes(resource.attributes).text("type")))
+        return make_plain_mount_driver(resource, std::move(context));
     return std::make_unique<Filesystem>(resource, std::move(context));
 }
 

@@ -64,13 +64,15 @@ void add_file_owners(FileOwners const& owners, Inspection& found) {
         passwd entry{};
         passwd* known = nullptr;
         getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &known);
-        if (known != nullptr && !os::is_directory_id(false, uid)) found.settings.push_back({Setting::user, entry.pw_name, std::to_string(uid)});
+        if (known != nullptr && !os::is_directory_id(false, uid))
+            found.settings.push_back({Setting::user, entry.pw_name, std::to_string(uid)});
     }
     for (gid_t const gid : owners.groups) {
         group entry{};
         group* known = nullptr;
         getgrgid_r(gid, &entry, buffer.data(), buffer.size(), &known);
-        if (known != nullptr && !os::is_directory_id(true, gid)) found.settings.push_back({Setting::group, entry.gr_name, std::to_string(gid)});
+        if (known != nullptr && !os::is_directory_id(true, gid))
+            found.settings.push_back({Setting::group, entry.gr_name, std::to_string(gid)});
     }
 }
 

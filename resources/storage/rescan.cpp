@@ -108,8 +108,8 @@ std::string truncation_of(std::string const& device, Instant deadline) {
     std::uint64_t const needed = filesystem_size(identify_disk(seen.device->first_bytes).kind, seen.device->first_bytes);
     if (needed <= seen.device->size) return {};
     return fmt::format("the filesystem has {}, but this node sees only {} of {}, even after a rescan",
-                       disk_size_text(static_cast<std::int64_t>(needed)), disk_size_text(static_cast<std::int64_t>(seen.device->size)),
-                       device);
+                       disk_size_text(static_cast<std::int64_t>(needed)),
+                       disk_size_text(static_cast<std::int64_t>(seen.device->size)), device);
 }
 
 }  // namespace clusterd

@@ -1,4 +1,5 @@
-// A socket may start a service by an alias, as syslog.socket does. Disabling the service deletes the alias, and the socket then fails.
+// A socket may start a service by an alias, as syslog.socket does. Disabling the service deletes the alias, and the socket then
+// fails.
 #pragma once
 
 #include <string>

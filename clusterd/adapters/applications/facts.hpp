@@ -20,13 +20,13 @@ inline constexpr char accounts_entry[] = "accounts";
 struct Wishes {
     Texts units = {};
     std::string address = {}, group = {}, storage = {};
-    std::string interface = {};  // Of a new address.
+    std::string interface = {};     // Of a new address.
     Texts with = {}, without = {};  // Paths and units.
     bool yes = false, dry_run = false, no_test = false;
     Names remembered = {};    // These entries of `without` come from the configuration.
     Names unreplicated = {};  // These databases count as ordinary units.
     Texts written = {};       // Files that the application was seen to write earlier.
-    Texts shared = {};  // The directories of the group's shares.
+    Texts shared = {};        // The directories of the group's shares.
 };
 
 // Why a path is thought to be the application's, from the weakest reason to the strongest.
@@ -129,10 +129,10 @@ struct Facts {
     std::int64_t started = 0;   // When the last of its units did, in seconds since 1970. It is 0 if that is unknown.
     std::vector<ContainerFacts> containers = {};                   // In the order of their start.
     std::vector<std::pair<std::string, std::string>> doubts = {};  // What may be state of a container, and why.
-    std::vector<ServerSetting> settings = {};  // Its servers lack these.
-    bool needs_sync = false;  // The profile of one of its units says so.
-    Names numbered = {};  // The files in these directories keep the IDs of their owners.
-    Texts refusals = {};  // Why it cannot be protected as it is configured.
+    std::vector<ServerSetting> settings = {};                      // Its servers lack these.
+    bool needs_sync = false;                                       // The profile of one of its units says so.
+    Names numbered = {};                                           // The files in these directories keep the IDs of their owners.
+    Texts refusals = {};                                           // Why it cannot be protected as it is configured.
 };
 
 }  // namespace clusterd::applications

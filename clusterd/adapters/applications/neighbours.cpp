@@ -26,13 +26,15 @@ bool serves_the_machine(std::string const& unit) {
 std::string data_in_settings_of(Profile const& profile, Facts const& facts) {
     for (std::string const& pattern : profile.configuration)
         for (std::string const& top : machine::paths_matching(pattern)) {
-            Names files = files_in_tree(top, {}, [](std::string const& file, struct stat const&) { return !machine::is_dormant(file); });
+            Names files =
+                files_in_tree(top, {}, [](std::string const& file, struct stat const&) { return !machine::is_dormant(file); });
             files.insert(top);
             for (std::string const& file : files)
                 for (std::string const& named : paths_in(machine::text_of_file(file)))
                     for (auto const& [path, found] : facts.paths)
-                        if (lies_within(named, path) && lies_within(path, "/var/lib") && found.clue >= Clue::used && 
-                            std::ranges::find_first_of(found.users, facts.users) != found.users.end() && treatment_of(path, found) == Treatment::data)
+                        if (lies_within(named, path) && lies_within(path, "/var/lib") && found.clue >= Clue::used &&
+                            std::ranges::find_first_of(found.users, facts.users) != found.users.end() &&
+                            treatment_of(path, found) == Treatment::data)
                             return path;
         }
     return {};

@@ -156,10 +156,12 @@ private:
             for (Texts const* const paths : {&preparation.data, &wishes_.with, &wishes_.shared})
                 for (std::error_code error; std::string const& path : *paths)
                     if (path.starts_with('/')) facts_.numbered.insert(std::filesystem::weakly_canonical(path, error));
-        for (auto const& [paths, clue] : {std::pair(&preparation.data, Clue::written), std::pair(&preparation.files, Clue::configured),
-                                          std::pair(&preparation.unprotected, Clue::suspected)})
+        for (auto const& [paths, clue] :
+             {std::pair(&preparation.data, Clue::written), std::pair(&preparation.files, Clue::configured),
+              std::pair(&preparation.unprotected, Clue::suspected)})
             for (std::string const& path : *paths)
-                if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured) found->is_hinted = true;
+                if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured)
+                    found->is_hinted = true;
         for (std::string const& name : preparation.units) named_units_[editing::unit_name(name)] = unit.name;
         facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
         std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));

@@ -20,7 +20,7 @@ struct Plan {
     std::vector<FilesSpec> files = {};
     Names packages = {};
     bool adds_accounts = false;
-    std::string account_ids = {};  // The attribute of that <accounts>.
+    std::string account_ids = {};       // The attribute of that <accounts>.
     Texts local = {};                   // Logs and caches.
     std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
     Texts notes = {};
@@ -28,12 +28,16 @@ struct Plan {
     Texts images = {};                                // Those that the other node lacks, for the screen.
     Texts renewed = {};                               // These managed containers are copied again.
     std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
-    Names numbered = {};  // The data whose files keep the IDs of their owners.
+    Names numbered = {};                              // The data whose files keep the IDs of their owners.
     std::vector<ServerSetting> settings = {};
     Texts synced = {};  // The filesystems of these paths get the mount option `sync`.
 
-    bool restarts() const { return !containers.empty() || !services.empty() || !timers.empty() || !data.empty() || !synced.empty(); }
-    bool changes() const { return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty(); }
+    bool restarts() const {
+        return !containers.empty() || !services.empty() || !timers.empty() || !data.empty() || !synced.empty();
+    }
+    bool changes() const {
+        return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty();
+    }
 };
 
 inline constexpr char sync_setting[] = "setting:sync";

@@ -25,11 +25,17 @@ std::string installed_preparer(std::string const& program) {
 std::string output_of_preparer(Texts command, std::string const& group, std::string const& address, std::size_t shares) {
     command[0] = installed_preparer(command[0]);
     Texts const environment = os::environment_with({"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C",
-                                                    "CLUSTERD_GROUP=" + group, fmt::format("CLUSTERD_SHARES={}", shares), "CLUSTERD_ADDRESS=" + address.substr(0, address.find('/'))});
+                                                    "CLUSTERD_GROUP=" + group, fmt::format("CLUSTERD_SHARES={}", shares),
+                                                    "CLUSTERD_ADDRESS=" + address.substr(0, address.find('/'))});
     auto const run = os::run_child({.argv = command, .environment = environment, .own_process_group = true},
-                                   {.timeout = std::chrono::seconds(60), .max_output = longest_preparation, .errors = os::ErrorOutput::separate, .kill_on_excess_output = true});
+                                   {.timeout = std::chrono::seconds(60),
+                                    .max_output = longest_preparation,
+                                    .errors = os::ErrorOutput::separate,
+                                    .kill_on_excess_output = true});
     if (run && run->success()) return run->output;
-    std::string const why = !run ? run.error() : run->end == os::RunEnd::exited ? std::string(trim(run->errors, " \n.")) : "it did not finish";
+    std::string const why = !run                             ? run.error()
+                            : run->end == os::RunEnd::exited ? std::string(trim(run->errors, " \n."))
+                                                             : "it did not finish";
     throw procedures::Stop{procedures::exit_failed, fmt::format("'{} {}' has failed: {}", command[0], command[1], why)};
 }
 
@@ -48,7 +54,8 @@ Preparation plan_preparation(std::string const& program, std::string const& unit
 void apply_settings(std::vector<ServerSetting> const& settings, std::string const& group, std::string const& address) {
     std::map<std::string, Texts> commands;
     for (ServerSetting const& setting : settings)
-        commands.try_emplace(setting.program, Texts{setting.program, "apply"}).first->second.push_back(setting.name.substr(setting_prefix.size()));
+        commands.try_emplace(setting.program, Texts{setting.program, "apply"})
+            .first->second.push_back(setting.name.substr(setting_prefix.size()));
     for (auto const& [program, command] : commands) output_of_preparer(command, group, address, 0);
 }
 

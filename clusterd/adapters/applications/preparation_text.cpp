@@ -56,7 +56,8 @@ Result<Preparation> parse_preparation(std::string_view text) {
     for (std::string_view const line : split_lines(text)) {
         ++number;
         if (trim(line).empty()) continue;
-        if (char const* const mistake = add_preparation_line(found, line)) return Error{fmt::format("line {}: {}", number, mistake)};
+        if (char const* const mistake = add_preparation_line(found, line))
+            return Error{fmt::format("line {}: {}", number, mistake)};
     }
     return found;
 }

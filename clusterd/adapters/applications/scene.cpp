@@ -16,11 +16,25 @@ Scene look_at_machine(int looks) {
 }
 
 bool is_shared_server(std::string const& unit) {
-    return matches_any({"systemd-*",  "dbus*",           "rsyslog.*",    "syslog*", "ssh.*",    "ssh@*",     "sshd*",   "cron.*",
-                        "crond.*",    "atd.*",           "nscd.*",       "nslcd.*", "sssd*",    "clusterd*", "user@*",  "*getty*",
-                        "docker.*",   "containerd.*",    "podman.*",     "avahi-*", "polkit.*", "rpcbind.*", "chrony*", "epmd.*",
-                        "fail2ban.*", "NetworkManager*", "networking.*", "ifup@*",  "run-*",
- "rpc-*", "nfs-mountd.*", "nfs-idmapd.*", "nfs-blkmap.*", "nfs-ganesha-lock.*", "nfsdcld.*", "fsidd.*", "gssproxy.*"},
+    return matches_any({"systemd-*",    "dbus*",
+                        "rsyslog.*",    "syslog*",
+                        "ssh.*",        "ssh@*",
+                        "sshd*",        "cron.*",
+                        "crond.*",      "atd.*",
+                        "nscd.*",       "nslcd.*",
+                        "sssd*",        "clusterd*",
+                        "user@*",       "*getty*",
+                        "docker.*",     "containerd.*",
+                        "podman.*",     "avahi-*",
+                        "polkit.*",     "rpcbind.*",
+                        "chrony*",      "epmd.*",
+                        "fail2ban.*",   "NetworkManager*",
+                        "networking.*", "ifup@*",
+                        "run-*",        "rpc-*",
+                        "nfs-mountd.*", "nfs-idmapd.*",
+                        "nfs-blkmap.*", "nfs-ganesha-lock.*",
+                        "nfsdcld.*",    "fsidd.*",
+                        "gssproxy.*"},
                        unit);
 }
 

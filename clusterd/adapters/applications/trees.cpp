@@ -168,7 +168,8 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
         if (!account.groups.empty()) accounts.push_back(std::move(account));
     }
     for (std::uint32_t const id : groups)
-        if (group const* const named = ::getgrgid(id); named != nullptr && id != 0 && !is_dynamic_id(id) && !os::is_directory_id(true, id))
+        if (group const* const named = ::getgrgid(id);
+            named != nullptr && id != 0 && !is_dynamic_id(id) && !os::is_directory_id(true, id))
             accounts.insert(accounts.begin(), {true, named->gr_name, id});
     return accounts;
 }

@@ -85,7 +85,8 @@ namespace {
 
 constexpr timespec between_looks{0, 2 * ms};
 
-// In a process of its own: another filesystem that hangs (a dead NFS server's, say) holds up whoever looks at the processes that use that one.
+// In a process of its own: another filesystem that hangs (a dead NFS server's, say) holds up whoever looks at the processes that
+// use that one.
 pid_t start_killing_holders(char const* point, DeviceNumber device) {
     pid_t const child = fork();
     if (child != 0) return child;
@@ -109,7 +110,8 @@ void kill_who_seems_to_hold(char const* point) {
     });
 }
 
-// What somebody has mounted below it (a chroot's /proc, a container's overlay) would keep it busy. What a resource has mounted there has a child of its own.
+// What somebody has mounted below it (a chroot's /proc, a container's overlay) would keep it busy. What a resource has mounted
+// there has a child of its own.
 void let_go_below(char const* point) {
     std::size_t const length = std::strlen(point);
     for (int tries = 0; tries < 100; ++tries) {  // the newest first, as they lie on each other
@@ -118,7 +120,8 @@ void let_go_below(char const* point) {
         static char line[8192], at[4096], last[4096];
         last[0] = 0;
         while (std::fgets(line, sizeof line, file)) {
-            if (std::sscanf(line, "%*d %*d %*s %*s %4095s", at) != 1 || std::strncmp(at, point, length) != 0 || at[length] != '/') continue;
+            if (std::sscanf(line, "%*d %*d %*s %*s %4095s", at) != 1 || std::strncmp(at, point, length) != 0 || at[length] != '/')
+                continue;
             bool owned = is_object_mount_point(at);
             for (OwnedMount const& other : g.mounts) owned = owned || other.point == at;
             if (!owned) std::strcpy(last, at);
@@ -130,7 +133,8 @@ void let_go_below(char const* point) {
 
 namespace {
 
-// Users first, but not for long: whether they are gone or not, nothing may be written any more. `killer`: who looks for them; 0: nobody does.
+// Users first, but not for long: whether they are gone or not, nothing may be written any more. `killer`: who looks for them; 0:
+// nobody does.
 void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
     if (killer <= 0) killer = start_killing_holders(point, device);
     for (int tries = 0; tries < 10 && killer > 0; ++tries) {

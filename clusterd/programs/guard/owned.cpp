@@ -5,8 +5,8 @@
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/log.hpp"
-#include "clusterd/programs/guard/nfs_stop.hpp"
 #include "clusterd/programs/guard/memory.hpp"
+#include "clusterd/programs/guard/nfs_stop.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
 
 #include <dirent.h>
@@ -121,13 +121,15 @@ void end_if_ours(Running const& process, void*) {
 // Some servers' children overwrite their environment. They can be found only while their recorded ancestor lives.
 void end_unmarked_descendants() {
     auto const end_if_unmarked = [](Running const& process, void*) {
-        if (process.pid == getpid() || has_variable(process.pid, swept.mark) != Has::no || !signal_exactly(process, SIGKILL)) return;
+        if (process.pid == getpid() || has_variable(process.pid, swept.mark) != Has::no || !signal_exactly(process, SIGKILL))
+            return;
         ++swept.killed;
         if (swept.n_recorded < 1024) swept.recorded[swept.n_recorded++] = process;  // The sweep then waits for its end.
     };
     for (int i = 0, recorded = swept.n_recorded; i < recorded; ++i) {
         Running now;
-        if (look_up(swept.recorded[i].pid, now) && now.start == swept.recorded[i].start) for_each_descendant(now.pid, 0, end_if_unmarked, nullptr);
+        if (look_up(swept.recorded[i].pid, now) && now.start == swept.recorded[i].start)
+            for_each_descendant(now.pid, 0, end_if_unmarked, nullptr);
     }
 }
 
@@ -151,7 +153,8 @@ bool end_processes(char const* cgroup_base) {
         }
         for_each_running(end_if_ours, nullptr);
         std::int64_t const now = boot_now();
-        if (swept.alive == 0 && (swept.unsure == 0 || now > began + unsure_limit)) return true;  // somebody's is always amid one where much is started
+        if (swept.alive == 0 && (swept.unsure == 0 || now > began + unsure_limit))
+            return true;  // somebody's is always amid one where much is started
         if (now > until) return false;
         timespec const pause{0, 2 * ms};  // nothing is served yet: here, and only here, the guard may wait
         nanosleep(&pause, nullptr);
@@ -174,7 +177,8 @@ bool end_mounts_of_record() {
             if (owned.child <= 0 && !is_mounted(owned.device)) ++swept.unmounted;
         }
         if (owned.child <= 0 && !is_mounted(owned.device)) continue;
-        log(Level::error, "filesystem %s, left by an earlier clusterd, can't be unmounted; clusterd was not started", owned.point.s);
+        log(Level::error, "filesystem %s, left by an earlier clusterd, can't be unmounted; clusterd was not started",
+            owned.point.s);
         clean = false;
     }
     for (OwnedMount& each : g.mounts) each = {};
@@ -224,7 +228,9 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     ObjectCounts const counts = count_ending_objects();
     bool const ended = end_processes(cgroup_base);
     if (!ended)
-        log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; clusterd was not started", swept.names.s);
+        log(Level::error,
+            "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; clusterd was not started",
+            swept.names.s);
     int removed = 0;
     bool clean = end_mounts_of_record() && ended;
     for (int i = 0; i < swept.n_addresses; ++i) {
@@ -233,7 +239,8 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         if (result == Removed::gone) ++removed;
         if (result != Removed::failed) continue;
         log(Level::error,
-            "address %s on %s, left by an earlier clusterd, can't be removed: %s; run `ip address del %s dev %s`. clusterd was not started",
+            "address %s on %s, left by an earlier clusterd, can't be removed: %s; run `ip address del %s dev %s`. clusterd was not "
+            "started",
             owned.address.s, owned.interface.s, strerror(errno), owned.address.s, owned.interface.s);
         clean = false;
     }
@@ -241,7 +248,8 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     set_kernel_nfs_swept(false);
     if (swept.killed || removed || swept.unmounted || counts.guests || counts.volumes || counts.mounts)
         log(Level::warning,
-            "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d containers and virtual machines, %d volumes, "
+            "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d containers and virtual machines, %d "
+            "volumes, "
             "%d filesystems and %d addresses",
             swept.killed, counts.guests, counts.volumes, swept.unmounted + counts.mounts, removed);
     if (!clean) return false;

@@ -106,7 +106,8 @@ BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))
 BOOST_DESCRIBE_STRUCT(NeededPlace, (), (path, user, group, mode, is_file))
 BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades, places))
 CLUSTERD_MESSAGE(PreviewEquipment, (equipment));
-CLUSTERD_MESSAGE(PreviewEquipment::Reply, (accounts, installed, upgraded, removed, other_versions, running, memberships, other_ids));
+CLUSTERD_MESSAGE(PreviewEquipment::Reply,
+                 (accounts, installed, upgraded, removed, other_versions, running, memberships, other_ids));
 CLUSTERD_MESSAGE(Equip, (equipment));
 CLUSTERD_MESSAGE(ReloadUnitFiles, ());
 BOOST_DESCRIBE_STRUCT(ProtectedUnit, (), (resource, unit))

@@ -37,7 +37,8 @@ std::string with_smb_share(std::string const& xml, std::string const& path, std:
 
 TEST(AddShare, AnAddressThatExistsWaitsForTheShare) {
     for (char const* const address : {"", "10.0.0.100"})
-        EXPECT_THAT(with_smb_share(office_with(""), "/srv/files/docs", address), HasSubstr(R"(address='10.0.0.100/24' depends="docs")"));
+        EXPECT_THAT(with_smb_share(office_with(""), "/srv/files/docs", address),
+                    HasSubstr(R"(address='10.0.0.100/24' depends="docs")"));
 }
 
 TEST(AddShare, TheShareWaitsForItsServer) {
@@ -60,8 +61,11 @@ TEST(AddShare, AnotherGroupFollowsTheServer) {
 }
 
 TEST(AddDependencies, NoneIsRepeatedOrMakesACycle) {
-    std::string const xml = office_with("<service name='a' unit='a.service' depends='ip or disk'/>\n<service name='b' unit='b.service'/>\n");
-    auto const both = [](ResourceSpec const& one, ResourceSpec const& other) { return one.type == "service" && other.type == "service"; };
+    std::string const xml =
+        office_with("<service name='a' unit='a.service' depends='ip or disk'/>\n<service name='b' unit='b.service'/>\n");
+    auto const both = [](ResourceSpec const& one, ResourceSpec const& other) {
+        return one.type == "service" && other.type == "service";
+    };
     std::string const edited = with_dependencies_where(xml, office_spec(xml).groups.at(0), both);
     EXPECT_THAT(edited, HasSubstr("(ip or disk) b"));
     EXPECT_EQ(with_dependencies_where(edited, office_spec(edited).groups.at(0), both), edited);

@@ -6,7 +6,8 @@ namespace clusterd::applications {
 namespace {
 
 TEST(Preparation, EachKindOfLineIsRead) {
-    auto const found = parse_preparation("data /srv/my share\n\nunit winbind\nset name Keep the name\ntune quick Be quick\nrefuse no\n");
+    auto const found =
+        parse_preparation("data /srv/my share\n\nunit winbind\nset name Keep the name\ntune quick Be quick\nrefuse no\n");
     ASSERT_TRUE(found);
     EXPECT_THAT(found->data, testing::ElementsAre("/srv/my share"));
     EXPECT_THAT(found->units, testing::ElementsAre("winbind"));

@@ -45,7 +45,8 @@ std::string obstacle_to_application(MachinePair& pair, ApplicationAddition const
 void await_application(MachinePair& pair, ApplicationAddition const& plan) {
     // The shares of a new unit were taken offline with it.
     for (ResourceStatus const& each : application_group(pair.nodes[0]->status(), plan).resources)
-        if (each.held_offline && std::ranges::count(plan.serving, each.name) > 0) pair.give({.verb = Verb::online, .target = each.name});
+        if (each.held_offline && std::ranges::count(plan.serving, each.name) > 0)
+            pair.give({.verb = Verb::online, .target = each.name});
     // A container may exit until an earlier one is ready.
     bool const may_retry = plan.containers && plan.containers->size() > 1;
     Instant const patient_until = pair.now() + std::chrono::seconds(may_retry ? 30 : 0);

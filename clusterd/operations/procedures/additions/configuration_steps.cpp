@@ -82,7 +82,8 @@ std::string await_mount(MachinePair& pair, Texts const& resources, Duration time
     pair.await(timeout, [&] {
         progress = mount_progress(pair.nodes[0]->status(), resources);
         if (!progress.failure.empty()) throw Stop{exit_failed, progress.failure};
-        return progress.online == resources.size() ? "" : "the filesystem was added, but is not mounted yet. See 'clusterctl status'";
+        return progress.online == resources.size() ? ""
+                                                   : "the filesystem was added, but is not mounted yet. See 'clusterctl status'";
     });
     return progress.owner;
 }

@@ -58,15 +58,16 @@ void add_preparations(ProcedureSteps& steps, FilesystemAddition const& plan, Fil
                          fmt::format("Create {} on {}.", filesystem.mount, fmt::join(means.lacking_mount_point, " and ")), "",
                          [=](MachinePair& pair) {
                              for (std::string const& node : means.lacking_mount_point)
-                                 pair.node(node).perform(SetMountPoint{filesystem.mount, true}, SetMountPoint{filesystem.mount, false});
+                                 pair.node(node).perform(SetMountPoint{filesystem.mount, true},
+                                                         SetMountPoint{filesystem.mount, false});
                          }});
     if (!listing.empty())
-        steps.push_back({"change /etc/fstab",
-                         fmt::format("Turn its line in /etc/fstab into a comment on {}.", fmt::join(listing, " and ")), "",
-                         [=](MachinePair& pair) {
-                             for (std::string const& node : listing)
-                                 pair.node(node).perform(SetFstabLine{filesystem.mount, false}, SetFstabLine{filesystem.mount, true});
-                         }});
+        steps.push_back(
+            {"change /etc/fstab", fmt::format("Turn its line in /etc/fstab into a comment on {}.", fmt::join(listing, " and ")), "",
+             [=](MachinePair& pair) {
+                 for (std::string const& node : listing)
+                     pair.node(node).perform(SetFstabLine{filesystem.mount, false}, SetFstabLine{filesystem.mount, true});
+             }});
     if (plan.was_mounted)
         steps.push_back({"unmount the filesystem",
                          fmt::format("Unmount {} on {} for a few seconds. Its files are kept.", filesystem.mount, plan.source), "",
@@ -95,9 +96,10 @@ Procedure filesystem_procedure(FilesystemAddition const& plan, FilesystemMeans c
         steps.push_back({"test the reservations", "Test that both nodes see the same reservations.", "",
                          [=](MachinePair& pair) { prove_reservations(pair, plan, means.trial_key); }});
     add_preparations(steps, plan, means);
-    steps.push_back({"test the disk",
-                     fmt::format("Test that the disk is shared: {} writes to a free block, and {} reads it.", plan.source, plan.target),
-                     "Testing the disk", [=](MachinePair& pair) { prove_sharing(pair, plan, means.new_uuid); }});
+    steps.push_back(
+        {"test the disk",
+         fmt::format("Test that the disk is shared: {} writes to a free block, and {} reads it.", plan.source, plan.target),
+         "Testing the disk", [=](MachinePair& pair) { prove_sharing(pair, plan, means.new_uuid); }});
     steps.push_back({"apply the configuration", "", "", [=](MachinePair& pair) { pair.apply(means.proposed, means.active); }});
     steps.push_back({"mount the filesystem", "", "Mounting " + plan.filesystem.mount,
                      [=](MachinePair& pair) { await_mount(pair, plan.resources, plan.timeout); }});

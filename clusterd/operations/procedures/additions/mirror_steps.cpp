@@ -67,8 +67,8 @@ Procedure mirror_procedure(MirrorAddition const& plan, MirrorMeans const& means)
                          pair.node(plan.source).perform(MakeMirrorSource{record, means.filesystem});
                      }});
     steps.push_back({"apply the configuration", "", "", [=](MachinePair& pair) { pair.apply(means.proposed, means.active); }});
-    steps.push_back(
-        {"mount the filesystem", "", "Mounting " + plan.mount, [=](MachinePair& pair) { await_mount(pair, plan.resources, plan.timeout); }});
+    steps.push_back({"mount the filesystem", "", "Mounting " + plan.mount,
+                     [=](MachinePair& pair) { await_mount(pair, plan.resources, plan.timeout); }});
     procedure.has_passed_the_point = [=](MachinePair& pair) { return keeps_resources(pair, plan.resources, plan.proposed); };
     procedure.way_back.push_back({"remove the resources", "", "", [=](MachinePair& pair) { withdraw_mirror(pair, plan); }});
     return procedure;

@@ -84,8 +84,8 @@ void unmount_unused(procedures::DiskMount const& filesystem) {
 void format_blank_disk(procedures::FormatDisk const& action) {
     if (action.type != "ext4" && action.type != "xfs") throw std::runtime_error("only ext4 and xfs can be created");
     if (find_program("mkfs." + action.type).empty())
-        throw std::runtime_error(
-            fmt::format("mkfs.{} is missing. Install the package {}", action.type, action.type == "xfs" ? "xfsprogs" : "e2fsprogs"));
+        throw std::runtime_error(fmt::format("mkfs.{} is missing. Install the package {}", action.type,
+                                             action.type == "xfs" ? "xfsprogs" : "e2fsprogs"));
     if (!mirrors::examine_disk(action.device).contents.empty()) throw std::runtime_error(action.device + " is no longer blank");
     if (action.type == "xfs") return run_tool({"mkfs.xfs", "-q", "-m", "uuid=" + action.uuid, action.device});
     run_tool({"mkfs.ext4", "-q", "-U", action.uuid, action.device});

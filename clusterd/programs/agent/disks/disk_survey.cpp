@@ -38,8 +38,8 @@ procedures::Texts lasting_names_of(dev_t number) {
             if (number_of_disk(entry.path()) == number) links.insert(entry.path());
     }
     procedures::Texts names;
-    for (std::string const start : {"by-id/dm-uuid-", "by-id/wwn-", "by-id/nvme-eui.", "by-id/nvme-uuid.", "by-id/", "by-partuuid/",
-                                    "by-uuid/", "by-path/"})
+    for (std::string const start :
+         {"by-id/dm-uuid-", "by-id/wwn-", "by-id/nvme-eui.", "by-id/nvme-uuid.", "by-id/", "by-partuuid/", "by-uuid/", "by-path/"})
         for (std::string const& link : links)
             if (link.starts_with("/dev/disk/" + start) && std::ranges::count(names, link) == 0) names.push_back(link);
     return names;
@@ -47,9 +47,9 @@ procedures::Texts lasting_names_of(dev_t number) {
 
 // Leaves out what only the boot reads, and what the kernel lists although nobody has asked for it.
 std::string chosen_mount_options(std::string const& listed) {
-    static std::set<std::string> const implied{"",        "defaults", "auto",         "noauto",    "nofail",       "_netdev",
-                                               "user",    "users",    "nouser",       "rw",        "relatime",     "seclabel",
-                                               "attr2",   "inode64",  "data=ordered", "logbufs=8", "logbsize=32k", "noquota"};
+    static std::set<std::string> const implied{"",      "defaults", "auto",         "noauto",    "nofail",       "_netdev",
+                                               "user",  "users",    "nouser",       "rw",        "relatime",     "seclabel",
+                                               "attr2", "inode64",  "data=ordered", "logbufs=8", "logbsize=32k", "noquota"};
     procedures::Texts options;
     std::istringstream words(listed);
     for (std::string word; std::getline(words, word, ',');)
@@ -63,7 +63,11 @@ std::string chosen_mount_options(std::string const& listed) {
 class DiskSurvey {
 public:
     DiskSurvey(procedures::ExamineSharedDisk const& order, procedures::SharedDisk& found)
-        : order_(order), device_(order.device), found_(found), number_(number_of_disk(device_)), sysfs_(mirrors::sysfs_of(device_)) {}
+        : order_(order),
+          device_(order.device),
+          found_(found),
+          number_(number_of_disk(device_)),
+          sysfs_(mirrors::sysfs_of(device_)) {}
 
     void run() {
         check_kind();
@@ -113,8 +117,9 @@ private:
             bool const is_here = mount.mount_point == order_.mount;
             if (mount.device == number_ && !is_here) object_to_place(device_ + " is mounted on", mount.mount_point);
             if (mount.mount_point.starts_with(order_.mount + "/") || (is_here && (mount.device != number_ || mount.root != "/")))
-                throw std::runtime_error(fmt::format("another filesystem ({}) is mounted on {}. Unmount it, or choose another --mount",
-                                                     mount.type, mount.mount_point));
+                throw std::runtime_error(
+                    fmt::format("another filesystem ({}) is mounted on {}. Unmount it, or choose another --mount", mount.type,
+                                mount.mount_point));
             if (!is_here) continue;
             found_.is_mounted = true;
             found_.contents = {mount.type};
@@ -141,8 +146,8 @@ private:
         Result<Reservations> const state = disk ? disk->read() : Result<Reservations>(Error{disk.error()});
         if (state && state->holder != 0)
             throw std::runtime_error(fmt::format(
-                "{0} is reserved with the key {1:#x}, so a machine may be using it. See 'sg_persist --read-reservation {0}'", device_,
-                state->holder));
+                "{0} is reserved with the key {1:#x}, so a machine may be using it. See 'sg_persist --read-reservation {0}'",
+                device_, state->holder));
         if (std::filesystem::exists(sysfs_ / "partition") || mapping().starts_with("part"))
             found_.reservation_obstacle = "a partition cannot be reserved";
         else if (!state)
@@ -201,8 +206,8 @@ bool examine_mount_point(std::string const& mount) {
     if (auto const own = std::ranges::find(mounts, mount, &os::MountEntry::mount_point); own != mounts.end()) {
         std::string const users = users_of_mount(own->device, mount);
         if (users.empty()) return true;
-        throw std::runtime_error(fmt::format("{} is in use by {}. Stop those programs for a moment, so that it can be unmounted",
-                                             mount, users));
+        throw std::runtime_error(
+            fmt::format("{} is in use by {}. Stop those programs for a moment, so that it can be unmounted", mount, users));
     }
     if (!std::filesystem::is_directory(mount) || !std::filesystem::is_empty(mount))
         throw std::runtime_error(mount +

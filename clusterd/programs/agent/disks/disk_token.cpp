@@ -65,7 +65,9 @@ bool has_disk_token(std::string const& device, procedures::DiskToken const& toke
     UniqueFd const disk(::open(device.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC));
     if (!disk || token.offset < 0 || ::pread(disk.get(), block.data(), block.size(), token.offset / block_bytes * block_bytes) < 0)
         throw std::runtime_error(fmt::format("cannot read {}: {}", device, errno_text()));
-    return std::string_view(block.data(), block.size()).substr(static_cast<std::size_t>(token.offset % block_bytes)).starts_with(token.text);
+    return std::string_view(block.data(), block.size())
+        .substr(static_cast<std::size_t>(token.offset % block_bytes))
+        .starts_with(token.text);
 }
 
 }  // namespace clusterd::disks

@@ -135,7 +135,8 @@ MirrorDisk examine_disk(std::string const& path) {
         if (each.type != "drbd" || found.mirror_id.empty()) found.contents.push_back(each.type);
     if (!found.mirror_id.empty()) found.contents.emplace_back("drbd");
     if (found.contents.empty() && both_ends != std::string(both_ends.size(), '\0')) found.contents.emplace_back("unknown data");
-    if (found.contents.size() == 1 && found.contents[0] != "ext2") found.filesystem_bytes = static_cast<std::int64_t>(filesystem_size(found.contents[0], head));
+    if (found.contents.size() == 1 && found.contents[0] != "ext2")
+        found.filesystem_bytes = static_cast<std::int64_t>(filesystem_size(found.contents[0], head));
     return found;
 }
 

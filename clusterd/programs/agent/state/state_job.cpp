@@ -64,9 +64,12 @@ public:
                                          "it has this node's name, so the service may start empty on the other node", ""});
         for (ServerSetting const& each : facts.settings)
             if (!lies_in(each.name, wishes_.without))
-                report.states.push_back({group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
+                report.states.push_back(
+                    {group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
         if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, wishes_)); !names.empty())
-            report.states.push_back({group_.name, main_->name, sync_setting, "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file", command_for("", facts), true});
+            report.states.push_back({group_.name, main_->name, sync_setting,
+                                     "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file",
+                                     command_for("", facts), true});
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
@@ -116,11 +119,14 @@ private:
     void add_servers_to(StateReport& report) {
         for (ResourceSpec const& each : group_.resources) {
             Texts const units = editing::server_units_of(each);
-            auto const is_settled = [this](std::string const& unit) { return group_of_unit(spec_, unit) != nullptr || lies_in(unit, wishes_.without); };
+            auto const is_settled = [this](std::string const& unit) {
+                return group_of_unit(spec_, unit) != nullptr || lies_in(unit, wishes_.without);
+            };
             if (units.empty() || std::ranges::any_of(units, is_settled)) continue;
             char const* const state = each.type == "print-queue" ? "waiting jobs and queue settings"
-                                      : Attributes(each.attributes).text("protocol") == "smb" ? "passwords, share permissions, SID and domain membership"
-                                                                                              : "records of clients and their locks";
+                                      : Attributes(each.attributes).text("protocol") == "smb"
+                                          ? "passwords, share permissions, SID and domain membership"
+                                          : "records of clients and their locks";
             report.states.push_back({group_.name, each.name, units.front(), std::string("each node's server has its own ") + state,
                                      "clusterctl protect " + stem_of_unit(units.front())});
             wishes_.without.push_back(units.front());

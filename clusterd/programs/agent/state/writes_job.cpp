@@ -159,7 +159,7 @@ private:
     unsigned looks_ = 0;  // Since the last order.
     procedures::WatchOrder order_;
     std::int64_t const began_ = std::time(nullptr);
-    std::set<std::pair<std::string, std::string>> told_;                           // Groups and trees.
+    std::set<std::pair<std::string, std::string>> told_;                                // Groups and trees.
     std::map<std::pair<std::string, std::string>, std::multiset<ino_t>> closed_files_;  // By group and directory.
     Names suspects_;  // A file of these groups' accounts was written by an unknown process.
     std::map<std::string, std::map<std::string, std::int64_t>> newest_files_;  // By group and directory.

@@ -8,7 +8,6 @@
 #include "clusterd/programs/clusterctl/commands/addition_command.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
-#include "clusterd/programs/clusterctl/protect/printer_addition.hpp"
 #include "clusterd/programs/clusterctl/commands/share_addition.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
@@ -18,6 +17,7 @@
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/protect/hand_back.hpp"
 #include "clusterd/programs/clusterctl/protect/offer.hpp"
+#include "clusterd/programs/clusterctl/protect/printer_addition.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
@@ -340,10 +340,13 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
                     "NFS: the networks and hosts that may mount the export (default: all)")
         .type_name("LIST");
     share.add_flag("--read-only", request->read_only, "Clients can only read");
-    share.add_option("--storage", request->share.storage,
-                    "Where the server's state and the directory go: mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror)")
+    share
+        .add_option("--storage", request->share.storage,
+                    "Where the server's state and the directory go: mirror, copy, or a filesystem of the group (default: the "
+                    "group's storage, or else a mirror)")
         .type_name("STORAGE");
-    share.add_flag("--no-sync", request->share.no_sync, "SMB: acknowledge saves before they are on disk, so that a failover can lose them");
+    share.add_flag("--no-sync", request->share.no_sync,
+                   "SMB: acknowledge saves before they are on disk, so that a failover can lose them");
 
     Syntax const database =
         command("database", Addition::Kind::database, "Adopt a database server, and replicate it to the other node");

@@ -1,12 +1,12 @@
-// `clusterctl mirror ...`: which copy of a disk that DRBD mirrors is old. DRBD itself, and the driver, say so and take it back; an operator can do without what
-// a copy lacks.
+// `clusterctl mirror ...`: which copy of a disk that DRBD mirrors is old. DRBD itself, and the driver, say so and take it back; an
+// operator can do without what a copy lacks.
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
 #include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/diagnosis/status.hpp"
 
 #include <fmt/format.h>
 
@@ -34,19 +34,25 @@ int outdate(Options const& options, std::string const& mirror, std::string to, b
     return give(options, command);
 }
 
-// DRBD's handler fence-peer: what is written waits for it. As long as this node may run nothing, so may the disk; after that, a minute for the cluster to say yes.
+// DRBD's handler fence-peer: what is written waits for it. As long as this node may run nothing, so may the disk; after that, a
+// minute for the cluster to say yes.
 int fence_peer(Options options) {
     constexpr int peer_is_outdated = 4, no_word = 1;  // drbd.conf(5)
     constexpr auto patience = std::chrono::minutes(1);
     char const* const mirror = std::getenv("DRBD_RESOURCE");
-    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE is not set. This command is only for DRBD, which runs the command as the fence-peer handler"};
+    if (mirror == nullptr)
+        throw Stop{exit_usage,
+                   "DRBD_RESOURCE is not set. This command is only for DRBD, which runs the command as the fence-peer handler"};
     options.timeout = std::chrono::seconds(10);
     options.silent = true;
-    for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until;
+         std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
         try {
             Status const s = status_of(options);
-            if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) until = std::chrono::steady_clock::now() + patience;
-            else if (outdate(options, mirror, s.nodes[at(other(s.self))].name, true) == exit_done) return peer_is_outdated;
+            if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0)
+                until = std::chrono::steady_clock::now() + patience;
+            else if (outdate(options, mirror, s.nodes[at(other(s.self))].name, true) == exit_done)
+                return peer_is_outdated;
         } catch (Stop const& stop) {
             std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
         }
@@ -62,7 +68,9 @@ int mark(Options const& options, std::string const& mirror) {
     return exit_done;
 }
 
-int accept_loss(Options const& options, std::string const& mirror) { return accept_storage_loss(options, mirror, ""); }
+int accept_loss(Options const& options, std::string const& mirror) {
+    return accept_storage_loss(options, mirror, "");
+}
 
 }  // namespace
 
@@ -77,13 +85,20 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
     };
     add_mirror_restore(verb, options, chosen);
     add_mirror_release(verb, options, chosen);
-    add("accept-loss", "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation", &accept_loss);
-    verb.add_subcommand("fence-peer", "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
-    add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated", &mark);
-    auto const caught_up = verb.add_subcommand("caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
+    add("accept-loss",
+        "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation",
+        &accept_loss);
+    verb.add_subcommand("fence-peer",
+                        "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated")
+        .callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
+    add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated",
+        &mark);
+    auto const caught_up = verb.add_subcommand(
+        "caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
     caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
-    caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
+    caught_up.callback(
+        [&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
     add_grow(app, options, chosen);
     add_quota(app, options, chosen);
 }

@@ -34,7 +34,8 @@ void add_sync_always(editing::Addition& addition) {
     if (given == addition.attributes.end()) given = addition.attributes.insert(given, {"options", ""});
     std::string plain = smb_folded(given->second);
     std::erase(plain, ' ');
-    if (plain.find("syncalways=") == std::string::npos) given->second.insert(0, plain.empty() ? "sync always = yes" : "sync always = yes; ");
+    if (plain.find("syncalways=") == std::string::npos)
+        given->second.insert(0, plain.empty() ? "sync always = yes" : "sync always = yes; ");
 }
 
 CheckedFile active_configuration(Options const& options) {
@@ -42,14 +43,17 @@ CheckedFile active_configuration(Options const& options) {
 }
 
 void choose_nfs_server(editing::Addition& addition) {
-    if (!share_of(addition).attributes.contains("server") && applications::properties_of("nfs-ganesha.service")["LoadState"] != "loaded" &&
+    if (!share_of(addition).attributes.contains("server") &&
+        applications::properties_of("nfs-ganesha.service")["LoadState"] != "loaded" &&
         applications::properties_of("nfs-server.service")["LoadState"] == "loaded")
         addition.attributes.emplace_back("server", "kernel");
 }
 
 // Such a pair serves shares from a server on each node.
 bool has_server_on_each_node(Spec const& spec, std::vector<std::string> const& units) {
-    auto const has_share = [&units](GroupSpec const& group) { return std::ranges::count(group.resources, units, editing::server_units_of) > 0; };
+    auto const has_share = [&units](GroupSpec const& group) {
+        return std::ranges::count(group.resources, units, editing::server_units_of) > 0;
+    };
     return std::ranges::any_of(spec.groups, has_share);
 }
 
@@ -59,7 +63,8 @@ std::string package_of_server(std::string const& unit) {
 }
 
 // It returns the result of the plan, if the server had to be protected.
-protect::ProtectedServer protect_server(Options const& options, editing::Addition& addition, ShareChoices const& share, bool yes, bool dry_run) {
+protect::ProtectedServer protect_server(Options const& options, editing::Addition& addition, ShareChoices const& share, bool yes,
+                                        bool dry_run) {
     CheckedFile const active = active_configuration(options);
     auto const units = editing::server_units_of(share_of(addition));
     GroupSpec const* const present = protect::group_of_application(active.spec, units);
@@ -68,10 +73,17 @@ protect::ProtectedServer protect_server(Options const& options, editing::Additio
         if (editing::with_addition(active.xml, active.spec, joining)) addition = joining;
     }
     auto const edit = editing::with_addition(active.xml, active.spec, addition);
-    if (!edit || edit->xml == active.xml || (present == nullptr && share.storage.empty() && has_server_on_each_node(active.spec, units))) return {};
+    if (!edit || edit->xml == active.xml ||
+        (present == nullptr && share.storage.empty() && has_server_on_each_node(active.spec, units)))
+        return {};
     if (!parse_config(edit->xml, "the new configuration", Standing::counts).spec) return {};
-    applications::Wishes wishes{.address = addition.address, .group = edit->group, .storage = share.storage, .interface = addition.interface,
-                                .with = {addition.subject}, .yes = yes, .dry_run = dry_run};
+    applications::Wishes wishes{.address = addition.address,
+                                .group = edit->group,
+                                .storage = share.storage,
+                                .interface = addition.interface,
+                                .with = {addition.subject},
+                                .yes = yes,
+                                .dry_run = dry_run};
     if (share.no_sync) wishes.without = {applications::sync_setting};
     return protect::protect_server_for(options, {units, package_of_server(units.front()), wishes, share.storage.empty()});
 }
@@ -82,11 +94,15 @@ void choose_flushing(Options const& options, editing::Addition& addition, bool n
     if (edit && edit->xml == active.xml) return;
     GroupSpec const* const group = edit ? find_group(active.spec, edit->group) : nullptr;
     auto const holds_it = [&addition](ResourceSpec const& each) {
-        return each.attributes.contains("mount") && lies_within(addition.subject, each.attributes.at("mount")) && Attributes(each.attributes).text("storage") != "copy";
+        return each.attributes.contains("mount") && lies_within(addition.subject, each.attributes.at("mount")) &&
+               Attributes(each.attributes).text("storage") != "copy";
     };
     bool const is_synced = group != nullptr && std::ranges::any_of(group->resources, holds_it) &&
                            editing::unsynced_filesystems(*group, {addition.subject}).empty();
-    if (no_sync && is_synced) throw data_refusal(fmt::format("the filesystem of {} has the mount option sync. To remove that for all its shares, use 'clusterctl edit'", addition.subject));
+    if (no_sync && is_synced)
+        throw data_refusal(
+            fmt::format("the filesystem of {} has the mount option sync. To remove that for all its shares, use 'clusterctl edit'",
+                        addition.subject));
     if (!no_sync && !is_synced) add_sync_always(addition);
 }
 
@@ -96,11 +112,15 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
                                  ApplyChoices& choices, bool with_files, bool dry_run) {
     bool const is_smb = share_of(addition).attributes["protocol"] == "smb";
     if (share.no_sync && !is_smb) throw Stop{exit_usage, "--no-sync needs '--protocol smb'"};
-    bool const can_protect = protect::can_protect_here(options) && with_files && choices.confirm.empty() && !choices.revision && !addition.depends;
+    bool const can_protect =
+        protect::can_protect_here(options) && with_files && choices.confirm.empty() && !choices.revision && !addition.depends;
     if (!share.storage.empty() && !can_protect)
-        throw Stop{exit_usage, "--storage needs root on a node with apt, and excludes --no-files, --depends, --confirm and --revision"};
+        throw Stop{exit_usage,
+                   "--storage needs root on a node with apt, and excludes --no-files, --depends, --confirm and --revision"};
     if (can_protect && !is_smb) choose_nfs_server(addition);
-    if (auto const server = can_protect ? protect_server(options, addition, share, choices.yes, dry_run) : protect::ProtectedServer(); server.has_shown_plan) {
+    if (auto const server =
+            can_protect ? protect_server(options, addition, share, choices.yes, dry_run) : protect::ProtectedServer();
+        server.has_shown_plan) {
         if (dry_run && !options.json) {
             fmt::print("{} would then be shared. This was a dry run. Nothing was changed.\n", printable(addition.subject));
             return exit_done;

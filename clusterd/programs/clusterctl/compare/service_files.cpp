@@ -46,7 +46,9 @@ void ServiceFiles::propose(Spec const& spec, machine::ProposalOrder order) {
     copy_ = plan_first_copy(*source, source->sets.empty() ? machine::Proposal() : *target, existing);
     if (source->lacks_samba_include) lacking_include_.push_back(source_);
     // An existing <files> brings the line to the other node.
-    bool const is_copied = source->lacks_samba_include && std::ranges::any_of(existing, [](FilesSpec const& files) { return covers(files, "/etc/samba/smb.conf"); });
+    bool const is_copied = source->lacks_samba_include && std::ranges::any_of(existing, [](FilesSpec const& files) {
+                               return covers(files, "/etc/samba/smb.conf");
+                           });
     if (target->lacks_samba_include && !is_copied) lacking_include_.push_back(target_);
 }
 

@@ -1,8 +1,8 @@
 // The commands for filesystems on shared disks, and for quotas (docs/types/filesystem.md).
 #pragma once
 
-#include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/operations/procedures/pair.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool {
 

@@ -46,7 +46,8 @@ public:
     int run() {
         means_.source = examine(plan_.source, wishes_.device);
         if (means_.source.bytes == 0)
-            throw mirror_refusal(fmt::format("{} does not exist on {}, or is not a disk. 'lsblk' lists the disks", wishes_.device, plan_.source));
+            throw mirror_refusal(
+                fmt::format("{} does not exist on {}, or is not a disk. 'lsblk' lists the disks", wishes_.device, plan_.source));
         if (is_there_already()) return pair_.finish(filesystem_.mount + " is already a filesystem of the cluster. Nothing to do.");
         if (survey_.status.confirm_until != 0)
             throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
@@ -60,13 +61,15 @@ public:
         procedures::Procedure const procedure = filesystem_procedure(plan_, means_);
         show(procedure);
         if (wishes_.dry_run)
-            return pair_.finish_dry_run(procedure, fmt::format(R"({{"device":{},"protection":{},"xml":{}}})", json_text(filesystem_.device),
-                                                               json_text(protection_), json_text(edit_.xml)));
+            return pair_.finish_dry_run(procedure,
+                                        fmt::format(R"({{"device":{},"protection":{},"xml":{}}})", json_text(filesystem_.device),
+                                                    json_text(protection_), json_text(edit_.xml)));
         obtain_consent();
         run_procedure(pair_, procedure);
         // The procedure has waited, but it also keeps a filesystem that is not mounted in time.
-        return pair_.finish(fmt::format("{} is mounted on {}, as the resource {} of the group {}, with protection=\"{}\".", filesystem_.mount,
-                                        await_mount(pair_, plan_.resources, {}), edit_.resource, edit_.group, protection_));
+        return pair_.finish(fmt::format("{} is mounted on {}, as the resource {} of the group {}, with protection=\"{}\".",
+                                        filesystem_.mount, await_mount(pair_, plan_.resources, {}), edit_.resource, edit_.group,
+                                        protection_));
     }
 
 private:
@@ -88,7 +91,8 @@ private:
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& resource : group.resources) {
                 if (resource.type != "filesystem" && resource.type != "data") continue;
-                std::string const point = plain_mount_point(attribute_or_empty(resource, resource.type == "data" ? "path" : "mount"));
+                std::string const point =
+                    plain_mount_point(attribute_or_empty(resource, resource.type == "data" ? "path" : "mount"));
                 if (filesystem_.mount.starts_with(point + "/") && point.size() > outer_.mount.size())
                     outer_ = {point, resource.name, group.name};
                 if (point != filesystem_.mount) continue;
@@ -97,9 +101,10 @@ private:
                 if (is_same && (wishes_.group.empty() || wishes_.group == group.name) &&
                     (!wishes_.quota || attribute_or_empty(resource, "quota") == "yes"))
                     return true;
-                throw mirror_refusal(fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use "
-                                                 "'clusterctl {}'",
-                                                 point, resource.name, group.name, is_same && wishes_.quota ? "quota on" : "edit"));
+                throw mirror_refusal(
+                    fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use "
+                                "'clusterctl {}'",
+                                point, resource.name, group.name, is_same && wishes_.quota ? "quota on" : "edit"));
             }
         return false;
     }
@@ -116,44 +121,53 @@ private:
             if (means_.target.bytes != 0 && other_disk.empty())
                 other_disk = means_.target.bytes == own.bytes
                                  ? name + " has other contents there"
-                                 : fmt::format("{} has {} there, and not {}", name, disk_size_text(means_.target.bytes), disk_size_text(own.bytes));
+                                 : fmt::format("{} has {} there, and not {}", name, disk_size_text(means_.target.bytes),
+                                               disk_size_text(own.bytes));
         }
-        throw mirror_refusal(fmt::format("{} does not have this disk: {}. Connect the disk to both nodes. For a disk in each node, use "
-                                         "'clusterctl add mirror'",
-                                         plan_.target, other_disk.empty() ? "it has no " + names.front() : other_disk));
+        throw mirror_refusal(
+            fmt::format("{} does not have this disk: {}. Connect the disk to both nodes. For a disk in each node, use "
+                        "'clusterctl add mirror'",
+                        plan_.target, other_disk.empty() ? "it has no " + names.front() : other_disk));
     }
 
     void take_name(std::string const& name) {
         filesystem_.device = name;
         if (means_.target.is_mounted && means_.source.is_mounted)
-            throw mirror_refusal(fmt::format("both nodes have mounted {}. If it is one shared disk, that damages it: unmount it on both, "
-                                             "and check it on one",
-                                             name));
+            throw mirror_refusal(
+                fmt::format("both nodes have mounted {}. If it is one shared disk, that damages it: unmount it on both, "
+                            "and check it on one",
+                            name));
         if (means_.target.is_mounted)
             throw mirror_refusal(fmt::format("{0} has mounted {1}. Run this command on {0}", plan_.target, name));
         refuse_objection(plan_.target, means_.target);
         if (std::ranges::count(means_.source.names, name) == 0)
-            notes_.push_back(fmt::format("The disk has no name in /dev/disk that both nodes know. If {} means another disk after a reboot, "
-                                         "the group does not start there. Give the disk a serial number to avoid that.",
-                                         name));
+            notes_.push_back(
+                fmt::format("The disk has no name in /dev/disk that both nodes know. If {} means another disk after a reboot, "
+                            "the group does not start there. Give the disk a serial number to avoid that.",
+                            name));
     }
 
     std::string contents_text() const {
-        return disk_contents_text(filesystem_.device, "both nodes", {.bytes = means_.source.bytes, .contents = means_.source.contents});
+        return disk_contents_text(filesystem_.device, "both nodes",
+                                  {.bytes = means_.source.bytes, .contents = means_.source.contents});
     }
 
     void check_contents() {
         procedures::Texts const& contents = means_.source.contents;
         filesystem_.type = contents.empty() ? wishes_.format : contents.front();
-        bool const is_usable = contents.size() == 1 && (filesystem_.type == "ext4" || filesystem_.type == "xfs" || filesystem_.type == "ext3");
+        bool const is_usable =
+            contents.size() == 1 && (filesystem_.type == "ext4" || filesystem_.type == "xfs" || filesystem_.type == "ext3");
         if (contents != means_.target.contents)
-            throw mirror_refusal(fmt::format("{} has other contents on {}, so it is not one shared disk", filesystem_.device, plan_.target));
+            throw mirror_refusal(
+                fmt::format("{} has other contents on {}, so it is not one shared disk", filesystem_.device, plan_.target));
         if (contents.empty() && wishes_.format.empty())
             throw mirror_refusal(contents_text() + ". To create a filesystem, add --format ext4 or --format xfs");
         if (is_usable && !wishes_.format.empty())
-            throw mirror_refusal(contents_text() + ", and --format never erases a disk. To use that filesystem, leave out --format");
+            throw mirror_refusal(contents_text() +
+                                 ", and --format never erases a disk. To use that filesystem, leave out --format");
         if (!contents.empty() && !is_usable)
-            throw mirror_refusal(contents_text() + ". Give a blank disk or partition, or one with ext4, xfs or ext3. This command never erases data");
+            throw mirror_refusal(contents_text() +
+                                 ". Give a blank disk or partition, or one with ext4, xfs or ext3. This command never erases data");
         if (contents.empty()) means_.new_uuid = random_filesystem_uuid();
         filesystem_.options = wishes_.mount_options;
         for (procedures::SharedDisk const* const disk : {&means_.source, &means_.target})
@@ -177,7 +191,8 @@ private:
             protection_text_ = "The disk is protected by fencing: a takeover waits until the lost node is switched off.";
         } else {
             protection_text_ =
-                "Only the permit protects the disk: a node stops writing by itself before the other takes over. If a whole machine is "
+                "Only the permit protects the disk: a node stops writing by itself before the other takes over. If a whole machine "
+                "is "
                 "paused and then resumes, both can write, and damage the filesystem.";
         }
         if (wishes_.protection.empty() && !unreservable.empty())
@@ -187,7 +202,8 @@ private:
 
     void write_configuration() {
         if (!outer_.group.empty() && !wishes_.group.empty() && wishes_.group != outer_.group)
-            throw mirror_refusal(fmt::format("{} is on {}, so it must be in the group {}", filesystem_.mount, outer_.resource, outer_.group));
+            throw mirror_refusal(
+                fmt::format("{} is on {}, so it must be in the group {}", filesystem_.mount, outer_.resource, outer_.group));
         editing::Addition addition;
         addition.kind = editing::Addition::Kind::filesystem;
         addition.subject = filesystem_.mount;
@@ -216,7 +232,8 @@ private:
         if (group == survey_.status.groups.end())
             return survey_.status.nodes[at(survey_.status.self)].paused ? plan_.target : plan_.source;
         if (!group->wanted_online || group->maintenance_until != 0 || !group->owner)
-            throw mirror_refusal(fmt::format("the group {} is offline or in maintenance. Change that, or choose another --group", group->name));
+            throw mirror_refusal(
+                fmt::format("the group {} is offline or in maintenance. Change that, or choose another --group", group->name));
         return survey_.name(*group->owner);
     }
 
@@ -229,7 +246,8 @@ private:
         for (auto const& node : pair_.nodes) {
             if (!outer_.group.empty() && node->name != owner) continue;
             std::string const obstacle = pair_.obstacle_to([&] {
-                if (!node->perform(procedures::ExamineMountPoint{filesystem_.mount})) means_.lacking_mount_point.push_back(node->name);
+                if (!node->perform(procedures::ExamineMountPoint{filesystem_.mount}))
+                    means_.lacking_mount_point.push_back(node->name);
             });
             if (!obstacle.empty()) throw mirror_refusal(obstacle);
         }
@@ -245,8 +263,10 @@ private:
 
     void obtain_consent() const {
         if (protection_ != "permit" || !wishes_.protection.empty()) return pair_.confirm();
-        if (!pair_.dialog.asks()) throw mirror_refusal("only the permit would protect the disk. To accept that, add --protection permit");
-        if (!pair_.dialog.ask_yes_or_no("Accept that risk, and make these changes?")) throw Stop{exit_failed, "the command was cancelled"};
+        if (!pair_.dialog.asks())
+            throw mirror_refusal("only the permit would protect the disk. To accept that, add --protection permit");
+        if (!pair_.dialog.ask_yes_or_no("Accept that risk, and make these changes?"))
+            throw Stop{exit_failed, "the command was cancelled"};
     }
 
     struct OuterMount {
@@ -269,8 +289,10 @@ private:
 int add_filesystem(Options const& options, FilesystemWishes const& wishes) {
     for (std::string const& path : {wishes.device, wishes.mount})
         if (!path.starts_with('/') || plain_mount_point(path).empty())
-            throw Stop{exit_usage, fmt::format("'{}': expected an absolute path, as in 'add filesystem /dev/sdb --mount /srv/files'", path)};
-    if (!wishes.format.empty() && wishes.format != "ext4" && wishes.format != "xfs") throw Stop{exit_usage, "--format must be ext4 or xfs"};
+            throw Stop{exit_usage,
+                       fmt::format("'{}': expected an absolute path, as in 'add filesystem /dev/sdb --mount /srv/files'", path)};
+    if (!wishes.format.empty() && wishes.format != "ext4" && wishes.format != "xfs")
+        throw Stop{exit_usage, "--format must be ext4 or xfs"};
     if (std::string const& kind = wishes.protection; !kind.empty() && kind != "reservation" && kind != "fence" && kind != "permit")
         throw Stop{exit_usage, "--protection must be reservation, fence or permit"};
     DaemonPair pair(options, wishes.yes);
@@ -285,11 +307,13 @@ int add_filesystem(Options const& options, FilesystemWishes const& wishes) {
 void add_filesystem_addition(Syntax const& add, Options const& options, Chosen& chosen) {
     auto const wishes = std::make_shared<FilesystemWishes>();
     Syntax const verb = add.add_subcommand("filesystem", "Add a filesystem on a disk that both nodes are connected to");
-    verb.add_option("DEVICE", wishes->device, "The disk or partition, by any of its names on this node, such as /dev/sdb").required();
+    verb.add_option("DEVICE", wishes->device, "The disk or partition, by any of its names on this node, such as /dev/sdb")
+        .required();
     verb.add_option("--mount", wishes->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
     verb.add_option("--group", wishes->group, "The group. It is created unless it exists").type_name("NAME");
     verb.add_option("--format", wishes->format, "Create an ext4 or xfs filesystem. The disk must be blank").type_name("TYPE");
-    verb.add_option("--protection", wishes->protection, "reservation, fence or permit (default: the strongest that works)").type_name("PROTECTION");
+    verb.add_option("--protection", wishes->protection, "reservation, fence or permit (default: the strongest that works)")
+        .type_name("PROTECTION");
     verb.add_option("--options", wishes->mount_options, "The mount options (default: those in /etc/fstab, or of the present mount)")
         .type_name("LIST");
     verb.add_flag("--quota", wishes->quota, "Enforce the quotas of users and groups");

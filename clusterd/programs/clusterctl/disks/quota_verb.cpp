@@ -37,11 +37,13 @@ Found filesystem_for_quotas(Spec const& spec, std::string const& subject) {
     Found found = subject.starts_with('/') ? innermost_storage_of(spec, subject) : find_by_name(spec, subject);
     if (found.resource != nullptr && found.resource->type == "data") {
         if (found.resource->traits.copied)
-            throw mirror_refusal(subject + " is copied, and each node has its own quotas for it. Quotas need a shared disk or a mirror");
+            throw mirror_refusal(subject +
+                                 " is copied, and each node has its own quotas for it. Quotas need a shared disk or a mirror");
         found = find_by_name(spec, found.resource->attributes.at("storage"));
     }
     if (found.resource == nullptr || found.resource->type != "filesystem")
-        throw mirror_refusal(subject + " is not a <filesystem>, a <data>, or a directory in one. 'clusterctl show config' lists them");
+        throw mirror_refusal(subject +
+                             " is not a <filesystem>, a <data>, or a directory in one. 'clusterctl show config' lists them");
     return found;
 }
 
@@ -83,14 +85,16 @@ int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on)
     pair.confirm();
     pair.apply(file.xml, survey.active.xml);
     if (!is_on) return pair.finish(fmt::format("The quotas on {} are off. The limits stay on the disk.", mount));
-    return pair.finish(fmt::format("The quotas are on. Set a limit on the group's owner, as in 'setquota -u USER 0 10G 0 0 {}'.", mount));
+    return pair.finish(
+        fmt::format("The quotas are on. Set a limit on the group's owner, as in 'setquota -u USER 0 10G 0 0 {}'.", mount));
 }
 
 }  // namespace
 
 void require_quotas(procedures::MachinePair& pair, std::string const& type) {
     for (auto const& node : pair.nodes)
-        if (std::string const obstacle = pair.obstacle_to([&] { node->perform(procedures::RequireQuotas{type}); }); !obstacle.empty())
+        if (std::string const obstacle = pair.obstacle_to([&] { node->perform(procedures::RequireQuotas{type}); });
+            !obstacle.empty())
             throw mirror_refusal(obstacle);
 }
 
@@ -101,7 +105,8 @@ void add_quota(Syntax const& app, Options const& options, Chosen& chosen) {
     for (bool const is_on : {true, false}) {
         Syntax const verb = is_on ? quota.add_subcommand("on", "Enforce quotas, on whichever node has the filesystem")
                                   : quota.add_subcommand("off", "Stop enforcing quotas, and keep the limits");
-        verb.add_option("RESOURCE|PATH", wishes->subject, "A filesystem or a data directory, by its name or by a path in it").required();
+        verb.add_option("RESOURCE|PATH", wishes->subject, "A filesystem or a data directory, by its name or by a path in it")
+            .required();
         wishes->add_flags(verb);
         verb.callback([&options, &chosen, wishes, is_on] {
             chosen = [&options, wishes, is_on] { return switch_quotas(options, *wishes, is_on); };

@@ -33,9 +33,10 @@ std::string without_finishing(std::string const& xml, applications::Plan& plan) 
 }
 
 std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& name) {
-    return editing::with_dependencies_where(xml, *find_group(spec, name), [](ResourceSpec const& service, ResourceSpec const& database) {
-        return service.type == "service" && !is_warm(service) && database.traits.replicated;
-    });
+    return editing::with_dependencies_where(xml, *find_group(spec, name),
+                                            [](ResourceSpec const& service, ResourceSpec const& database) {
+                                                return service.type == "service" && !is_warm(service) && database.traits.replicated;
+                                            });
 }
 
 std::string with_servers_before_address(std::string const& xml, GroupSpec const& group, Profiles const& profiles) {
@@ -43,11 +44,12 @@ std::string with_servers_before_address(std::string const& xml, GroupSpec const&
         return each.type == "service" && profile_of_unit(profiles, Attributes(each.attributes).text("unit")).precedes_address;
     };
     auto const has_managed_server = [&group](ResourceSpec const& share) {
-        return std::ranges::any_of(group.resources, [&share](ResourceSpec const& each) { return editing::is_server_of(each, share); });
+        return std::ranges::any_of(group.resources,
+                                   [&share](ResourceSpec const& each) { return editing::is_server_of(each, share); });
     };
     return editing::with_dependencies_where(xml, group, [&](ResourceSpec const& dependent, ResourceSpec const& needed) {
-        return editing::is_server_of(needed, dependent) ||
-               (dependent.traits.floating_address && needed.affects_group && (is_managed_server(needed) || has_managed_server(needed)));
+        return editing::is_server_of(needed, dependent) || (dependent.traits.floating_address && needed.affects_group &&
+                                                            (is_managed_server(needed) || has_managed_server(needed)));
     });
 }
 

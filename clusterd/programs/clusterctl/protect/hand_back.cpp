@@ -144,7 +144,8 @@ private:
                 pair_.say(fmt::format("{} is no longer mounted. Any other files in it stay on {}.", each.attributes.at("mount"),
                                       each.attributes.at("device")));
             if (each.type == "file-share")
-                pair_.say(fmt::format("{} is no longer shared. Add it to the server's own configuration.", each.attributes.at("path")));
+                pair_.say(
+                    fmt::format("{} is no longer shared. Add it to the server's own configuration.", each.attributes.at("path")));
         }
         std::string text = paths.empty() ? "" : fmt::format("The newest data is in {} on {}. ", listed(paths), plan_.owner);
         if (!units.empty())

@@ -116,7 +116,8 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
-    if (!plan.synced.empty()) add("Settings", "Mount the storage with the option sync, so that a saved file is on disk (", sync_setting, ")");
+    if (!plan.synced.empty())
+        add("Settings", "Mount the storage with the option sync, so that a saved file is on disk (", sync_setting, ")");
     if (plan.adds_accounts && facts.followers) {
         add("Accounts", "", followers_in_words(*facts.followers));
         add("Accounts", "Changes do not follow for ", first_few(facts.followers->left), ".");
@@ -159,7 +160,8 @@ std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
         R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{},"adds_accounts":{})",
         json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
         pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)), pack(settings), plan.adds_accounts);
+        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)),
+        pack(settings), plan.adds_accounts);
 }
 
 }  // namespace clusterd::tool::protect

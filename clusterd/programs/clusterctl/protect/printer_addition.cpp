@@ -32,7 +32,8 @@ void check_printer_wishes(PrinterWishes const& wishes) {
     if (!is_queue_name(wishes.name))
         throw Stop{exit_usage, "a printer's name has at most 127 characters, without spaces, /, #, quotes or commas"};
     if (!is_device_uri(wishes.device))
-        throw Stop{exit_usage, "--device needs a URI, such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100. 'lpinfo -v' lists some"};
+        throw Stop{exit_usage,
+                   "--device needs a URI, such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100. 'lpinfo -v' lists some"};
     if (!wishes.ppd.empty() && ::access(wishes.ppd.c_str(), R_OK) != 0)
         throw Stop{exit_usage, fmt::format("--ppd {}: {}", wishes.ppd, errno_text())};
 }
@@ -40,7 +41,8 @@ void check_printer_wishes(PrinterWishes const& wishes) {
 // Only a printer that speaks IPP can describe itself.
 std::string model_of(PrinterWishes const& wishes) {
     if (!wishes.model.empty() || !wishes.ppd.empty()) return wishes.model;
-    bool const speaks_ipp = wishes.device.starts_with("ipp") || (wishes.device.starts_with("dnssd:") && wishes.device.find("._ipp") != std::string::npos);
+    bool const speaks_ipp = wishes.device.starts_with("ipp") ||
+                            (wishes.device.starts_with("dnssd:") && wishes.device.find("._ipp") != std::string::npos);
     return speaks_ipp ? "everywhere" : "raw";
 }
 
@@ -49,8 +51,9 @@ bool has_queue_already(PrinterWishes const& wishes) {
     ProgramResult const found = run_cups_client({"lpstat", "-v", wishes.name});
     if (found.code != 0) return false;
     if (trim(found.out).ends_with(" " + wishes.device)) return true;
-    throw data_refusal(fmt::format("CUPS already has a queue {0}, with another device. Change it with lpadmin, or delete it with 'lpadmin -x {0}'",
-                                   wishes.name));
+    throw data_refusal(
+        fmt::format("CUPS already has a queue {0}, with another device. Change it with lpadmin, or delete it with 'lpadmin -x {0}'",
+                    wishes.name));
 }
 
 // CUPS asks the printer in the background, and lpadmin succeeds even if the printer is off.
@@ -65,9 +68,13 @@ std::string obstacle_to_driver(DaemonPair& pair, std::string const& queue) {
 
 void create_queue(DaemonPair& pair, PrinterWishes const& wishes) {
     std::string const model = model_of(wishes);
-    procedures::Texts command{"lpadmin", "-p", wishes.name, "-E", "-v", wishes.device, "-o", "printer-is-shared=true",
-                              "-o", "printer-error-policy=retry-job"};
-    for (auto const& [option, value] : {std::pair("-m", model), std::pair("-P", wishes.ppd), std::pair("-D", wishes.info), std::pair("-L", wishes.location)})
+    procedures::Texts command{"lpadmin",   "-p",
+                              wishes.name, "-E",
+                              "-v",        wishes.device,
+                              "-o",        "printer-is-shared=true",
+                              "-o",        "printer-error-policy=retry-job"};
+    for (auto const& [option, value] :
+         {std::pair("-m", model), std::pair("-P", wishes.ppd), std::pair("-D", wishes.info), std::pair("-L", wishes.location)})
         if (!value.empty()) command.insert(command.end(), {option, value});
     ProgramResult const result = run_cups_client(command);
     std::string obstacle;
@@ -77,9 +84,10 @@ void create_queue(DaemonPair& pair, PrinterWishes const& wishes) {
         obstacle = obstacle_to_driver(pair, wishes.name);
     if (obstacle.empty()) return static_cast<void>(run_cups_client({"sync", "--file-system", "/etc/cups"}));
     run_cups_client({"lpadmin", "-x", wishes.name});
-    throw Stop{exit_failed, fmt::format("CUPS is protected, but has not created the queue: {}. {}, and repeat the command", obstacle,
-                                        model == "everywhere" ? "Switch the printer on, or give --model or --ppd"
-                                                              : "Check the device with 'lpinfo -v' and the model with 'lpinfo -m'")};
+    throw Stop{exit_failed,
+               fmt::format("CUPS is protected, but has not created the queue: {}. {}, and repeat the command", obstacle,
+                           model == "everywhere" ? "Switch the printer on, or give --model or --ppd"
+                                                 : "Check the device with 'lpinfo -v' and the model with 'lpinfo -m'")};
 }
 
 std::string where_to_print(Spec const& spec, std::string const& group, PrinterWishes const& wishes) {
@@ -87,7 +95,8 @@ std::string where_to_print(Spec const& spec, std::string const& group, PrinterWi
     if (addresses.empty()) return fmt::format("The group {} has no address for clients. See 'clusterctl add address'.", group);
     std::string const given = wishes.server.address.substr(0, wishes.server.address.find('/'));
     std::string const& host = std::ranges::count(addresses, given) > 0 ? given : addresses.front();
-    return fmt::format("Clients print to ipp://{}/printers/{}.", host.find(':') == std::string::npos ? host : "[" + host + "]", wishes.name);
+    return fmt::format("Clients print to ipp://{}/printers/{}.", host.find(':') == std::string::npos ? host : "[" + host + "]",
+                       wishes.name);
 }
 
 int add_printer(Options const& options, PrinterWishes wishes) {
@@ -99,16 +108,19 @@ int add_printer(Options const& options, PrinterWishes wishes) {
         if (GroupSpec const* const group = protect::group_of_application(spec, {"cups.service"})) {
             procedures::Texts const addresses = protect::virtual_addresses(spec, group->name);
             std::string const given = wishes.server.address.substr(0, wishes.server.address.find('/'));
-            if ((!wishes.server.group.empty() && wishes.server.group != group->name) || (!given.empty() && std::ranges::count(addresses, given) == 0))
-                throw data_refusal(fmt::format("CUPS and all its queues are in the group {0}. Leave out --group and --address, or first run "
-                                               "'clusterctl add address ADDRESS --group {0}'",
-                                               group->name));
+            if ((!wishes.server.group.empty() && wishes.server.group != group->name) ||
+                (!given.empty() && std::ranges::count(addresses, given) == 0))
+                throw data_refusal(
+                    fmt::format("CUPS and all its queues are in the group {0}. Leave out --group and --address, or first run "
+                                "'clusterctl add address ADDRESS --group {0}'",
+                                group->name));
             protect::require_group_here(pair, group->name);
         }
     }
     bool const exists = has_queue_already(wishes);
     if (::access("/var/spool/cups", F_OK) == 0) wishes.server.with = {"/var/spool/cups"};
-    protect::ProtectedServer const server = protect::protect_server_for(options, {.units = {"cups.service"}, .package = "cups", .wishes = wishes.server});
+    protect::ProtectedServer const server =
+        protect::protect_server_for(options, {.units = {"cups.service"}, .package = "cups", .wishes = wishes.server});
     DaemonPair pair(options, true);
     if (wishes.server.dry_run) {
         if (!exists) pair.say(fmt::format("The queue {} will be created for {}.", wishes.name, wishes.device));
@@ -130,15 +142,18 @@ void add_printer_addition(Syntax const& add, Options const& options, Chosen& cho
     Syntax const verb = add.add_subcommand("printer", "Add a print queue. CUPS is protected first, with its queues and jobs");
     verb.add_option("NAME", wishes->name, "The queue's name, such as laser").required();
     verb.add_option("--device", wishes->device, "The printer, such as ipp://10.0.0.20/ipp/print").required().type_name("URI");
-    auto const model = verb.add_option("--model", wishes->model, "everywhere, raw, or a driver of 'lpinfo -m' (default: everywhere for IPP, else raw)")
+    auto const model = verb.add_option("--model", wishes->model,
+                                       "everywhere, raw, or a driver of 'lpinfo -m' (default: everywhere for IPP, else raw)")
                            .type_name("NAME");
     verb.add_option("--ppd", wishes->ppd, "A PPD file instead of a model").type_name("FILE").excludes(model);
     verb.add_option("--info", wishes->info, "The description that clients see").type_name("TEXT");
     verb.add_option("--location", wishes->location, "The printer's location").type_name("TEXT");
     applications::Wishes& server = wishes->server;
-    verb.add_option("--address", server.address, "The virtual IP address that clients use. It is added unless it exists").type_name("ADDRESS");
+    verb.add_option("--address", server.address, "The virtual IP address that clients use. It is added unless it exists")
+        .type_name("ADDRESS");
     verb.add_option("--group", server.group, "The group. It is created unless it exists").type_name("NAME");
-    verb.add_option("--storage", server.storage, "Where the queues and jobs go: mirror, copy, or a filesystem of the group").type_name("STORAGE");
+    verb.add_option("--storage", server.storage, "Where the queues and jobs go: mirror, copy, or a filesystem of the group")
+        .type_name("STORAGE");
     verb.add_flag("--yes", server.yes, "Accept the plan that protects CUPS");
     verb.add_flag("--dry-run", server.dry_run, "Show the plan, but change nothing");
     verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return add_printer(options, *wishes); }; });

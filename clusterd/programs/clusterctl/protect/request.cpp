@@ -40,7 +40,10 @@ Texts entry_names(char const* option, Texts const& given) {
         bool const is_path = name.starts_with('/') && name.size() <= 1024 && plain_path(name) != "/" &&
                              std::ranges::none_of(name, [](unsigned char letter) { return letter < ' '; });
         if (!is_path && !is_unit_name(name)) reject_name(option, name, "a unit, or an absolute path such as /srv/uploads");
-        std::string const plain = is_path ? plain_path(name) : name.starts_with(setting_prefix) || name == accounts_entry ? name : editing::unit_name(unit_called(name));
+        std::string const plain = is_path ? plain_path(name)
+                                  : name.starts_with(setting_prefix) || name == accounts_entry
+                                      ? name
+                                      : editing::unit_name(unit_called(name));
         if (std::ranges::count(names, plain) == 0) names.push_back(plain);
     }
     return names;

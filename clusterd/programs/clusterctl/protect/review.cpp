@@ -11,7 +11,8 @@ namespace {
 
 std::string downtime_of(Protection const& protection) {
     Plan const& plan = protection.plan;
-    bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() || !plan.settings.empty() || !plan.synced.empty();
+    bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() ||
+                          !plan.settings.empty() || !plan.synced.empty();
     if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
     std::string const start = !plan.databases.empty() && plan.restarts()
                                   ? "The application will be down while its database restarts, for one restart of its own"

@@ -36,7 +36,8 @@ Texts create_directories(Options const& options, Spec const& spec, Texts const& 
         for (GroupSpec const& group : spec.groups) {
             Spec only;
             only.groups = {group};
-            if (std::ranges::any_of(places_that_follow(only), [&path](std::string const& place) { return lies_within(path, place); }))
+            if (std::ranges::any_of(places_that_follow(only),
+                                    [&path](std::string const& place) { return lies_within(path, place); }))
                 require_group_here(DaemonPair(options, true), group.name);
         }
         std::error_code error;
@@ -87,17 +88,20 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
         server = {outcome.group, true};
     });
     bool const is_unchanged = failure && failure->code != exit_failed && Daemon(options.socket).get("/v1/config") == xml;
-    bool const goes_on = is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, wishes.units.front()));
+    bool const goes_on =
+        is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, wishes.units.front()));
     for (std::string const& path : created)
         if (wishes.dry_run || (failure && !goes_on))
             ::rmdir(path.c_str());
         else
-            fmt::print(stderr, "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n", printable(path));
+            fmt::print(stderr,
+                       "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n",
+                       printable(path));
     if (failure && !goes_on) throw Stop{*failure};
     if (failure)
         fmt::print(stderr, "clusterctl: warning: {}, because 'clusterctl {}' is not possible: {}\n",
-                   present != nullptr ? "a failover can lose files" : "each node keeps its own server", printable(command_of({wishes})),
-                   escape_controls(failure->message, Escaping::lines));
+                   present != nullptr ? "a failover can lose files" : "each node keeps its own server",
+                   printable(command_of({wishes})), escape_controls(failure->message, Escaping::lines));
     return server;
 }
 

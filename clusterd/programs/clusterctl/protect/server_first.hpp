@@ -9,7 +9,7 @@ namespace clusterd::tool::protect {
 struct ServerNeed {
     Texts units = {};          // The server has one of these names.
     std::string package = {};  // For the message if it is not installed.
-    Wishes wishes = {};        // The group, the address, the storage, `yes` and `dry_run`. Missing directories in `with` are created.
+    Wishes wishes = {};  // The group, the address, the storage, `yes` and `dry_run`. Missing directories in `with` are created.
     bool may_run_on_both = false;  // If it cannot be protected, but runs on the other node too, there is only a warning.
 };
 

@@ -39,9 +39,9 @@ public:
             for (std::string const& unit : plan_.databases) adopt_database_of(unit);
         });
         in_stage("The group keeps its address, its copied files and any database.", [this] {
- adopt_application();
- restart_for_settings();
-});
+            adopt_application();
+            restart_for_settings();
+        });
     }
 
 private:
@@ -77,10 +77,12 @@ private:
         GroupSpec const& group = *find_group(spec, plan_.group);
         for (ResourceSpec const& each : group.resources) {
             std::string const unit = Attributes(each.attributes).text("unit");
-            if (std::ranges::count(plan_.settings, unit, &ServerSetting::unit) == 0 || std::ranges::count(plan_.services, unit, &UnitFacts::name) > 0)
+            if (std::ranges::count(plan_.settings, unit, &ServerSetting::unit) == 0 ||
+                std::ranges::count(plan_.services, unit, &UnitFacts::name) > 0)
                 continue;
             pair_->say("Restarting " + unit);
-            Texts const serving = online_among(settled_group(*pair_, here().status(), plan_.group), with_dependents(group, each.name));
+            Texts const serving =
+                online_among(settled_group(*pair_, here().status(), plan_.group), with_dependents(group, each.name));
             if (!serving.empty()) pair_->give({.verb = Verb::offline, .target = each.name});
             for (std::string const& name : serving) pair_->give({.verb = Verb::online, .target = name});
         }
@@ -187,8 +189,8 @@ private:
         Texts const shares = shares_of_units(*find_group(proposed, plan_.group), new_units_of(plan_));
         users.merge(with_dependents(*find_group(proposed, plan_.group), Names(shares.begin(), shares.end())));
         addition.serving = online_among(settled_group(*pair_, status, plan_.group), users);
-        run_procedure(
-            *pair_, application_procedure(addition, {active, edit.xml, [&](procedures::MachinePair&) { stop_application(shares); }}));
+        run_procedure(*pair_, application_procedure(
+                                  addition, {active, edit.xml, [&](procedures::MachinePair&) { stop_application(shares); }}));
     }
 
     std::optional<DaemonPair>& pair_;

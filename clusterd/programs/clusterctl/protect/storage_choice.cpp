@@ -27,7 +27,8 @@ std::string storage_of_group(GroupSpec const* group, std::string const& wish) {
         if (each.type == "filesystem" && lies_within(each.attributes.at("mount"), data_directory)) return each.name;
     }
     for (ResourceSpec const& each : group->resources)
-        if (each.type == "filesystem" && wish.empty() && matches_any({"ext[34]", "xfs"}, each.attributes.at("type"))) return each.name;
+        if (each.type == "filesystem" && wish.empty() && matches_any({"ext[34]", "xfs"}, each.attributes.at("type")))
+            return each.name;
     return wish;
 }
 

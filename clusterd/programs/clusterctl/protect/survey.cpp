@@ -117,8 +117,10 @@ private:
         for (GroupSpec const& group : spec_.groups)
             if (!shares_of_units(group, names).empty() && group.with.empty()) groups.push_back(group.name);
         if (groups.size() > 1)
-            throw data_refusal(fmt::format("this server has shares or queues in the groups {0}, but it can be on only one node. With 'clusterctl edit', "
-                                           "first give each further group with=\"{1}\" and after=\"{1}\"", listed(groups), groups.front()));
+            throw data_refusal(fmt::format(
+                "this server has shares or queues in the groups {0}, but it can be on only one node. With 'clusterctl edit', "
+                "first give each further group with=\"{1}\" and after=\"{1}\"",
+                listed(groups), groups.front()));
         return groups.empty() ? nullptr : find_group(spec_, groups.front());
     }
 
@@ -129,7 +131,8 @@ private:
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& each : group.resources)
                 for (auto const& [path, found] : found_.facts.paths)
-                    if (each.type == "filesystem" && treatment_of(path, found) == Treatment::data && lies_within(path, each.attributes.at("mount"))) {
+                    if (each.type == "filesystem" && treatment_of(path, found) == Treatment::data &&
+                        lies_within(path, each.attributes.at("mount"))) {
                         wishes.group = group.name;
                         choose_group();
                         return true;

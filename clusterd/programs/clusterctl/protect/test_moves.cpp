@@ -67,10 +67,11 @@ void test_by_moves(DaemonPair& pair, std::string const& group, std::int64_t data
     pair.ignore_interruptions(true);
     auto const second =
         procedures::failure_from([&] { pair.await(2 * patience_with_refusals, [&] { return obstacle_to_return(pair, group); }); });
-    std::string const state = second
-                                  ? fmt::format("It may be down, because it could not be brought back to {}: {}.\n"
-                                                "'clusterctl remove {} --hand-back' returns it to systemd", home, trim_end(second->message, ". \n"), group)
-                                  : "It runs on " + home;
+    std::string const state = second ? fmt::format(
+                                           "It may be down, because it could not be brought back to {}: {}.\n"
+                                           "'clusterctl remove {} --hand-back' returns it to systemd",
+                                           home, trim_end(second->message, ". \n"), group)
+                                     : "It runs on " + home;
     throw Stop{failure->code,
                fmt::format("the application is in the group {0}, but its test did not pass ({1}).\n{2}. See 'clusterctl why {0}', "
                            "remove the cause, and try 'clusterctl move {0}'.",

@@ -28,7 +28,8 @@ constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_cr
 constexpr std::size_t most_state_findings = 10;
 
 bool is_watched_type(ResourceSpec const& resource) {
-    return resource.type == "service" || resource.type == "process" || resource.type == "container" || resource.type == "file-share" || resource.type == "print-queue";
+    return resource.type == "service" || resource.type == "process" || resource.type == "container" ||
+           resource.type == "file-share" || resource.type == "print-queue";
 }
 
 // The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
