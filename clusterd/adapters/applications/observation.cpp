@@ -199,6 +199,8 @@ private:
             auto socket = properties_of(trigger);
             if (!trigger.ends_with(".socket") || socket["ActiveState"] != "active") continue;
             unit.sockets.push_back(trigger);
+            if (socket["PartOf"] == unit.name && std::ranges::count(words_between(properties["Requires"], " "), trigger) > 0)
+                unit.bound_sockets.insert(trigger);
             for (std::string const& path : own_unit_files(socket)) paths_.add_exactly(path, Clue::configured);
         }
         paths_.add("/var/lib/" + stem_of_unit(unit.name), Clue::used);

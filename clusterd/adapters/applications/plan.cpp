@@ -109,6 +109,7 @@ private:
         auto const is_reached = [&address](auto const& listener) {
             return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
         };
+        if (std::ranges::count(facts_.settings, unit.name, &ServerSetting::unit) > 0) return;  // They may change where it listens.
         if (unit.port == 0 && unit.reason.empty() && unit.udp_ports.empty() && std::ranges::none_of(unit.listeners, is_reached))
             plan_.notes.push_back(fmt::format(
                 "{} has no TCP port on {} now, so only its processes are checked. Check where it listens.", unit.name, address));

@@ -59,6 +59,10 @@ std::string chosen_mount_options(std::string const& listed) {
     return fmt::format("{}", fmt::join(options, ","));
 }
 
+bool belongs_to_machine(std::string const& point) {
+    return is_system_directory(point) || point.starts_with("/boot/") || point.starts_with("/var/lib/clusterd") || !point.starts_with('/');
+}
+
 // Each check throws its objection.
 class DiskSurvey {
 public:
@@ -107,7 +111,7 @@ private:
     }
 
     [[noreturn]] void object_to_place(std::string const& fact, std::string const& point) const {
-        if (is_system_directory(point) || point.starts_with("/boot/") || !point.starts_with('/'))
+        if (belongs_to_machine(point))
             throw std::runtime_error(fmt::format("{} {}, so it belongs to the machine. Choose another disk", fact, point));
         throw std::runtime_error(fmt::format("{0} {1}. Give '--mount {1}', or remove that mount first", fact, point));
     }
@@ -198,7 +202,7 @@ procedures::SharedDisk examine_shared_disk(procedures::ExamineSharedDisk const& 
 }
 
 bool examine_mount_point(std::string const& mount) {
-    if (is_system_directory(mount)) throw std::runtime_error(mount + " belongs to the machine. Choose another --mount");
+    if (belongs_to_machine(mount)) throw std::runtime_error(mount + " belongs to the machine. Choose another --mount");
     if (std::string const real = plain_path(std::filesystem::weakly_canonical(mount)); real != mount)
         throw std::runtime_error(fmt::format("{} leads through a symbolic link. Give '--mount {}'", mount, real));
     if (!std::filesystem::exists(mount)) return false;

@@ -137,7 +137,8 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
     for (UnitFacts const& unit : plan.services) {
         Texts const& first = early.contains(unit.name) ? storage : base;
         Texts needed = first;
-        for (std::string const& socket : unit.sockets) needed.push_back(add_unit_to(edit, plain, socket, first));
+        for (std::string const& socket : unit.sockets)
+            if (!unit.bound_sockets.contains(socket)) needed.push_back(add_unit_to(edit, plain, socket, first));
         for (procedures::ProtectedUnit const& server : edit.units)
             if (std::ranges::count(unit.needs, server.unit) > 0) needed.push_back(server.resource);
         editing::Addition checked = plain;

@@ -59,7 +59,7 @@ bool has_queue_already(PrinterWishes const& wishes) {
 // CUPS asks the printer in the background, and lpadmin succeeds even if the printer is off.
 std::string obstacle_to_driver(DaemonPair& pair, std::string const& queue) {
     return pair.obstacle_to([&] {
-        pair.await(std::chrono::seconds(20), [&] {
+        pair.await(std::chrono::seconds(15), [&] {
             ProgramResult const listed = run_cups_client({"lpoptions", "-p", queue, "-l"});
             return listed.code == 0 && !listed.out.empty() ? "" : "the printer has not described itself";
         });
