@@ -78,7 +78,8 @@ class ExistingServer(Application):
 
 class NewPrinter(ExistingServer):
     def configure(self):
-        shell(self.alpha, f"lpadmin -p laser -E -v {SWITCHED_OFF} -u deny:mallory; systemctl stop cups.service; systemctl start cups.socket")
+        super().configure()
+        shell(self.alpha, "systemctl stop cups.service; systemctl start cups.socket")
 
     def adopt(self):
         addition = ("add", "printer", "plotter", "--device", SWITCHED_OFF, "--address", self.service_address, *self.options)
@@ -100,7 +101,8 @@ class OldQueue(ExistingServer):
             shell(node, "cupsctl --remote-any --share-printers")
         group = (f'<group name="cups" preferred="alpha"><print-queue name="laser" device="{SWITCHED_OFF}" model="raw"/>'
                  f'<ip-address name="cups-ip" address="{self.service_address}/24" depends="laser"/></group>')
-        self.alpha.write("/root/cluster.xml", shell(self.alpha, "clusterctl show config").replace("</cluster>", group + "</cluster>"))
+        xml = shell(self.alpha, "clusterctl show config")
+        self.alpha.write("/root/cluster.xml", xml.replace("</cluster>", group + "</cluster>"))
         clusterctl(self.alpha, "apply", "/root/cluster.xml", "--yes")
         for node in (self.beta, self.alpha):
             self.timed_move(node)

@@ -36,7 +36,8 @@ def set_limits(pair):
     pair.show(f"quota on {DATA}/mail")
     expect("Nothing to do" in pair.show("quota on stores"), "the repeated command did something")
     for place, mount in PLACES.items():
-        pair.alpha.run(f"setquota -u 4000 0 5M 0 0 {mount}; install -d -o 4000 {place}/user; " + WRITE.format(3, place + "/user/old"))
+        pair.alpha.run(f"setquota -u 4000 0 5M 0 0 {mount}; install -d -o 4000 {place}/user")
+        pair.alpha.run(WRITE.format(3, place + "/user/old"))
 
 
 def cut_power_after_a_write(pair):
@@ -70,7 +71,7 @@ def quotas(arguments):
         pair.start()
         set_limits(pair)
         expect_limits(pair.alpha, "at first")
-        wait_for("the mirrors", lambda: all(node.run("cat /proc/drbd").count("UpToDate/UpToDate") == 2 for node in pair.nodes), 300, 2)
+        wait_for("both mirrors", lambda: pair.beta.run("cat /proc/drbd").count("UpToDate/UpToDate") == 2, 300, 2)
         wait_for("the move", lambda: pair.alpha.succeeds("clusterctl move app beta"), 120, 3)
         expect_limits(pair.beta, "after a move")
         cut_power_after_a_write(pair)

@@ -8,7 +8,7 @@ from pair import expect, new_pair, say
 IDLE = '<dummy name="idle"/>'
 # The target "plain" has the disks 0 to 2, and each node has one path to them. It has two paths to disk 3 of the target "paths".
 ARRAY = """modprobe -a loop target_core_iblock iscsi_target_mod; mount -t configfs none /sys/kernel/config
-cd /sys/kernel/config/target; mkdir iscsi; mount -t tmpfs -o size=2G none /srv
+cd /sys/kernel/config/target; mkdir -p iscsi /var/target/pr; mount -t tmpfs -o size=2G none /srv
 for number in 0 1 2 3; do
   truncate -s 320M /srv/$number; losetup /dev/loop$number /srv/$number
   disk=$PWD/core/iblock_0/disk$number; mkdir -p $disk

@@ -60,7 +60,8 @@ std::string chosen_mount_options(std::string const& listed) {
 }
 
 bool belongs_to_machine(std::string const& point) {
-    return is_system_directory(point) || point.starts_with("/boot/") || point.starts_with("/var/lib/clusterd") || !point.starts_with('/');
+    return is_system_directory(point) || point.starts_with("/boot/") || point.starts_with("/var/lib/clusterd") ||
+           !point.starts_with('/');
 }
 
 // Each check throws its objection.

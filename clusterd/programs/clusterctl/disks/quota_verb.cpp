@@ -1,6 +1,5 @@
 // `clusterctl quota on` and `off`: sets the attribute 'quota' of the filesystem that holds a resource or a directory.
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/mirrors/creation.hpp"
 #include "clusterd/wire/actions/shared_disks.hpp"
@@ -61,6 +60,14 @@ std::string with_quota_attribute(std::string const& xml, std::string const& reso
     return editor.result();
 }
 
+// The driver mounts the filesystem even without quotas, and only then has a message.
+void require_enforcement(Status const& status, std::string const& name) {
+    for (GroupStatus const& group : status.groups)
+        for (ResourceStatus const& resource : group.resources)
+            if (resource.name == name && resource.report.state == ResourceState::online && !resource.report.message.empty())
+                throw Stop{exit_failed, resource.report.message};
+}
+
 int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on) {
     DaemonPair pair(options, wishes.yes);
     if (!pair.stores_journals())
@@ -85,6 +92,7 @@ int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on)
     pair.confirm();
     pair.apply(file.xml, survey.active.xml);
     if (!is_on) return pair.finish(fmt::format("The quotas on {} are off. The limits stay on the disk.", mount));
+    require_enforcement(pair.nodes[0]->status(), name);
     return pair.finish(
         fmt::format("The quotas are on. Set a limit on the group's owner, as in 'setquota -u USER 0 10G 0 0 {}'.", mount));
 }
