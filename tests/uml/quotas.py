@@ -1,6 +1,4 @@
 """Every kind of quota refuses a real write after a move and after a power cut."""
-import os
-
 from machines import wait_for
 from pair import DATA, VOLUME, expect, new_image, new_pair, say
 from shared_disks import IDLE, require_programs
@@ -49,19 +47,6 @@ def cut_power_after_a_write(pair):
     pair.await_owner(pair.alpha)
 
 
-def see_a_truncated_disk(pair):
-    """A disk of User-Mode Linux keeps its size until the next boot, and no rescan helps."""
-    pair.ctl("move app beta")
-    pair.beta.run("resize2fs /dev/ubdd")
-    status, output = pair.beta.attempt("clusterctl check-standby")
-    expect(status != 0 and "sees only 64.0 MiB" in " ".join(output.split()), f"the standby's small disk is not reported: {output}")
-    pair.show("status || true", pair.beta)
-    pair.beta.cut_power()
-    journal = pair.shared / "alpha.journal"
-    wait_for("the takeover to fail", lambda: "new-data (/dev/ubdd at /srv/new): the filesystem has" in journal.read_text(), 180, 2)
-    expect("e2fsck" not in pair.show("status || true") + journal.read_text(), "a check was run or advised")
-
-
 def quotas(arguments):
     require_programs("setquota", "mkfs.xfs")
     with new_pair(arguments.bin, resources=IDLE, permit_s=12, spare_disk=64 << 20) as pair:
@@ -76,10 +61,15 @@ def quotas(arguments):
         expect_limits(pair.beta, "after a move")
         cut_power_after_a_write(pair)
         expect_limits(pair.alpha, "after a power cut")
-        pair.show(f"quota off {DATA}")
-        pair.alpha.run(WRITE.format(3, DATA + "/user/excess"))
-        os.truncate(images[0], 96 << 20)
-        pair.power_on(pair.beta)
-        wait_for("beta to be ready", lambda: pair.alpha.succeeds("clusterctl check-standby"), 180, 3)
-        pair.await_mirror()
-        see_a_truncated_disk(pair)
+
+
+def quotas_off(arguments):
+    require_programs("setquota")
+    with new_pair(arguments.bin, resources=IDLE, permit_s=12, shared_disk=64 << 20) as pair:
+        pair.start("true")
+        pair.show("add filesystem /dev/ubdc --mount /srv/a --format ext4 --protection permit --quota")
+        pair.alpha.run("setquota -u 4000 0 1M 0 0 /srv/a; chmod 777 /srv/a")
+        for word in ("off", "on"):
+            pair.show(f"quota {word} /srv/a")
+            is_refused = not pair.alpha.succeeds(WRITE.format(2, "/srv/a/" + word))
+            expect(is_refused == (word == "on"), f"'quota {word}' has no effect")

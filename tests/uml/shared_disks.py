@@ -1,5 +1,6 @@
 """`add filesystem` and enlarged disks, with real iSCSI, reservations and multipath. A third machine is the storage array."""
 import json
+import os
 import shutil
 
 from machines import PATH, Machine, Skip, wait_for
@@ -148,3 +149,22 @@ def shared_disks(arguments):
             grow_disks(pair, array)
         finally:
             array.cut_power()
+
+
+def truncated_disk(arguments):
+    """A disk of User-Mode Linux keeps its size until the next boot, so no rescan helps."""
+    with new_pair(arguments.bin, resources=IDLE, permit_s=8, shared_disk=64 << 20) as pair:
+        pair.start("true")
+        pair.show("add filesystem /dev/ubdc --mount /srv/a --format ext4 --protection permit")
+        pair.beta.run("sync")
+        pair.beta.cut_power()
+        os.truncate(pair.room / "common.img", 96 << 20)
+        pair.power_on(pair.beta)
+        wait_for("the move", lambda: pair.alpha.succeeds("clusterctl move app beta"), 120, 3)
+        pair.beta.run("resize2fs /dev/ubdc")
+        pair.beta.attempt("clusterctl check-standby")
+        expect("sees only 64.0 MiB" in " ".join(pair.show("status || true").split()), "the standby's small disk is not reported")
+        pair.beta.cut_power()
+        journal = pair.shared / "alpha.journal"
+        wait_for("the takeover to fail", lambda: "(/dev/ubdc at /srv/a): the filesystem has" in journal.read_text(), 90, 1)
+        expect("fsck" not in pair.show("status || true") + journal.read_text(), "a check was run or advised")

@@ -113,7 +113,7 @@ void add_quota(Syntax const& app, Options const& options, Chosen& chosen) {
     for (bool const is_on : {true, false}) {
         Syntax const verb = is_on ? quota.add_subcommand("on", "Enforce quotas, on whichever node has the filesystem")
                                   : quota.add_subcommand("off", "Stop enforcing quotas, and keep the limits");
-        verb.add_option("RESOURCE|PATH", wishes->subject, "A filesystem or a data directory, by its name or by a path in it")
+        verb.add_option("PATH|NAME", wishes->subject, "A filesystem or a data directory, by its name or by a path in it")
             .required();
         wishes->add_flags(verb);
         verb.callback([&options, &chosen, wishes, is_on] {
