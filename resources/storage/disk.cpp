@@ -28,9 +28,9 @@ namespace {
 
 constexpr Duration keys_every = std::chrono::seconds(1);   // that a disk was taken is seen so soon, however seldom it is read
 constexpr Duration release_has = std::chrono::seconds(1);  // of a stop's time; the next owner can do without
-constexpr Duration claim_has =
-    std::chrono::seconds(45);  // Linux' own target may wait 30 s before it aborts what the other node had under way
-constexpr std::string_view online_word = "online";  // of the state file; ":KEY" follows where it is reserved
+constexpr Duration rescan_takes = std::chrono::seconds(3);
+constexpr Duration claim_has = std::chrono::seconds(45);   // Linux' own target may wait 30 s before it aborts what the other node had under way
+constexpr std::string_view online_word = "online";         // of the state file; ":KEY" follows where it is reserved
 
 class Disk final : public Driver {
 public:
@@ -70,9 +70,10 @@ public:
         end_watch();
         Instant const until = before_deadline(deadline);
         Seen seen = look(until);
-        if (!seen.wrong.empty() && !seen.hangs && size_ != 0) {  // It may have been enlarged.
-            rescan_disk_until(path_, std::min(until, boot_now() + limit_));
-            seen = look(until);
+        // It may have been enlarged, and a volume on it needs the new size. A size that is the expected one stays.
+        if (!seen.hangs && seen.wrong.empty() == (size_ == 0)) {
+            rescan_disk_until(path_, std::min(until, boot_now() + std::min(limit_, rescan_takes)));
+            if (size_ != 0) seen = look(until);
         }
         if (seen.wrong.empty() && reserves_) seen = reserve(until);
         if (!seen.wrong.empty()) return failed(seen);

@@ -96,17 +96,21 @@ private:
                 if (filesystem_.mount.starts_with(point + "/") && point.size() > outer_.mount.size())
                     outer_ = {point, resource.name, group.name};
                 if (point != filesystem_.mount) continue;
-                std::string const device = attribute_or_empty(resource, "device");
-                bool const is_same = device == wishes_.device || std::ranges::count(means_.source.names, device) > 0;
-                if (is_same && (wishes_.group.empty() || wishes_.group == group.name) &&
-                    (!wishes_.quota || attribute_or_empty(resource, "quota") == "yes"))
-                    return true;
-                throw mirror_refusal(
-                    fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use "
-                                "'clusterctl {}'",
-                                point, resource.name, group.name, is_same && wishes_.quota ? "quota on" : "edit"));
+                require_same_settings(group, resource);
+                return true;
             }
         return false;
+    }
+
+    void require_same_settings(GroupSpec const& group, ResourceSpec const& resource) const {
+        std::string const device = attribute_or_empty(resource, "device");
+        bool const is_same_disk = device == wishes_.device || std::ranges::count(means_.source.names, device) > 0;
+        bool const is_same = is_same_disk && (wishes_.group.empty() || wishes_.group == group.name) &&
+                             (wishes_.mount_options.empty() || wishes_.mount_options == attribute_or_empty(resource, "options"));
+        if (is_same && (!wishes_.quota || attribute_or_empty(resource, "quota") == "yes")) return;
+        throw mirror_refusal(
+            fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use 'clusterctl {}'",
+                        filesystem_.mount, resource.name, group.name, is_same ? "quota on " + resource.name : "edit"));
     }
 
     void find_on_target() {
