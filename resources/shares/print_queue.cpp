@@ -2,6 +2,7 @@
 #include "resources/shares/print_queue.hpp"
 
 #include "config/attributes.hpp"
+#include "resources/common/inspection_tools.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/shares/print_words.hpp"
@@ -20,7 +21,7 @@ namespace {
 
 constexpr Duration look_takes = std::chrono::seconds(10);
 constexpr Duration look_again = std::chrono::milliseconds(300);  // for jobs that are still printed
-constexpr Duration stall_time = std::chrono::seconds(1);         // without progress, until a stop gives up waiting
+constexpr Duration stall_time = std::chrono::seconds(2);         // without progress, until a stop gives up waiting
 constexpr Duration leave_time = std::chrono::seconds(3);         // of a stop's deadline, for what comes after the waiting
 
 class PrintQueue final : public Driver {
@@ -153,10 +154,11 @@ private:
                options.find("IPP Everywhere") != std::string::npos;
     }
 
+    // A backend that cannot connect says so only in the language of the job, so the kernel is asked.
     bool makes_progress(OneShot& shot, Instant deadline) const {
-        return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_,
-                                           std::min(boot_now() + look_takes, before_deadline(deadline)))
-                                      .output);
+        std::string const connections = read_inspected_file("/proc/net/tcp").value_or("") + read_inspected_file("/proc/net/tcp6").value_or("");
+        if (!may_be_connected(connections, attributes_.text("device"))) return false;
+        return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_, std::min(boot_now() + look_takes, before_deadline(deadline))).output);
     }
 
     std::optional<int> left_in_it(OneShot& shot, Instant deadline) const {

@@ -3,6 +3,8 @@
 #include "clusterd/core/model/text.hpp"
 
 #include <algorithm>
+#include <charconv>
+#include <cstdio>
 
 namespace clusterd {
 
@@ -49,6 +51,22 @@ bool is_making_progress(std::string_view output) {
             if (line.find(alert) != std::string_view::npos) return false;
     }
     return true;
+}
+
+bool may_be_connected(std::string_view table, std::string_view uri) {
+    unsigned port = uri.starts_with("socket://") ? 9100 : uri.starts_with("lpd://") ? 515 : uri.starts_with("ipp://") || uri.starts_with("ipps://") ? 631 : 0;
+    if (port == 0) return true;
+    uri.remove_prefix(uri.find("//") + 2);
+    uri = uri.substr(0, uri.find_first_of("/?"));
+    if (std::size_t const colon = uri.find_last_of(":]@"); colon != std::string_view::npos && uri[colon] == ':')
+        std::from_chars(uri.data() + colon + 1, uri.data() + uri.size(), port);
+    // The state follows the remote port. A backend closes its half after the job, and waits for the printer to finish.
+    for (unsigned const state : {1U, 4U, 5U}) {
+        char wanted[24];
+        std::snprintf(wanted, sizeof wanted, ":%04X %02X ", port, state);
+        if (table.find(wanted) != std::string_view::npos) return true;
+    }
+    return false;
 }
 
 int count_jobs(std::string_view output, std::string_view queue) {
