@@ -54,7 +54,10 @@ bool is_making_progress(std::string_view output) {
 }
 
 bool may_be_connected(std::string_view table, std::string_view uri) {
-    unsigned port = uri.starts_with("socket://") ? 9100 : uri.starts_with("lpd://") ? 515 : uri.starts_with("ipp://") || uri.starts_with("ipps://") ? 631 : 0;
+    unsigned port = uri.starts_with("socket://")                              ? 9100
+                    : uri.starts_with("lpd://")                               ? 515
+                    : uri.starts_with("ipp://") || uri.starts_with("ipps://") ? 631
+                                                                              : 0;
     if (port == 0) return true;
     uri.remove_prefix(uri.find("//") + 2);
     uri = uri.substr(0, uri.find_first_of("/?"));

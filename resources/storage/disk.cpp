@@ -29,8 +29,9 @@ namespace {
 constexpr Duration keys_every = std::chrono::seconds(1);   // that a disk was taken is seen so soon, however seldom it is read
 constexpr Duration release_has = std::chrono::seconds(1);  // of a stop's time; the next owner can do without
 constexpr Duration rescan_takes = std::chrono::seconds(3);
-constexpr Duration claim_has = std::chrono::seconds(45);   // Linux' own target may wait 30 s before it aborts what the other node had under way
-constexpr std::string_view online_word = "online";         // of the state file; ":KEY" follows where it is reserved
+constexpr Duration claim_has =
+    std::chrono::seconds(45);  // Linux' own target may wait 30 s before it aborts what the other node had under way
+constexpr std::string_view online_word = "online";  // of the state file; ":KEY" follows where it is reserved
 
 class Disk final : public Driver {
 public:

@@ -73,7 +73,7 @@ struct UnitFacts {
     std::vector<int> udp_ports = {};  // It receives on them at the wildcard address.
     std::string reason = {};          // Why it belongs to the application, if the user has not named it.
     Texts needs = {};                 // The other units that it is a client of. They come earlier in Facts::units.
-    Names bound_sockets = {};  // These of its sockets start and stop with it, so they are no resources.
+    Names bound_sockets = {};         // These of its sockets start and stop with it, so they are no resources.
 };
 
 struct ContainerFacts {
