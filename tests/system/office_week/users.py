@@ -45,9 +45,9 @@ def day(office):
     office.holds("A new user logs in", lambda: gets("OK", "fay", "first", "put - of-fay", text="Mine."))
     protect_file(office)
     office.move()  # Both nodes have now known the accounts as they were at first.
-    # Without --force, newer versions of sharesec overlook the shares of included files.
+    # Newer versions of sharesec overlook the shares of included files.
     office.type(f"{new_password('ann', 'second')}\nsmbpasswd -d bob\ndeluser --quiet cid office\n"
-                f"sharesec office --force --add {sid_of(office, 'eve')}:DENIED/0/FULL\n" + new_user("hal"))
+                f"sharesec -s /run/samba/clusterd.conf office --add {sid_of(office, 'eve')}:DENIED/0/FULL\n" + new_user("hal"))
     office.holds("A changed password holds", lambda: has_password("ann", "second", "first"))
     office.holds("A disabled user is refused", lambda: gets("ACCOUNT_DISABLED", "bob", "first", "ls"))
     office.holds("A user who has left the group is refused", lambda: gets("ACCESS_DENIED", "cid", "first", "ls"))
