@@ -1,4 +1,4 @@
-"""Further ways to one Samba server, for `tests/system/protect --from`. Each needs a pair of its own, with `--storage shared-disk`."""
+"""Further ways to one Samba server, for `tests/system/protect --storage shared-disk --from`. Each needs a pair of its own."""
 import json
 
 from applications import shell
