@@ -62,14 +62,7 @@ public:
             if (!lies_in(path, wishes_.without))
                 report.states.push_back({group_.name, main_->name, path,
                                          "it has this node's name, so the service may start empty on the other node", ""});
-        for (ServerSetting const& each : facts.settings)
-            if (!lies_in(each.name, wishes_.without))
-                report.states.push_back(
-                    {group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
-        if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, wishes_)); !names.empty())
-            report.states.push_back({group_.name, main_->name, sync_setting,
-                                     "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file",
-                                     command_for("", facts), true});
+        add_settings_to(report, facts);
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
@@ -113,6 +106,17 @@ private:
             report.states.push_back({group_.name, named->name, each.name, each.reason, command});
             wishes_.without.push_back(each.name);
         }
+    }
+
+    void add_settings_to(StateReport& report, Facts const& facts) const {
+        for (ServerSetting const& each : facts.settings)
+            if (!lies_in(each.name, wishes_.without))
+                report.states.push_back(
+                    {group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
+        if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, wishes_)); !names.empty())
+            report.states.push_back({group_.name, main_->name, sync_setting,
+                                     "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file",
+                                     command_for("", facts), true});
     }
 
     // A server that runs on both nodes is two servers.

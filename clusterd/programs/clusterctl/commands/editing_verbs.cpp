@@ -199,9 +199,8 @@ int add_resource(Options const& options, EditRequest request) {
             if (addition.subject == "redis") complete_from_installed_redis(addition);
         }
     }
-    if (addition.kind == Addition::Kind::share)
-        if (auto const code = prepare_share(options, addition, request.share, request.choices, !request.no_files, request.dry_run))
-            return *code;
+    if (auto const code = prepare_share(options, addition, request.share, request.choices, !request.no_files, request.dry_run))
+        return *code;
     if (addition.kind == Addition::Kind::service) {
         // `protect` has none of these options.
         bool const may_offer = addition.attributes.empty() && addition.name.empty() && !addition.depends && !addition.port &&

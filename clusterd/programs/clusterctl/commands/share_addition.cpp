@@ -110,6 +110,7 @@ void choose_flushing(Options const& options, editing::Addition& addition, bool n
 
 std::optional<int> prepare_share(Options const& options, editing::Addition& addition, ShareChoices const& share,
                                  ApplyChoices& choices, bool with_files, bool dry_run) {
+    if (addition.kind != editing::Addition::Kind::share) return std::nullopt;
     bool const is_smb = share_of(addition).attributes["protocol"] == "smb";
     if (share.no_sync && !is_smb) throw Stop{exit_usage, "--no-sync needs '--protocol smb'"};
     bool const can_protect =
