@@ -1,4 +1,5 @@
-// Any bytes as a profile, a cron file and a server's configuration. A guard keeps the jobs, and is added only once.
+// Any bytes as a profile, a preparation, a cron file and a server's configuration.
+// A guard keeps the jobs, and is added only once.
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/preparation_text.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
@@ -6,6 +7,17 @@
 #include "config/profiles/profile.hpp"
 
 #include <cstdlib>
+
+namespace {
+
+void check_preparation(std::string const& text) {
+    using namespace clusterd::applications;
+    if (auto const preparation = parse_preparation(text))
+        for (ServerSetting const& setting : preparation->settings)
+            if (setting.name.size() <= setting_prefix.size() || setting.name[setting_prefix.size()] == '-') std::abort();
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
     using namespace clusterd;
@@ -28,9 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (application_root(path).size() > path.size()) std::abort();
     for (int const port : local_ports_in(text))
         if (port < 1 || port > 65535) std::abort();
-    if (auto const preparation = parse_preparation(text))
-        for (ServerSetting const& setting : preparation->settings)
-            if (setting.name.size() <= setting_prefix.size() || setting.name[setting_prefix.size()] == '-') std::abort();
+    check_preparation(text);
     if (commands_in(text).contains("")) std::abort();
     return 0;
 }

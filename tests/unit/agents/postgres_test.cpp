@@ -191,7 +191,8 @@ TEST_F(Postgres, ForReal) {
     login["query"] = "SELECT pg_sleep(60)";
     seen = check(port_, login, 300);
     EXPECT_EQ(seen.result, Health::failed);
-    EXPECT_THAT(seen.message, HasSubstr("no response in time"));
+    // The server has the same deadline, and may cancel the query first.
+    EXPECT_THAT(seen.message, ::testing::AnyOf(HasSubstr("no response in time"), HasSubstr("(57014)")));
     login["query"] = "SET statement_timeout = 0; SELECT generate_series(1, 100000000000)";
     EXPECT_THAT(check(port_, login, 500).message, HasSubstr("no response in time")) << "endless rows do not hold the check past its deadline";
     EXPECT_THAT(asked("SELECT NULL").message, testing::EndsWith(": null"));

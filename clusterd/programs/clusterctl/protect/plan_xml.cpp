@@ -120,6 +120,16 @@ std::optional<int> port_on_loopback(UnitFacts const& unit, Profile const& profil
     return ports.empty() ? std::nullopt : std::optional(*ports.begin());
 }
 
+// Adds the unit's sockets, and returns the resources that the unit waits for.
+Texts add_prerequisites_to(ApplicationEdit& edit, editing::Addition const& plain, UnitFacts const& unit, Texts const& first) {
+    Texts needed = first;
+    for (std::string const& socket : unit.sockets)
+        if (!unit.bound_sockets.contains(socket)) needed.push_back(add_unit_to(edit, plain, socket, first));
+    for (procedures::ProtectedUnit const& server : edit.units)
+        if (std::ranges::count(unit.needs, server.unit) > 0) needed.push_back(server.resource);
+    return needed;
+}
+
 void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& address) {
     Spec const spec = spec_or_stop(edit.xml);
     Texts base, storage, services;
@@ -135,12 +145,7 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
     editing::Addition plain;
     plain.group = plan.group;
     for (UnitFacts const& unit : plan.services) {
-        Texts const& first = early.contains(unit.name) ? storage : base;
-        Texts needed = first;
-        for (std::string const& socket : unit.sockets)
-            if (!unit.bound_sockets.contains(socket)) needed.push_back(add_unit_to(edit, plain, socket, first));
-        for (procedures::ProtectedUnit const& server : edit.units)
-            if (std::ranges::count(unit.needs, server.unit) > 0) needed.push_back(server.resource);
+        Texts const needed = add_prerequisites_to(edit, plain, unit, early.contains(unit.name) ? storage : base);
         editing::Addition checked = plain;
         checked.listeners = unit.listeners;
         checked.has_processes = unit.has_processes;
