@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
+#include <ctime>
 
 namespace clusterd {
 namespace {
@@ -22,6 +23,8 @@ using namespace applications;
 using procedures::WatchedGroup;
 
 constexpr Duration between_looks_for_writes = std::chrono::seconds(15);
+// A mark slows every read and write on its filesystem, so a busy service is heard only for the first part of each interval.
+constexpr Duration time_of_hearing = std::chrono::seconds(5), busy_processor_time = time_of_hearing / 10;
 // The workers of a server have the same files open, and may have thousands of connections.
 constexpr std::size_t most_examined_processes = 8;
 // After so many files, a busy directory is not heard until the next look.
@@ -31,6 +34,16 @@ bool lies_in_one_of(std::string const& path, Texts const& places) {
     return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
 }
 
+Duration processor_time_of(Texts const& processes) {
+    Duration sum{};
+    for (std::string const& process : processes) {
+        clockid_t clock = 0;
+        if (timespec used{}; ::clock_getcpuclockid(std::stoi(process), &clock) == 0 && ::clock_gettime(clock, &used) == 0)
+            sum += std::chrono::duration_cast<Duration>(std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec));
+    }
+    return sum;
+}
+
 class WriteWatch {
 public:
     explicit WriteWatch(JobChannel& channel) : channel_(channel) {}
@@ -38,7 +51,8 @@ public:
     [[noreturn]] void run() {
         for (Instant next_look = forever;;) {
             std::array<pollfd, 2> inputs{{{channel_.fd(), POLLIN, 0}, {closed_.fd(), POLLIN, 0}}};
-            ::poll(inputs.data(), inputs.size(), next_look == forever ? -1 : ms_left(next_look));
+            ::poll(inputs.data(), inputs.size(), next_look == forever ? -1 : ms_left(std::min(next_look, hear_until_)));
+            spare_busy_services();
             if (inputs[1].revents != 0) closed_.take_events([this](ClosedFiles::Event const& event) { return take(event); });
             while (auto const line = inputs[0].revents != 0 ? channel_.try_receive() : std::nullopt) {
                 order_ = procedures::unpack<procedures::WatchOrder>(*line);
@@ -55,6 +69,12 @@ public:
     }
 
 private:
+    void spare_busy_services() {
+        if (boot_now() < hear_until_) return;
+        hear_until_ = forever;
+        if (processor_time_of(heard_) - time_at_look_ > busy_processor_time) closed_.forget();
+    }
+
     WatchedGroup* group_of(std::string const& unit) {
         auto const group = std::ranges::find_if(
             order_.groups, [&unit](WatchedGroup const& each) { return std::ranges::count(each.units, unit) > 0; });
@@ -147,6 +167,9 @@ private:
         if (std::exchange(has_muted_, false)) closed_.forget();
         closed_.watch(processes, order_.mounts);
         confirm_closed_files();
+        heard_.assign(processes.begin() + 1, processes.end());
+        time_at_look_ = processor_time_of(heard_);
+        if (closed_.works()) hear_until_ = boot_now() + time_of_hearing;
         // fanotify misses what is written before its marks are set, or beyond its allowance.
         bool const is_thorough = !closed_.works() || looks_++ % 4 == 0;
         for (WatchedGroup const& group : order_.groups)
@@ -155,6 +178,9 @@ private:
 
     JobChannel& channel_;
     ClosedFiles closed_;
+    Texts heard_;  // Processes of the services.
+    Duration time_at_look_{};
+    Instant hear_until_ = forever;
     bool has_muted_ = false;
     unsigned looks_ = 0;  // Since the last order.
     procedures::WatchOrder order_;
