@@ -44,6 +44,13 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .description = "a port on which both nodes answer a load balancer's checks, such as /primary",
                    .min = "1",
                    .max = "65535"});
+    own.push_back({.name = "compare-every",
+                   .kind = AttributeKind::duration,
+                   .description =
+                       "how often the two copies are compared; the comparison only reports, and gives up before it would "
+                       "block clients",
+                   .min = "10s",
+                   .max = "365d"});
     return own;
 }
 

@@ -131,6 +131,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["node"] = node;
             r.attributes["peer"] = peer;
             r.attributes.erase("http-port");
+            r.attributes.erase("compare-every");
         }
         if (r.attributes.contains("trial")) r.attributes.erase("trial");  // A change of it must not replace the driver.
         if (descriptor_of(r).needs_node_name) r.attributes["node"] = node;

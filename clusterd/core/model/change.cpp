@@ -20,10 +20,10 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
 }
 
 // The driver of a virtual server applies changes of the real servers while it stays online (config/resource_types/virtual_servers.hpp).
-// The attribute `trial` concerns only the standby, and the worker serves `http-port`.
+// The attribute `trial` concerns only the standby, and the worker serves `http-port` and `compare-every`.
 bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) {
     auto const without_live_parts = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "trial"; });
+        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "compare-every" || attribute.first == "trial"; });
         return attributes;
     };
     return was == is || without_live_parts(was) == without_live_parts(is);
