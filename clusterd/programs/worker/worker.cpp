@@ -57,6 +57,7 @@ void Worker::step(Event const& event) {
         breathe();
         if (auto const* permit = std::get_if<effect::Permit>(&effect)) counts_.permit_set(now.mono, permit->end, node_.timing().permit);
         if (duties_.withholds(effect)) continue;
+        scheduler_.before(effect);
         duties_.before(effect);
         effects_->run(effect);
     }
@@ -87,6 +88,7 @@ void Worker::observe(Now now, Event const& event) {
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_.spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok)
         counts_.disk_cycles.add(now.mono - cycle->started);
+    scheduler_.see(event);
     duties_.see(event);
     observations_.see(now.mono, node_.spec().timing, event);
     if (observations_.take_disk_recovery())
@@ -385,7 +387,7 @@ void Worker::create_duties() {
         duties_.before(update);
         api_->server().command_update(update);
     };
-    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); },
+    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, scheduler_, [this] { return report_->status(); },
                               readiness, order, tell};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });

@@ -88,6 +88,7 @@ private:
     ConfigChanges config_changes_;
     ClientConnections connections_{loop_, peer_, recorder_, counts_};
     Loop::HandlePtr trim_memory_;
+    Scheduler scheduler_{loop_};
     std::unique_ptr<Standby> standby_;
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<GuardState> guard_state_;

@@ -1,6 +1,7 @@
 // A duty is a part of the worker that watches or serves the pair, and decides nothing about ownership. all_duties.cpp lists them.
 //
 // Everything runs on the loop's thread, which must not block: files, programs and long computations belong in a job (job.hpp).
+// Regular work, and work that follows a change, is a task (scheduler.hpp).
 // No function of DutyPost calls back before it returns.
 #pragma once
 
@@ -10,6 +11,7 @@
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/platform/loop/loop.hpp"
 #include "clusterd/programs/worker/duties/job.hpp"
+#include "clusterd/programs/worker/duties/scheduler.hpp"
 #include "clusterd/programs/worker/options.hpp"
 
 #include <functional>
@@ -69,6 +71,7 @@ struct DutyContext {
     Standby& standby;
     KeyChange const& keys;
     Jobs& jobs;
+    Scheduler& scheduler;
     std::function<Status()> status;          // As the API shows it. Its cost grows with the number of resources.
     std::function<Readinesses()> readiness;  // As the API shows it.
     std::function<void(Event)> order;  // Passes an operator's order to the core. Duty::before may be called before it returns.
