@@ -1,5 +1,6 @@
 #include "resources/replication/replay_meter.hpp"
 
+#include "clusterd/core/model/copy_backlog.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 
 #include <algorithm>
@@ -9,6 +10,7 @@ namespace {
 
 constexpr std::size_t most_replay_samples = 3600;
 constexpr std::uint64_t least_measured_replay = 1U << 20U;
+constexpr std::uint64_t long_replay_ms = 5000;
 
 }  // namespace
 
@@ -31,6 +33,7 @@ void ReplayMeter::observe(Instant now, std::uint64_t received, std::uint64_t rep
             shown_ = {{replay_bytes_key, std::to_string(received - replayed)},
                       {replay_ms_key, std::to_string((received - replayed) / bytes_per_ms_)},
                       {replay_lag_ms_key, std::to_string(to_ms(now - waiting_.front().time))}};
+        if (seconds_of_progress_ != 0 && copy_number(shown_, replay_ms_key) > long_replay_ms) shown_[copy_applying_key] = "1";
         if (received > (waiting_.empty() ? replayed : waiting_.back().offset)) {
             if (waiting_.size() < most_replay_samples) waiting_.push_back({now});
             waiting_.back().offset = received;

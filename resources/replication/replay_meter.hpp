@@ -9,7 +9,8 @@ namespace clusterd {
 
 class ReplayMeter {
 public:
-    // Adds the attributes of copy_upkeep.hpp once some of the log has waited for a second. They change once a second.
+    // Adds the attributes of copy_upkeep.hpp once some of the log has waited for a second. They change once a second. A long replay
+    // that advances is also `applying` (copy_backlog.hpp).
     void observe(Instant now, std::uint64_t received, std::uint64_t replayed, CopyProperties& attributes);
 
 private:

@@ -92,7 +92,12 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
         if (situation.record != nullptr) next.properties = situation.record->properties;
     } else {
         if (situation.moves_away) next.properties[copy_moving_key] = "1";
-        if (situation.peer != nullptr) next.peer.emplace().attributes = situation.peer->attributes;
+        if (situation.peer != nullptr) {
+            next.peer.emplace().attributes = situation.peer->attributes;
+            next.peer->role = situation.peer->role;
+        }
+        if (situation.record != nullptr && situation.record->is_current(other(situation.self)))
+            next.properties[peer_current_key] = "1";
         DriverOrders::of(situation.record, situation.self).write(next.properties);
         if (!situation.wanted) next.properties[going_offline_key] = "yes";
     }
@@ -119,6 +124,8 @@ Reason CopyControl::hold() const {
             return reasons::promotion_needs_current_copy();
         case Promotion::Step::needs_server:
             return reasons::promotion_needs_server(state_.message.empty() ? "" : ": " + state_.message);
+        case Promotion::Step::needs_replay:
+            return reasons::promotion_needs_replay(state_.message.empty() ? "" : ": " + state_.message);
         case Promotion::Step::needs_final_position:
         case Promotion::Step::falls_short:
             return reasons::promotion_needs_final_position();

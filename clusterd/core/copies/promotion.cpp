@@ -1,5 +1,6 @@
 #include "clusterd/core/copies/promotion.hpp"
 
+#include "clusterd/core/model/copy_backlog.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 
 #include <utility>
@@ -15,10 +16,11 @@ bool own_copy_is_current(CopySituation const& s) {
 }
 
 // Killing the server would only make it begin its recovery again, unless the peer can take over.
-bool recovery_is_worth_waiting_for(CopySituation const& s) {
+bool recovery_is_worth_waiting_for(CopySituation const& s, bool replays) {
     bool const peer_is_ready =
         s.peer != nullptr && s.peer->role == CopyRole::replica && s.record != nullptr && s.record->is_current(other(s.self));
-    return s.own.role == CopyRole::starting && s.own.attributes.contains(copy_working_key) && !peer_is_ready;
+    bool const recovers = s.own.role == CopyRole::starting && s.own.attributes.contains(copy_working_key);
+    return (recovers || replays) && !peer_is_ready;
 }
 
 }  // namespace
@@ -26,8 +28,8 @@ bool recovery_is_worth_waiting_for(CopySituation const& s) {
 void Promotion::advance(CopySituation const& situation, bool call_in_progress, MarkNames& names) {
     step_ = step_before_mark(situation, call_in_progress);
     if (step_ == Step::idle) patient_until_ = forever;
-    bool const waits_for_server = step_ == Step::needs_server || step_ == Step::needs_unfollow;
-    if (recovery_is_worth_waiting_for(situation)) server_due_ = forever;
+    bool const waits_for_server = step_ == Step::needs_server || step_ == Step::needs_unfollow || step_ == Step::needs_replay;
+    if (recovery_is_worth_waiting_for(situation, step_ == Step::needs_replay)) server_due_ = forever;
     server_due_ = waits_for_server ? std::min(server_due_, situation.now.mono + situation.resource.online_timeout) : forever;
     if (step_ != Step::needs_mark) return request_.reset();
     if (situation.resource.traits.agent_replicates) {
@@ -48,7 +50,8 @@ Promotion::Step Promotion::step_before_mark(CopySituation const& s, bool call_in
     bool const switchover = s.joined && s.record->last_primary != s.self && s.record->is_current(other(s.self));
     if (switchover && peer_undecided && is_patient(s)) return Step::needs_final_position;
     if (switchover && s.lacks_final_position()) return is_patient(s) ? Step::needs_final_position : Step::falls_short;
-    return s.own.following || call_in_progress ? Step::needs_unfollow : Step::needs_mark;
+    if (s.own.following || call_in_progress) return Step::needs_unfollow;
+    return s.own.attributes.contains(copy_applying_key) ? Step::needs_replay : Step::needs_mark;
 }
 
 // The wait lasts as long as the replica makes progress.

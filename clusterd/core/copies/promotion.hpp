@@ -2,7 +2,8 @@
 //
 //   1. In a switchover, the replica reaches the old primary's final position.
 //   2. The replica stops following, and its id is the one that the decision lists.
-//   3. A new mark on the peer's copy is committed.
+//   3. The replica applies its backlog. Until the next step, the group can return to the old primary without a loss.
+//   4. A new mark on the peer's copy is committed.
 //
 // Then the reconciler may start the resource, which is the promotion itself.
 #pragma once
@@ -38,6 +39,7 @@ public:
         needs_final_position,
         falls_short,  // The group has to go back to the old primary.
         needs_unfollow,
+        needs_replay,
         needs_mark,
         ready,
     };

@@ -18,6 +18,8 @@ inline constexpr char const* copy_working_key = "working";
 inline constexpr char const* copy_unflushed_key = "unflushed";
 // A planned move is due. The core also adds this attribute to the report of an unflushed primary.
 inline constexpr char const* copy_moving_key = "moving";
+// In a driver's view: the other node's copy is current.
+inline constexpr char const* peer_current_key = "peer-current";
 inline constexpr Duration longest_move_preparation = std::chrono::seconds(30);
 
 inline bool is_incomplete(CopyState const& state) {

@@ -1,5 +1,6 @@
 // Lengthy work on a copy: a rewind in place, a long recovery, and the preparation of a move.
 #include "clusterd/core/copies/replica_steps.hpp"
+#include "clusterd/core/model/copy_backlog.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
@@ -61,6 +62,29 @@ TEST(CopyWork, ALongRecoveryEndsOnlyIfThePeerCanTakeOver) {
         pair.server(alpha).attributes[copy_working_key] = "1";
         pair.service.crash_server(alpha, false);
         EXPECT_TRUE(pair.becomes_primary(has_peer ? beta : alpha, 202 * second));
+    }
+}
+
+TEST(CopyWork, ABacklogIsAwaitedForAsLongAsItTakes) {
+    SyncedPair pair;
+    pair.server(beta).attributes[copy_applying_key] = "1";
+    pair.cluster.power_cut(alpha);
+    EXPECT_FALSE(pair.becomes_primary(beta, 400 * second));
+    pair.server(beta).attributes.clear();
+    EXPECT_TRUE(pair.becomes_primary(beta, second));
+}
+
+TEST(CopyWork, TheGroupReturnsToTheOldPrimaryWhileTheBacklogIsApplied) {
+    for (bool const is_ordered : {false, true}) {
+        SyncedPair pair;
+        pair.server(beta).attributes[copy_applying_key] = "1";
+        pair.cluster.power_cut(alpha);
+        pair.run(100 * second);
+        pair.cluster.power_on(alpha);
+        pair.run(10 * second);
+        if (is_ordered) pair.give(beta, Verb::move, "db", "alpha");
+        EXPECT_TRUE(pair.becomes_primary(alpha, (is_ordered ? 5 : 200) * second));
+        EXPECT_TRUE(pair.acknowledges_within(5 * second));
     }
 }
 

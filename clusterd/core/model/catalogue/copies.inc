@@ -12,6 +12,11 @@ REASON(promotion_needs_server, "details",
        "A replicated server always starts read-only. The server is promoted after it has loaded or recovered its data.",
        "If the start takes unusually long, read the server's own log.")
 
+REASON(promotion_needs_replay, "details",
+       "the replica on this node is applying the log that it has received{details}",
+       "A replica is promoted after it has applied its backlog. Until then, the old primary's copy stays current.",
+       "If the old primary is available, 'clusterctl move GROUP' returns to it without losing data.")
+
 REASON(promotion_needs_current_copy, "",
        "the server is not promoted, because the data on this node is not known to be current; see 'clusterctl status'",
        "Only a copy that has every acknowledged write is promoted. At the first start, the cluster waits until it knows which "
