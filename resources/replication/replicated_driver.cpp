@@ -1,5 +1,6 @@
 #include "resources/replication/replicated_driver.hpp"
 
+#include "clusterd/core/model/copy_backlog.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/replacement.hpp"
@@ -8,7 +9,9 @@
 #include "resources/common/readiness.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/comparison_run.hpp"
+#include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
+#include "resources/replication/look_pace.hpp"
 #include "resources/replication/server_process.hpp"
 #include "resources/replication/settings_exchange.hpp"
 #include "resources/replication/trouble_watch.hpp"
@@ -399,6 +402,8 @@ private:
         Instant const sampled = boot_now();
         Result<CopyState> found = engine_->look(sampled + copy_look_timeout);
         if (!found) return found.failure();
+        flush_.complete(ServerProcess(name_, context_), *found);
+        pace_.looked(sampled, *found);
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
         if (found->role == CopyRole::stopped) explain_stop(*found);
         found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
@@ -412,7 +417,8 @@ private:
         if (trouble_.complete(sampled, *found) && !found->foreign_server) forget_refused_start(*found);
         advance_comparison(*found);
         add_upkeep(*found);
-        if (always_report || comparison_) quick_until_ = sampled + std::chrono::seconds(1);
+        bool const delays_promotion = found->attributes.contains(copy_applying_key) && view().owner;
+        if (always_report || comparison_ || delays_promotion) quick_until_ = sampled + std::chrono::seconds(1);
         bool const news = std::exchange(state_, *found) != *found;
         // The core measures the replica's lag by the primary's samples, so it gets all of them.
         bool const primary = state_.role == CopyRole::primary;
@@ -427,9 +433,11 @@ private:
     }
 
     // Returns the time until the next look.
-    Duration watch_once() {
+    Duration watch_once(bool was_woken) {
         std::lock_guard const lock(engine_mutex_);
         if (!adopted_) return usual_look_pace;
+        if (was_woken || boot_now() < quick_until_ || silent_since_ != forever) pace_.disturb(boot_now());
+        if (!pace_.is_due(boot_now(), view())) return usual_look_pace;
         if (silent_since_ == forever) do_upkeep();
         bool const answered = static_cast<bool>(look(false));
         if (answered && serving_ && state_.role != CopyRole::primary) {
@@ -444,11 +452,11 @@ private:
     }
 
     void watch() {
-        while (!ending_) {
-            Duration const pause = watch_once();
+        for (bool was_woken = true; !ending_;) {
+            Duration const pause = watch_once(was_woken);
             std::unique_lock lock(wake_mutex_);
             wake_.wait_for(lock, pause, [this] { return woken_; });
-            woken_ = false;
+            was_woken = std::exchange(woken_, false);
         }
     }
 
@@ -484,6 +492,8 @@ private:
     Instant next_program_check_ = long_ago;
     Instant silent_since_ = forever;
     Instant quick_until_ = long_ago;
+    LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early};
+    ForeignFlush flush_;
 
     std::mutex wake_mutex_;
     std::condition_variable wake_;

@@ -1,8 +1,10 @@
 // The exchange of settings between two drivers, and the estimate of the replay.
 #include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/copy_backlog.hpp"
 
 #include "clusterd/platform/databases/postgres_own_settings.hpp"
 #include "clusterd/wire/copies.hpp"
+#include "resources/replication/look_pace.hpp"
 #include "resources/replication/replay_meter.hpp"
 #include "resources/replication/settings_exchange.hpp"
 
@@ -100,6 +102,33 @@ TEST(ReplayMeter, IsSilentUnlessTheReplayFallsBehind) {
     EXPECT_EQ(copy_number(of_slow, replay_bytes_key), 10 * step);
     EXPECT_EQ(copy_number(of_slow, replay_ms_key), 9999U);
     EXPECT_EQ(copy_number(of_slow, replay_lag_ms_key), 4000U);
+    EXPECT_TRUE(of_slow.contains(copy_applying_key));
+
+    of_slow.clear();
+    slow.observe(Instant{0} + std::chrono::seconds(11), 20 * step, 10 * step, of_slow);
+    EXPECT_FALSE(of_slow.contains(copy_applying_key)) << "only the promotion ends what blocks a replay";
+}
+
+TEST(LookPace, OnlyACalmServerIsReadLessOften) {
+    auto const looks_in_ten_seconds = [](bool loss_is_bounded, CopyState const& state, bool view_changes) {
+        LookPace pace(loss_is_bounded);
+        pace.disturb(Instant{0});
+        int looks = 0;
+        for (int tenth = 0; tenth < 200; ++tenth) {
+            Instant const now = Instant{0} + std::chrono::milliseconds(100 * tenth);
+            if (!pace.is_due(now, {.owner = view_changes && tenth % 20 < 10})) continue;
+            pace.looked(now, state);
+            looks += tenth >= 100 ? 1 : 0;
+        }
+        return looks;
+    };
+    CopyState primary;
+    primary.role = CopyRole::primary;
+    EXPECT_EQ(looks_in_ten_seconds(false, primary, false), 100) << "without a replica";
+    primary.acknowledged = 1;
+    EXPECT_EQ(looks_in_ten_seconds(false, primary, false), 20);
+    EXPECT_EQ(looks_in_ten_seconds(true, primary, false), 100);
+    EXPECT_EQ(looks_in_ten_seconds(false, primary, true), 100);
 }
 
 }  // namespace
