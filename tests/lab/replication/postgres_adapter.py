@@ -78,8 +78,8 @@ class PostgresAdapter(Adapter):
         as_postgres(node, "tee", "-a", f"{directory}/postgresql.conf", input=SMALL_SERVER)
         as_postgres(node, "tee", "-a", f"{directory}/pg_hba.conf", input=CLIENTS)
 
-    def connect(self, address, **options):
-        return Connection(host=address, user="postgres", dbname="postgres", connect_timeout=5, sslmode="disable",
+    def connect(self, address, dbname="postgres", **options):
+        return Connection(host=address, user="postgres", dbname=dbname, connect_timeout=5, sslmode="disable",
                           gssencmode="disable", tcp_user_timeout=8000, keepalives_idle=2, keepalives_interval=2, **options)
 
     def create_schema(self, connection):
