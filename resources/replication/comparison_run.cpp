@@ -31,7 +31,25 @@ std::string differences_text(std::set<std::string> const& parts) {
     return text;
 }
 
+ComparisonState verdict_of_parts(std::string const& name, std::size_t count, std::set<std::string> different,
+                                 std::set<std::string> const& busy) {
+    using Verdict = ComparisonState::Verdict;
+    for (std::string const& part : busy) different.erase(part);
+    if (!different.empty()) return {name, Verdict::different, differences_text(different)};
+    if (busy.empty()) return {name, Verdict::equal, fmt::format("parts compared: {}", count)};
+    return {name, Verdict::failed, fmt::format("clients were using {}; the rest is equal", differences_text(busy))};
+}
+
 }  // namespace
+
+Result<std::string> ComparisonLink::receive_while(std::function<Result<Done>()> const& meanwhile) {
+    for (;;) {
+        Instant const until = boot_now() + std::chrono::milliseconds(50);
+        auto message = receive(until);
+        if (message || cancelled() || boot_now() < until) return message;
+        if (auto const done = meanwhile(); !done) return done.failure();
+    }
+}
 
 ComparisonRun::ComparisonRun(DriverOrders orders, bool primary, Result<DigestJob> job, std::function<void()> has_news)
     : orders_(std::move(orders)),
@@ -67,20 +85,20 @@ void ComparisonRun::run(Result<DigestJob> const& job) {
 // Each part is sent as its name and its digest. An empty name ends the list.
 Result<ComparisonState> ComparisonRun::compare(Digests const& own) {
     std::set<std::string> different;
+    std::set<std::string> busy;
     for (auto const& [part, digest] : own) {
         send(part);
         send(digest);
-        different.insert(part);
+        (digest == busy_part ? busy : different).insert(part);
     }
     send("");
     for (std::size_t count = 0; count <= most_compared_parts; ++count) {
         auto const part = receive(forever);
         if (!part) return part.failure();
-        if (part->empty() && different.empty())
-            return ComparisonState{name(), ComparisonState::Verdict::equal, fmt::format("parts compared: {}", count)};
-        if (part->empty()) return ComparisonState{name(), ComparisonState::Verdict::different, differences_text(different)};
+        if (part->empty()) return verdict_of_parts(name(), count, std::move(different), busy);
         auto const digest = receive(forever);
         if (!digest) return digest.failure();
+        if (*digest == busy_part) busy.insert(*part);
         if (auto const found = own.find(*part); found != own.end() && found->second == *digest)
             different.erase(*part);
         else

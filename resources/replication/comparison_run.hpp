@@ -4,7 +4,7 @@
 // side shows that it has received the window, so a lost or repeated report does no harm.
 #pragma once
 
-#include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/core/model/copy_comparison.hpp"
 #include "resources/replication/comparison.hpp"
 
 #include <atomic>
@@ -31,6 +31,7 @@ public:
 private:
     [[nodiscard]] bool on_primary() const override { return primary_; }
     [[nodiscard]] bool replica_follows() const override { return orders_.replica_follows; }
+    [[nodiscard]] bool gives_way() const override { return is_scheduled_comparison(name()); }
     [[nodiscard]] bool cancelled() const override { return cancelled_; }
     void send(std::string const& message) override;
     Result<std::string> receive(Instant deadline) override;

@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/copy_commands.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_comparison.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -87,6 +88,8 @@ private:
         if (!serves(other(replica)) || !has_role(replica, CopyRole::replica) ||
             !(is_current(replica) || entries_.record->kept == replica))
             return reasons::comparison_needs_both_servers(resource_.name);
+        if (is_scheduled_comparison(order) && orders().comparison.runs())
+            return reasons::comparison_failed(resource_.name, "another comparison is running");
         change_orders([&](CopyOrders& open) { open.comparison = {order}; });
         return {};
     }
@@ -123,7 +126,10 @@ CommandVerdict apply_copy_command(PlanView const& view, Command const& command, 
     std::vector<PlannedEvent> no_events;
     CopyCommands commands(view, decision, *found.group, *found.resource, no_events);
     if (Reason const refusal = commands.apply(command, *node)) return copy_refusal(refusal);
-    set_copy_entries(decision, command.target, commands.entries());
+    CopyEntries entries = commands.entries();
+    // Each of the other commands says which copy is right.
+    if (command.verb != Verb::verify && entries.record) LastComparison{}.write(entries.record->properties);
+    set_copy_entries(decision, command.target, entries);
     return {true, true, {}};
 }
 

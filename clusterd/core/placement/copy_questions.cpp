@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/copy_questions.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_comparison.hpp"
 #include "clusterd/core/model/replacement.hpp"
 
 namespace clusterd {
@@ -67,6 +68,8 @@ private:
         if (!has_role(primary, CopyRole::primary) || !has_role(other(primary), CopyRole::replica) ||
             !entries_.record->is_current(primary))
             return {ordered.name, Verdict::failed, text_of(reasons::comparison_interrupted())};
+        if (is_scheduled_comparison(ordered.name) && !entries_.record->is_current(other(primary)))
+            return {ordered.name, Verdict::failed, "the replica is no longer current"};
         ComparisonState first = ComparisonState::read(copy(primary)->state.attributes);
         ComparisonState second = ComparisonState::read(copy(other(primary))->state.attributes);
         if (first.name == ordered.name && first.verdict == Verdict::failed) return first;
@@ -78,6 +81,11 @@ private:
         NodeIndex const replica = other(entries_.record->last_primary);
         ComparisonState const result = comparison_so_far(other(replica));
         change_orders([&](CopyOrders& changed) { changed.comparison = result; });
+        if (result.runs()) return;
+        LastComparison last = LastComparison::read(entries_.record->properties);
+        last.take(result, view_.now.wall_ms);
+        last.write(entries_.record->properties);
+        if (is_scheduled_comparison(result.name)) return;
         if (result.verdict == Verdict::equal && entries_.record->kept == replica) give_up(replica, result.name);
         if (result.verdict != Verdict::different) return;
         outdate(replica);

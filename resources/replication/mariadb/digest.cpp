@@ -13,12 +13,21 @@
 namespace clusterd::mariadb {
 namespace {
 
-constexpr int most_pause_attempts = 5;
-constexpr std::size_t parts_per_pause = 16;
+// How long the primary's commits may pause for a snapshot.
+struct PauseLimits {
+    int attempts;
+    std::size_t parts;
+    double seconds;  // For beginning the pause, and again for the replica's snapshot.
+    int seconds_if_stalled;
+};
+constexpr PauseLimits ordered_pause{5, 16, 1, 2};
+constexpr PauseLimits scheduled_pause{8, 4, 0.1, 1};
+
 constexpr int catch_up_seconds = 60;
 constexpr Duration pause_signal_timeout = std::chrono::seconds(8);
 constexpr Duration pause_retry_delay = std::chrono::milliseconds(700);
 constexpr char const* unreadable_part = "?";
+constexpr Duration waiting_look_pace = std::chrono::milliseconds(40);
 
 using PartDigests = std::map<Part, std::string>;
 
@@ -64,7 +73,40 @@ public:
 private:
     Result<std::string> exchange(std::string const& message) {
         link_.send(message);
-        return link_.receive(forever);
+        return link_.receive_while([this]() -> Result<Done> {
+            if (!somebody_waits()) return Done{};
+            gave_way_ = true;
+            return reader_.run({"COMMIT", "UNLOCK TABLES"}, forever);
+        });
+    }
+
+    // The server does not say for whom a statement waits. On the replica, this also finds the threads of the replay.
+    bool somebody_waits() {
+        if (!link_.gives_way() || !holds_tables_ || gave_way_ || boot_now() < next_look_) return false;
+        next_look_ = boot_now() + waiting_look_pace;
+        auto const row = lookout_.first_row(
+            "SELECT COUNT(*) AS n FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table%'",
+            boot_now() + pause_signal_timeout);
+        return !row || number_in(*row, "n") != 0;
+    }
+
+    // It is called while a statement of the reader runs.
+    bool reader_is_cancelled() {
+        if (somebody_waits()) {
+            gave_way_ = true;
+            return !lookout_.run({fmt::format("KILL QUERY {}", reader_id_)}, boot_now() + pause_signal_timeout);
+        }
+        return link_.cancelled();
+    }
+
+    void begin_holding() {
+        holds_tables_ = true;
+        gave_way_ = false;
+    }
+
+    Result<Done> release(std::string const& statement) {
+        holds_tables_ = false;
+        return reader_.run({statement}, forever);
     }
 
     Result<Done> connect() {
@@ -75,6 +117,8 @@ private:
                                   "idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0",
                                   "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"},
                                  forever);
+        if (opened && link_.gives_way()) opened = reader_.run({"SET lock_wait_timeout = 0"}, forever);
+        if (opened && link_.gives_way()) opened = lookout_.open(settings_.local_login());
         if (!opened) return opened;
         auto server = reader_.first_row("SELECT CONNECTION_ID() AS id, @@version AS version", forever);
         if (!server) return server.failure();
@@ -96,20 +140,30 @@ private:
             (void)killer.run({fmt::format("KILL CONNECTION {}", reader_id_)}, boot_now() + std::chrono::milliseconds(500));
     }
 
+    // Within a transaction, other engines would keep their tables locked.
     Result<Done> read_everything() {
         if (auto taken = take_common_snapshot({}); !taken) return taken;
+        holds_tables_ = false;
         auto const parts = list_parts(reader_);
-        if (!parts) return parts.failure();
-        for (Part const& part : *parts) {
-            if (link_.cancelled()) return Error{"the comparison was cancelled"};
-            auto const definition = define_part(reader_, part);
-            auto const digest = definition ? digest_part(reader_, *definition) : definition.failure();
-            if (!digest && !reader_.is_open()) return digest.failure();
-            digests_[part] = digest ? *digest : unreadable_part;
-            // This lets schema changes of the table continue. It fails after an engine without savepoints was used.
-            (void)reader_.run({"ROLLBACK TO SAVEPOINT unlocked"}, forever);
-        }
-        return reader_.run({"COMMIT"}, forever);
+        auto const transactional = parts ? list_innodb_tables(reader_) : parts;
+        if (!transactional) return transactional.failure();
+        for (Part const& part : *parts)
+            if (auto read = transactional->contains(part) ? read_once(part) : Done{}; !read) return read;
+        if (auto ended = release("COMMIT"); !ended) return ended;
+        for (Part const& part : *parts)
+            if (auto read = transactional->contains(part) ? Done{} : read_once(part); !read) return read;
+        return Done{};
+    }
+
+    Result<Done> read_once(Part const& part) {
+        if (link_.cancelled()) return Error{"the comparison was cancelled"};
+        begin_holding();
+        auto const definition = define_part(reader_, part);
+        auto const digest = definition && !gave_way_ ? digest_part(reader_, *definition) : Error{"it is in use"};
+        if (!digest && !reader_.is_open()) return Error{"the connection ended while the " + part.label() + " was read"};
+        digests_[part] = digest && !gave_way_ ? *digest : unreadable_part;
+        (void)release("ROLLBACK TO SAVEPOINT unlocked");  // It lets schema changes continue, and fails outside the transaction.
+        return Done{};
     }
 
     Result<Done> reread_differences() {
@@ -117,7 +171,7 @@ private:
         if (!other) return other.failure();
         std::vector<Part> parts = differing_parts(digests_, *other);
         while (!parts.empty()) {
-            auto const first = parts.end() - static_cast<std::ptrdiff_t>(std::min(parts.size(), parts_per_pause));
+            auto const first = parts.end() - static_cast<std::ptrdiff_t>(std::min(parts.size(), limits_.parts));
             if (auto read = reread({first, parts.end()}); !read) return read;
             parts.erase(first, parts.end());
         }
@@ -128,13 +182,12 @@ private:
         if (auto taken = take_common_snapshot(parts); !taken) return taken;
         PartDigests needing_lock;
         for (auto const& [part, definition] : definitions_) {
-            digests_[part] = definition.digest;
             if (!definition.in_snapshot && link_.replica_follows())
-                needing_lock[part] = definition.digest;
+                digests_[part] = needing_lock[part] = definition.digest;
             else if (auto read = read_rows(part); !read)
                 return read;
         }
-        if (auto ended = reader_.run({"COMMIT"}, forever); !ended) return ended;
+        if (auto ended = release("COMMIT"); !ended) return ended;
         auto const other = exchange(encode_digests(needing_lock));
         if (!other) return other.failure();
         for (Part const& part : differing_parts(needing_lock, *other)) needing_lock.erase(part);
@@ -143,8 +196,13 @@ private:
         return Done{};
     }
 
+    bool found_busy_table() const { return gave_way_ || (link_.gives_way() && reader_.lock_timed_out()); }
+
     Result<Done> read_rows(Part const& part) {
+        digests_[part] = busy_part;
+        if (gave_way_) return Done{};
         auto const digest = digest_part(reader_, definitions_.at(part));
+        if (found_busy_table()) return Done{};
         if (!digest) return Error{"cannot read the " + part.label() + ": " + digest.error()};
         digests_[part] = *digest;
         return Done{};
@@ -153,21 +211,34 @@ private:
     // Writes to this table wait until both nodes have read it. Unlike LOCK TABLES, the statement first waits for transactions that
     // have changed the table but have not logged the change yet.
     Result<Done> read_locked(Part const& part) {
+        begin_holding();
         if (link_.on_primary()) {
-            auto const locked = reader_.run(
-                {"SET STATEMENT lock_wait_timeout = 5 FOR FLUSH LOCAL TABLES " + part.sql_name() + " WITH READ LOCK"}, forever);
-            if (!locked) return Error{"cannot lock the " + part.label() + ": " + locked.error()};
+            auto const locked = reader_.run({fmt::format("SET STATEMENT lock_wait_timeout = {} FOR FLUSH LOCAL TABLES {} WITH READ LOCK",
+                                                         link_.gives_way() ? 0 : 5, part.sql_name())},
+                                            forever);
+            gave_way_ = found_busy_table();
+            if (!locked && !gave_way_) return Error{"cannot lock the " + part.label() + ": " + locked.error()};
         }
-        if (auto const ready = exchange("locked"); !ready) return ready.failure();
+        if (auto unlocked = unlock_if_given_way(); !unlocked) return unlocked;
+        auto const ready = exchange(gave_way_ ? busy_part : "locked");
+        if (!ready) return ready.failure();
+        holds_tables_ = link_.on_primary();
         auto read = link_.on_primary() ? Result<Done>(Done{}) : connect_and_catch_up();
+        holds_tables_ = true;
+        gave_way_ = gave_way_ || *ready == busy_part;
         if (read) read = read_rows(part);
+        if (read) read = unlock_if_given_way();
         if (!read) return read;
         if (auto const finished = exchange("read"); !finished) return finished.failure();
-        return reader_.run({"UNLOCK TABLES"}, forever);
+        if (gave_way_) digests_[part] = busy_part;
+        return release("UNLOCK TABLES");
     }
+
+    Result<Done> unlock_if_given_way() { return gave_way_ ? release("UNLOCK TABLES") : Done{}; }
 
     Result<Done> take_snapshot(std::vector<Part> const& parts) {
         definitions_.clear();
+        holds_tables_ = gave_way_ = false;
         if (auto begun = reader_.run({"START TRANSACTION WITH CONSISTENT SNAPSHOT", "SAVEPOINT unlocked"}, forever); !begun)
             return begun;
         for (Part const& part : parts) {
@@ -175,6 +246,7 @@ private:
             if (!definition) return Error{"cannot read the " + part.label() + ": " + definition.error()};
             definitions_[part] = *definition;
         }
+        holds_tables_ = !parts.empty();
         return Done{};
     }
 
@@ -185,11 +257,14 @@ private:
             if (auto prepared = prepare_pause(); !prepared) return prepared;
             auto const taken = link_.on_primary() ? pause_commits(parts) : join_pause(parts);
             primary_.close();
+            if (auto ended = taken ? Done{} : release("COMMIT"); !ended) return ended;
             auto const other = exchange(taken ? "" : taken.error());
             if (!other) return other.failure();
             if (taken && other->empty()) return Done{};
-            if (auto ended = reader_.run({"COMMIT"}, forever); !ended) return ended;
-            if (attempt == most_pause_attempts)
+            if (auto ended = release("COMMIT"); !ended) return ended;
+            if (attempt == limits_.attempts && link_.gives_way())
+                return Error{"cannot read both copies at the same moment without making commits wait: " + (taken ? *other : taken.error())};
+            if (attempt == limits_.attempts)
                 return Error{"cannot read both copies at the same moment: " + (taken ? *other : taken.error()) +
                              "; try again when no backup or long write is running"};
             std::this_thread::sleep_for(pause_retry_delay);
@@ -210,15 +285,18 @@ private:
     Result<Done> pause_commits(std::vector<Part> const& parts) {
         auto done = primary_.open(settings_.local_login());
         if (done)
-            done = primary_.run({"SET wait_timeout = 2, lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
+            done = primary_.run({fmt::format("SET wait_timeout = {}, lock_wait_timeout = 1", limits_.seconds_if_stalled),
+                                 "BACKUP STAGE START", fmt::format("SET max_statement_time = {}", link_.gives_way() ? limits_.seconds : 0),
+                                 "BACKUP STAGE BLOCK_COMMIT", "SET max_statement_time = 0"},
                                 forever);
+        if (!done && primary_.is_open() && link_.gives_way()) return Error{"a long write or a backup is running"};
         if (done) done = take_named_lock("paused");
         if (done) done = take_snapshot(parts);
         return done ? take_named_lock("replica-busy") : done;
     }
 
     Result<Done> join_pause(std::vector<Part> const& parts) {
-        for (Instant const end = boot_now() + pause_signal_timeout; !is_paused();) {
+        for (Instant const end = boot_now() + pause_signal_timeout / (link_.gives_way() ? 4 : 1); !is_paused();) {
             if (!primary_.is_open() || link_.cancelled() || boot_now() >= end)
                 return Error{"the primary could not pause its commits"};
             std::this_thread::sleep_for(std::chrono::milliseconds(2));
@@ -235,7 +313,7 @@ private:
 
     Result<Done> take_named_lock(std::string const& name) {
         auto const row =
-            primary_.first_row("SELECT GET_LOCK('clusterd." + name + "', 1) AS taken", boot_now() + pause_signal_timeout);
+            primary_.first_row(fmt::format("SELECT GET_LOCK('clusterd.{}', {}) AS taken", name, limits_.seconds), boot_now() + pause_signal_timeout);
         if (!row) return row.failure();
         if (number_in(*row, "taken") != 1) return Error{"the replica was too slow"};
         return Done{};
@@ -262,11 +340,18 @@ private:
 
     Settings const& settings_;
     ComparisonLink& link_;
-    Session reader_{[this] { return link_.cancelled(); }};
+    PauseLimits const limits_ = link_.gives_way() ? scheduled_pause : ordered_pause;
+    Session reader_{[this] { return reader_is_cancelled(); }};
     Session primary_{[this] { return link_.cancelled(); }};
     std::uint64_t reader_id_ = 0;
     std::map<Part, PartDefinition> definitions_;  // As of the latest snapshot.
     PartDigests digests_;
+
+    // These serve a comparison that gives way.
+    Session lookout_{[this] { return link_.cancelled(); }};
+    Instant next_look_ = long_ago;
+    bool holds_tables_ = false;
+    bool gave_way_ = false;  // The tables that were held have been given up.
 };
 
 }  // namespace

@@ -134,6 +134,17 @@ Result<std::set<Part>> list_parts(Session& session) {
     return parts;
 }
 
+Result<std::set<Part>> list_innodb_tables(Session& session) {
+    auto rows = session.query(
+        "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES "
+        "WHERE BINARY TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys') AND ENGINE = 'InnoDB'",
+        forever);
+    if (!rows) return rows.failure();
+    std::set<Part> parts;
+    for (Row& row : *rows) parts.insert({row["db"], row["name"]});
+    return parts;
+}
+
 Result<PartDefinition> define_part(Session& session, Part const& part) {
     if (part.table.empty())
         return define_by_query(session,
@@ -143,6 +154,11 @@ Result<PartDefinition> define_part(Session& session, Part const& part) {
     auto table = session.first_row("SELECT TABLE_TYPE, ENGINE FROM information_schema.TABLES" + condition_for(part), forever);
     if (!table) return table.failure();
     if (table->empty()) return PartDefinition{{}, {}, true};
+    // A restart empties such a table, and opening it would then write to the binary log.
+    if ((*table)["ENGINE"] == "MEMORY")
+        return define_by_query(session, "SELECT COLUMN_NAME, COLUMN_TYPE, COLLATION_NAME, IS_NULLABLE, COLUMN_KEY "
+                                        "FROM information_schema.COLUMNS" +
+                                            condition_for(part) + " ORDER BY ORDINAL_POSITION");
     if ((*table)["TABLE_TYPE"] != "VIEW") return define_table(session, part, (*table)["TABLE_TYPE"], (*table)["ENGINE"]);
     return define_by_query(session,
                            "SELECT VIEW_DEFINITION, CHECK_OPTION, DEFINER, SECURITY_TYPE, ALGORITHM "

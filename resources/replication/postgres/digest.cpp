@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <thread>
 
 namespace clusterd::postgres {
@@ -50,20 +51,37 @@ constexpr std::string_view tables_cursor = R"(
     ORDER BY n.nspname, c.relname;
     SAVEPOINT unlocked)";
 
+// Whether a client, or the replay, waits for the session {0}. Copying or dropping a database waits for its sessions, too.
+constexpr std::string_view waiting_query = R"(
+    SELECT EXISTS (SELECT FROM pg_stat_activity
+                   WHERE CASE WHEN backend_type = 'startup' THEN wait_event_type IN ('Lock', 'BufferPin') OR wait_event ~ '^RecoveryConflict'
+                              WHEN wait_event_type = 'Lock' THEN {0} = ANY (pg_blocking_pids(pid)) END)
+        OR EXISTS (SELECT FROM pg_locks WHERE classid = 'pg_database'::regclass AND mode IN ('ShareLock', 'AccessExclusiveLock')
+                   AND objid = (SELECT datid FROM pg_stat_activity WHERE pid = {0})))";
+constexpr int most_looks_at_waiting = 3;
+
+// The statement was cancelled, did not get its lock, or its table was dropped or renamed.
+bool shows_busy_table(std::string const& sqlstate) {
+    return sqlstate == "57014" || sqlstate == "55P03" || sqlstate == "42P01" || sqlstate == "42703";
+}
+
 class CopyReader {
 public:
     CopyReader(Installation const& installation, ComparisonLink& link) : installation_(installation), link_(link) {}
 
     Result<Digests> run() {
         if (auto const opened = open(control_, "postgres"); !opened) return opened.failure();
+        if (auto const opened = link_.gives_way() ? open(lookout_, "postgres") : Done{}; !opened) return opened.failure();
         for (std::string database;;) {
             auto const next = database_after(database);
             if (!next) return next.failure();
-            if (next->empty()) return digests_;
+            if (next->empty()) break;
             database = *next;
             if (auto const read = read_database(database); !read)
-                return Error{fmt::format("in the database {}: {}", one_line(database), read.error())};
+                return Error{fmt::format("in the database {}: {}", one_line(database), gave_up_.empty() ? read.error() : gave_up_)};
         }
+        for (std::string const& part : busy_) digests_[part] = busy_part;
+        return digests_;
     }
 
 private:
@@ -73,13 +91,33 @@ private:
                               boot_now() + digest_login_timeout);
     }
 
-    Result<PostgresRow> ask(PostgresSession& connection, std::string const& statement) const {
-        return connection.query(statement, forever, [this] { return link_.cancelled(); });
+    Result<PostgresRow> ask(PostgresSession& connection, std::string const& statement) {
+        return connection.query(statement, forever, [this] { return link_.cancelled() || !give_way(); });
+    }
+
+    Result<std::string> receive() {
+        return link_.receive_while([this] { return give_way(); });
+    }
+
+    // Cancelling the statement releases its table. If somebody still waits, then for the snapshot or the connection.
+    Result<Done> give_way() {
+        int const pid = holder_.is_open() ? holder_.backend_pid() : reader_.backend_pid();
+        if (!link_.gives_way() || pid == 0 || boot_now() < next_look_) return Done{};
+        next_look_ = boot_now() + digest_poll_interval;
+        auto const waits = lookout_.query(fmt::format(waiting_query, pid), boot_now() + digest_login_timeout);
+        looks_at_waiting_ = waits && waits->is_true(0) ? looks_at_waiting_ + 1 : 0;
+        if (!waits) gave_up_ = waits.error();
+        if (looks_at_waiting_ >= most_looks_at_waiting)
+            gave_up_ = link_.on_primary() ? "a client had to wait for the comparison" : "the replay had to wait for the comparison";
+        if (!gave_up_.empty()) return Error{gave_up_};
+        if (looks_at_waiting_ == 1 && reads_rows_)
+            (void)lookout_.query(fmt::format("SELECT pg_cancel_backend({})", pid), boot_now() + digest_login_timeout);
+        return Done{};
     }
 
     // The name is empty after the last database.
     Result<std::string> database_after(std::string const& previous) {
-        if (link_.replica_follows() && !link_.on_primary()) return link_.receive(forever);
+        if (link_.replica_follows() && !link_.on_primary()) return receive();
         auto const row = ask(control_, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname > " +
                                            sql_literal(previous) + " ORDER BY 1 LIMIT 1");
         if (!row) return row.failure();
@@ -98,7 +136,7 @@ private:
         if (!done || !link_.replica_follows()) return done;
         // The primary's transaction keeps the row versions that the replica is still reading.
         link_.send("finished");
-        auto const finished = link_.receive(forever);
+        auto const finished = receive();
         reader_.close();
         return finished ? done : finished.failure();
     }
@@ -129,7 +167,7 @@ private:
     std::string history() const { return format_promotions(installation_.data.promotions()); }
 
     Result<Done> await_position() {
-        auto const message = link_.receive(forever);
+        auto const message = receive();
         if (!message) return message.failure();
         std::string const position = message->substr(0, message->find('\n'));
         if (*message != position + "\n" + history()) return Error{"the replica does not follow this primary yet"};
@@ -147,7 +185,7 @@ private:
         Result<Done> done = begin(holder_, database);
         if (done) done = send_position();
         if (!done) return done;
-        auto const source = link_.receive(forever);
+        auto const source = receive();
         if (!source) return source.failure();
         for (Instant const end = boot_now() + longest_snapshot_wait; boot_now() < end;) {
             auto const name = export_snapshot(reader_, database);
@@ -168,7 +206,7 @@ private:
         if (!name) return name.failure();
         std::string const file = "pg_snapshots/" + *name;  // The server removes it when the transaction ends.
         link_.send(installation_.data.read(file));
-        auto const snapshot = link_.receive(forever);
+        auto const snapshot = receive();
         if (!snapshot) return snapshot.failure();
         Result<Done> done = await_position();
         if (done) done = installation_.data.write(file, *snapshot);
@@ -176,13 +214,20 @@ private:
     }
 
     Result<Done> read_tables() {
+        if (auto const set = ask(reader_, link_.gives_way() ? "SET lock_timeout = 1000" : "SELECT"); !set) return set.failure();
         if (auto const declared = ask(reader_, fmt::format(tables_cursor, replication_role)); !declared) return declared.failure();
         for (;;) {
             auto const table = ask(reader_, "ROLLBACK TO unlocked; FETCH tables");
             if (!table) return table.failure();
             if (table->text(0).empty()) return Done{};
             std::string const part = one_line(table->text(0));
+            reads_rows_ = true;
             auto const digest = ask(reader_, table->text(1));
+            reads_rows_ = false;
+            if (link_.gives_way() && (digest ? !digest->is_true(1) : shows_busy_table(reader_.failure().sqlstate))) {
+                busy_.insert(part);
+                continue;
+            }
             if (!digest) return Error{fmt::format("cannot read the {}: {}", part, digest.error())};
             if (!digest->is_true(1)) return Error{"the " + part + " was truncated or rewritten during the comparison. Try again"};
             digests_[part] += digest->text(0);
@@ -195,6 +240,14 @@ private:
     PostgresSession holder_;  // It has the transaction of step 1 or 2.
     PostgresSession reader_;
     Digests digests_;
+
+    // These serve a comparison that gives way.
+    PostgresSession lookout_;
+    Instant next_look_ = long_ago;
+    int looks_at_waiting_ = 0;
+    bool reads_rows_ = false;
+    std::string gave_up_;
+    std::set<std::string> busy_;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// This node's half of `clusterctl copy verify`. It holds up no write.
+// This node's half of `clusterctl copy verify`. It holds up no change of rows.
 //
 // Both servers have the same transaction ids, so the replica can read each database with a snapshot that the primary has exported:
 //

@@ -14,6 +14,7 @@ namespace clusterd::redis {
 namespace {
 
 constexpr std::chrono::milliseconds longest_write_pause{5000};
+constexpr std::chrono::milliseconds longest_scheduled_write_pause{200};
 constexpr Duration comparison_login_timeout = std::chrono::seconds(2);
 constexpr Duration catch_up_timeout = std::chrono::seconds(30);
 constexpr char const* keys_per_batch = "100";
@@ -65,8 +66,13 @@ private:
             if (link_ != nullptr && link_->cancelled()) return "the comparison was cancelled";
             if (boot_now() < deadline_) return {};
             if (link_ == nullptr) return "Redis did not respond in time";
+            if (link_->gives_way()) return "a key that changes or differs could not be read without making clients wait";
             return "a key that changes or differs could not be read within a write pause of 5s; try again when there is less load";
         };
+    }
+
+    [[nodiscard]] std::chrono::milliseconds write_pause() const {
+        return link_->gives_way() ? longest_scheduled_write_pause : longest_write_pause;
     }
 
     [[nodiscard]] std::string const& problem() const {
@@ -90,8 +96,8 @@ private:
     bool holds_during_pause(std::function<bool()> const& condition) {
         await_replica();
         if (!problem().empty()) return false;
-        deadline_ = boot_now() + longest_write_pause;
-        primary_.ask({"CLIENT", "PAUSE", std::to_string(longest_write_pause.count()), "WRITE"});
+        deadline_ = boot_now() + write_pause();
+        primary_.ask({"CLIENT", "PAUSE", std::to_string(write_pause().count()), "WRITE"});
         await_replica();
         bool const holds = condition();
         primary_.ask({"CLIENT", "UNPAUSE"});  // This fails if the pause has run out.

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
@@ -62,7 +63,10 @@ std::string overwrite_warning(Status const& status, std::string const& resource,
     std::string doubt;
     if (source.unverified) doubt = ", which may have been built from a dump and may have ROUNDED VALUES";
     if (source.role != CopyRole::unknown && !source.has_data) doubt = ", whose copy is EMPTY";
-    return fmt::format(
+    std::string const differences = ComparisonStatus::of(status.replicated.at(resource)).last.differences;
+    std::string const known =
+        differences.empty() ? "" : "The copies differ in " + printable(differences) + ", and clusterd does not know which is right. ";
+    return known + fmt::format(
         "The copy of {0} on {1} will be overwritten with the data on {2}{3}. Everything that exists only on {1} will be lost "
         "permanently.",
         resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, doubt);
@@ -159,6 +163,19 @@ bool lacks_storage(Options const& options, std::string const& resource, NodeInde
            });
 }
 
+int verify_copies(Options const& options, Command const& command) {
+    try {
+        return give_or_stop(options, command);
+    } catch (Stop& stop) {
+        if (stop.reason_code != reason_name(ReasonCode::copies_differ)) throw;
+        auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+        bool const is_known = status && status->replicated.contains(command.target);
+        if (auto const finding = is_known ? difference_finding(*status, command.target) : std::nullopt)
+            stop.message = printable(finding->line());
+        throw;
+    }
+}
+
 using CopyWarning = std::string (*)(Status const&, std::string const&, NodeIndex);
 
 int give_copy_command(Options const& options, Command command, CopyWarning warning) {
@@ -175,7 +192,7 @@ int give_copy_command(Options const& options, Command command, CopyWarning warni
     auto const found = status->replicated.find(resource);
     if (found == status->replicated.end() || found->second.by_agent)
         refuse_copy_command(reasons::no_such_replicated_resource(resource));
-    if (warning == nullptr) return give_or_stop(options, command);
+    if (warning == nullptr) return verify_copies(options, command);
     NodeIndex const node = node_of_copy(*status, command.to);
     command.to = status->nodes[at(node)].name;
     if (command.verb == Verb::accept_loss && !status->old_copies.empty() && lacks_storage(options, resource, other(node)))

@@ -47,6 +47,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"data", make_data_duty});
     all.push_back({"servers", make_servers_duty});
     all.push_back({"role-ports", make_role_ports_duty});
+    all.push_back({"comparisons", make_comparisons_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"clues", make_clues_duty});

@@ -15,4 +15,7 @@ std::unique_ptr<Duty> make_servers_duty(DutyContext const& context, DutyPost& po
 // Serves the `http-port` of each replicated resource.
 std::unique_ptr<Duty> make_role_ports_duty(DutyContext const& context, DutyPost& post);
 
+// Orders the comparisons of `compare-every`, and adds the result of any comparison to the status.
+std::unique_ptr<Duty> make_comparisons_duty(DutyContext const& context, DutyPost& post);
+
 }  // namespace clusterd
