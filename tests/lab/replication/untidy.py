@@ -25,11 +25,15 @@ class Untidy:
     load = ()
     permit_s = 2
 
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
+    def __init__(self, attributes=""):
+        super().__init__()
+        self._attributes = attributes
         self._turns = itertools.count()
         self._paused = mmap.mmap(-1, 1)  # The writer is another process.
         self._succeeded = mmap.mmap(-1, len(self.load))
+
+    def resource_xml(self):
+        return super().resource_xml().replace('name="db"', f'name="db" {self._attributes}')
 
     def boot_commands(self, node):
         return unlike_nodes.mount_commands(node) + super().boot_commands(node)
@@ -160,6 +164,9 @@ class UntidyFault(DataFault):
         self.pair.check()
         self.pair.counts["rows_compared"] += compare_copies(self.pair)
         self.pair.counts["comparisons"] += 1
+        for finding in self.pair.status(self.pair.nodes[0])["diagnosis"]["findings"]:
+            if finding["code"] == "copies-differ":
+                raise Violation(f"the copies are equal, but the status says: {finding['message']}")
         if self._answered("discards"):
             self._tell("both copies were kept, and the operator has discarded the replica's")
             if self.adapter.asks_only_after_loss and not self._answered("losses_accepted"):
