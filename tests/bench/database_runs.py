@@ -1,13 +1,10 @@
 """The measurements of the benchmark `databases`. Each function yields one result for each run."""
-import os
 import random
-import re
 import time
 
-from database_clients import PASSWORD, RedisClient
-from database_managers import LIMIT_S, postgres_bin, write_file
+from database_managers import LIMIT_S
 from replication.writer import Pace, Writer
-from tools import LabError, boot_ms, wait_for
+from tools import boot_ms, wait_for
 
 QUICK_PACE = Pace(interval_s=0.002, retry_s=0.005, patience_s=0.1)
 SLOW_PACE = Pace(interval_s=0.02, retry_s=0.05, patience_s=0.2)  # For an outage of many seconds. It leaves the CPU to others.
@@ -66,33 +63,3 @@ def outages(setup, runs, pace):
             yield measuring.measure(fault)
     finally:
         measuring.writer.stop()
-
-
-def redis_benchmark(setup, address, seconds, rate):
-    """The program counts requests instead of seconds, so it needs the expected rate."""
-    done = setup.lab.client.run(["redis-benchmark", "-h", address, "-a", PASSWORD, "-t", "set", "-r", "100000", "-c", "20", "--csv",
-                                 "-n", round(seconds * rate)], timeout=600)
-    return re.search(r'"SET","([\d.]+)"', done.stdout)
-
-
-def pgbench(setup, address, seconds, _rate):
-    script = os.path.join(setup.lab.base, "insert.sql")
-    write_file(script, "INSERT INTO written VALUES (0);\n")
-    done = setup.lab.client.run([f"{postgres_bin()}/pgbench", "-h", address, "-U", "postgres", "-n", "-f", script, "-c", "8",
-                                 "-T", seconds, "postgres"], timeout=600)
-    return re.search(r"tps = ([\d.]+)", done.stdout)
-
-
-def throughput(setup, runs, seconds):
-    tool = redis_benchmark if isinstance(setup.client, RedisClient) else pgbench
-    (address,) = setup.addresses.values()
-    rate = 20_000
-    for number in range(runs + 1):  # The first run only fills the caches.
-        setup.primary()
-        began = boot_ms()
-        found = tool(setup, address, seconds if number else 1, rate)
-        if not found:
-            raise LabError(f"{tool.__name__} printed no result")
-        rate = float(found[1])
-        if number:
-            yield {"what": "throughput", "value": round(rate), "from": began, "to": boot_ms()}
