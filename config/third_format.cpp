@@ -16,6 +16,8 @@ std::optional<std::string> addition_to_third_format(Spec const& spec) {
             if (resource.type == "accounts") return "<accounts> in line " + std::to_string(resource.line);
             if (resource.attributes.contains("udp-ports"))
                 return "the attribute 'udp-ports' in line " + std::to_string(resource.line);
+            if (resource.attributes.contains("binlog-format"))
+                return "the attribute 'binlog-format' in line " + std::to_string(resource.line);
             if (resource.attributes.contains("compare-every"))
                 return "the attribute 'compare-every' in line " + std::to_string(resource.line);
             if (resource.type == "service" && std::ranges::count(resource.health, "process", &HealthSpec::type) > 0)

@@ -57,6 +57,10 @@ TypeInfo mariadb_type() {
          .kind = AttributeKind::text,
          .description = "the system user who runs the server and owns the data directory",
          .default_value = "mysql"},
+        {.name = "binlog-format",
+         .kind = AttributeKind::choice,
+         .description = "row: the server logs rows instead of statements, whatever its own files say; large tables then need a key",
+         .choices = {"row"}},
     };
     return {
         .name = "mariadb",

@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     if (!parse_series(text) && version_warning(text).empty()) std::abort();
     if (auto const place = parse_binlog_info(text); place && !text.starts_with(place->file)) std::abort();
     (void)parse_read_only(text);
+    (void)changes_no_data(text);
     auto const list = parse_gtids(text);
     if (!list) return 0;
     auto const again = parse_gtids(format_gtids(*list));

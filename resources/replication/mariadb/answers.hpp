@@ -34,4 +34,7 @@ struct BinlogPlace {
 // Reads the file in which mariadb-backup records the end of the binary log. It has at most max_answer bytes.
 Result<BinlogPlace> parse_binlog_info(std::string_view text);
 
+// Whether a statement, as SHOW BINLOG EVENTS prints it, is known to leave all data as it is. At most max_answer bytes are read.
+bool changes_no_data(std::string_view logged);
+
 }  // namespace clusterd::mariadb

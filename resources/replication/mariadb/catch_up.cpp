@@ -15,8 +15,9 @@ constexpr char const* slow_promotion_key = "slow-promotion";
 constexpr Duration noticeable_replay = std::chrono::milliseconds(150);
 constexpr Duration patience_with_readers = std::chrono::milliseconds(500);
 
-// No group of commits gets this large, so each waits for the whole delay. A new engine also knows its brake by this number.
-constexpr std::uint64_t braking_group_size = 778'000'778;
+// No group of commits gets this large, so each waits for the whole delay. The administrator's own delay is added to this number,
+// so that a new engine can release the brake too.
+constexpr std::uint64_t braking_group_size = 778'000'778'000'000'000;
 constexpr int braking_delay_us = 50'000;
 
 }  // namespace
@@ -36,11 +37,15 @@ void CatchUp::look(ServerStatus const& status, BacklogMeter const& replay, CopyV
 // A replica would never catch up with a primary at full speed. The delay also gives it larger groups to apply in parallel.
 // An administrator's own group size stays.
 void CatchUp::set_brake(ServerStatus const& status, bool wanted, Instant deadline) {
-    if (status.awaited_group_size != (wanted ? 0 : braking_group_size)) return;
-    (void)control_.session().run(
-        {fmt::format("SET GLOBAL binlog_commit_wait_usec = {}, GLOBAL binlog_commit_wait_count = {}",
-                     wanted ? std::to_string(braking_delay_us) : "DEFAULT", wanted ? braking_group_size : 0)},
-        deadline);
+    if (wanted && status.awaited_group_size == 0)
+        (void)control_.session().run({fmt::format("SET GLOBAL binlog_commit_wait_count = {} + @@binlog_commit_wait_usec, "
+                                                  "GLOBAL binlog_commit_wait_usec = {}",
+                                                  braking_group_size, braking_delay_us)},
+                                     deadline);
+    if (!wanted && status.awaited_group_size >= braking_group_size)
+        (void)control_.session().run({fmt::format("SET GLOBAL binlog_commit_wait_count = 0, GLOBAL binlog_commit_wait_usec = {}",
+                                                  status.awaited_group_size - braking_group_size)},
+                                     deadline);
 }
 
 // The promotion would disconnect the readers anyway.

@@ -25,6 +25,8 @@ Result<ClientLibrary> open_client_library() {
     find(library.send_query, "mysql_send_query");
     find(library.read_query_result, "mysql_read_query_result");
     find(library.store_result, "mysql_store_result");
+    find(library.use_result, "mysql_use_result");
+    find(library.fetch_lengths, "mysql_fetch_lengths");
     find(library.free_result, "mysql_free_result");
     find(library.field_count, "mysql_num_fields");
     find(library.field, "mysql_fetch_field_direct");

@@ -17,6 +17,8 @@ struct ClientLibrary {
     decltype(&::mysql_send_query) send_query;
     decltype(&::mysql_read_query_result) read_query_result;
     decltype(&::mysql_store_result) store_result;
+    decltype(&::mysql_use_result) use_result;
+    decltype(&::mysql_fetch_lengths) fetch_lengths;
     decltype(&::mysql_free_result) free_result;
     decltype(&::mysql_num_fields) field_count;
     decltype(&::mysql_fetch_field_direct) field;

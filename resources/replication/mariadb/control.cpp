@@ -54,11 +54,11 @@ Result<Done> Control::take_over_control(Instant deadline) {
     return Done{};
 }
 
-Result<Done> Control::end_connections(std::string const& condition, Instant deadline) {
+Result<Done> Control::end_connections(std::string const& condition, Instant deadline, bool also_replicas) {
     auto const rows = session_.query(
         "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user' AND "
-        "COMMAND NOT IN ('Binlog Dump', 'Daemon') AND " +
-            condition,
+        "COMMAND <> 'Daemon' AND " +
+            condition + (also_replicas ? "" : " AND COMMAND <> 'Binlog Dump'"),
         deadline);
     if (!rows) return rows.failure();
     for (Row const& row : *rows) {
@@ -75,6 +75,7 @@ Result<ServerStatus> Control::status(Instant deadline) {
     auto row = session_.first_row(
         "SELECT @@read_only AS read_only, @@global.server_id AS server_id, @@version AS version, @@event_scheduler AS events, "
         "@@sync_binlog = 1 AND @@innodb_flush_log_at_trx_commit IN (1, 3) AND @@global.binlog_format <> 'STATEMENT' AS durable, "
+        "@@global.binlog_format AS format, @@gtid_binlog_state AS state, "
         "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied, @@binlog_commit_wait_count AS group_size",
         deadline);
     if (!row) return row.failure();
@@ -87,9 +88,10 @@ Result<ServerStatus> Control::status(Instant deadline) {
     status.server_id = static_cast<std::uint32_t>(*server_id);
     status.version = (*row)["version"];
     status.runs_events = (*row)["events"] == "ON";
-    status.durable = (*row)["durable"] == "1";
+    status.durable = (*row)["durable"] == "1" && (!settings_.logs_rows || (*row)["format"] == "ROW");
     status.awaited_group_size = number_in(*row, "group_size");
     auto read = read_gtids(*row, "logged", status.logged);
+    if (read) read = read_gtids(*row, "state", status.state);
     if (read) read = read_gtids(*row, "applied", status.applied);
     if (read) read = status.read_only ? read_replica_status(status, deadline) : read_primary_status(status, deadline);
     if (!read) return read.failure();
@@ -127,7 +129,7 @@ Result<Done> Control::read_primary_status(ServerStatus& status, Instant deadline
         values, {"Rpl_semi_sync_master_status", "Rpl_semi_sync_master_clients", "Rpl_semi_sync_master_wait_sessions"});
     if (!complete) return complete;
     status.waiting = values["Rpl_semi_sync_master_status"] == "ON";
-    status.has_replica = number_in(values, "Rpl_semi_sync_master_clients") != 0;
+    status.acknowledging_replicas = number_in(values, "Rpl_semi_sync_master_clients");
     status.has_waiting_commit = number_in(values, "Rpl_semi_sync_master_wait_sessions") != 0;
     return Done{};
 }
@@ -159,7 +161,7 @@ Result<bool> Control::has_user_data(Instant deadline) {
 Result<Done> Control::start_replication(Login const& primary, std::string const& tls_options, GtidList const& position,
                                         Instant deadline) {
     return session_.run(
-        {"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON",
+        {"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON, GLOBAL gtid_strict_mode = OFF",
          "SET GLOBAL gtid_slave_pos = " + literal(format_gtids(position)),
          fmt::format("CHANGE MASTER TO MASTER_HOST = {}, MASTER_PORT = {}, MASTER_USER = {}, MASTER_PASSWORD = {}, "
                      "MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1, {}",
@@ -184,12 +186,12 @@ Result<Done> Control::reset_replication(Instant deadline) {
     return session_.run({"STOP SLAVE", "RESET SLAVE ALL"}, deadline);
 }
 
-Result<Done> Control::forget_histories(Instant deadline) {
-    return session_.run({"RESET MASTER", "SET GLOBAL gtid_slave_pos = ''"}, deadline);
+Result<Done> Control::forget_histories(bool keeps_log, Instant deadline) {
+    return session_.run({keeps_log ? "DO 0" : "RESET MASTER", "SET GLOBAL gtid_slave_pos = ''"}, deadline);
 }
 
 Result<Done> Control::begin_history(Instant deadline) {
-    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF", logged_no_op}, deadline);
+    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL gtid_strict_mode = ON", logged_no_op}, deadline);
 }
 
 // The account exists for both addresses, because it is replicated. The local one keeps the server manageable if root gets a
@@ -205,7 +207,7 @@ Result<Done> Control::create_replication_account(Instant deadline) {
          {settings_.replication.own_address, settings_.replication.peer_address, std::string("localhost")}) {
         auto const existing =
             session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
-                                       "authentication_string = {} AND Repl_slave_priv = 'Y' AND Process_priv = 'Y'",
+                                       "authentication_string = {} AND Repl_slave_priv = 'Y' AND Lock_tables_priv = 'Y'",
                                        user, literal(address), hash),
                            deadline);
         if (!existing) return existing.failure();
@@ -213,7 +215,8 @@ Result<Done> Control::create_replication_account(Instant deadline) {
         char const* const rights =
             address == "localhost"
                 ? "ALL"
-                : "REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, PROCESS, EXECUTE, TRIGGER, EVENT";
+                : "REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, PROCESS, EXECUTE, TRIGGER, EVENT, "
+                  "LOCK TABLES";
         auto granted = session_.run({fmt::format("GRANT {} ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}{}", rights, user,
                                                  literal(address), hash, address == "localhost" ? " WITH GRANT OPTION" : "")},
                                     deadline);
@@ -277,7 +280,9 @@ Result<bool> Control::forbid_writes(Instant deadline) {
 Result<Done> Control::end_history(Instant deadline) {
     auto set =
         session_.run({fmt::format("SET GLOBAL server_id = {0}, SESSION server_id = {0}", settings_.draw_server_id())}, deadline);
-    return set ? end_connections("TRUE", deadline) : set;
+    if (set) set = end_connections("TRUE", deadline);
+    // The group's address is gone, and with it the other end of most of these connections.
+    return set ? end_connections("COMMAND = 'Binlog Dump' AND USER <> " + literal(replication_account), deadline, true) : set;
 }
 
 }  // namespace clusterd::mariadb

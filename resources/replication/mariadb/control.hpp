@@ -12,11 +12,12 @@ struct ServerStatus {
     std::string version;
     bool durable = true;                   // The settings that flush and log each commit still have the values from the start.
     GtidList logged;                       // The end of the binary log, including commits that still wait for the replica.
+    GtidList state;                        // The last entry of each server in the binary log.
     std::uint64_t awaited_group_size = 0;  // binlog_commit_wait_count.
 
     // Only for a primary.
     bool waiting = false;  // Commits wait for the replica.
-    bool has_replica = false;
+    std::uint64_t acknowledging_replicas = 0;
     bool has_waiting_commit = false;
 
     // Only for a replica. One thread receives the primary's log into the relay log, and another thread applies the relay log.
@@ -59,8 +60,9 @@ public:
     // Discards the relay log.
     Result<Done> reset_replication(Instant deadline);
 
-    // Deletes the binary logs and all GTIDs, so that no existing copy can follow this server.
-    Result<Done> forget_histories(Instant deadline);
+    // Deletes the binary logs and all GTIDs, so that no existing copy can follow this server. A log that is kept must have none of
+    // the pair's GTIDs.
+    Result<Done> forget_histories(bool keeps_log, Instant deadline);
     // Writes the first event of a new history.
     Result<Done> begin_history(Instant deadline);
     Result<Done> create_replication_account(Instant deadline);
@@ -78,7 +80,7 @@ private:
     Result<Done> take_over_control(Instant deadline);
     Result<Done> read_replica_status(ServerStatus& status, Instant deadline);
     Result<Done> read_primary_status(ServerStatus& status, Instant deadline);
-    Result<Done> end_connections(std::string const& condition, Instant deadline);
+    Result<Done> end_connections(std::string const& condition, Instant deadline, bool also_replicas = false);
 
     Settings const settings_;
     Session session_;

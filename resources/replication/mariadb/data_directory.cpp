@@ -118,6 +118,27 @@ Result<Done> DataDirectory::set_marker(char const* name, bool present) const {
     });
 }
 
+std::string DataDirectory::read_note(char const* name) const {
+    auto const text = as_user(user_, [&] { return os::read_file(path_ / name, max_answer); });
+    return text && *text ? **text : "";
+}
+
+Result<Done> DataDirectory::write_note(char const* name, std::string const& text) const {
+    if (read_note(name) == text) return Done{};
+    return as_user(user_, [&] {
+        if (fs::create_directory(work_)) fs::permissions(work_, fs::perms::owner_all);
+        if (!os::replace_file(path_ / name, text)) throw_errno(path_ / name);
+        return Done{};
+    });
+}
+
+Result<Done> DataDirectory::flush() const {
+    return as_user(user_, [&] {
+        flush_directory(path_, syncfs);
+        return Done{};
+    });
+}
+
 Result<Done> DataDirectory::save_binary_logs() const {
     return as_user(user_, [&] {
         fs::path const saved = work_ / "replaced-binlogs";
@@ -227,18 +248,23 @@ std::uint64_t DataDirectory::log_size(std::string const& log) const {
     return size ? *size : 0;
 }
 
-std::string DataDirectory::first_error(std::string const& log, std::uint64_t offset) const {
+std::string DataDirectory::read_log(std::string const& log, std::uint64_t offset) const {
     auto const text = as_user(user_, [&] {
         UniqueFd const file(open(log.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
         if (!file || lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0) throw_errno(log);
         auto const content = os::read_up_to(file.get(), searched_log_bytes);
         return content ? *content : "";
     });
+    return text ? *text : "";
+}
+
+std::string DataDirectory::first_error(std::string const& log, std::uint64_t offset) const {
     constexpr std::string_view tag = "[ERROR] ";
     constexpr std::size_t longest_error = 300;
-    std::size_t const found = text ? text->find(tag) : std::string::npos;
+    std::string const text = read_log(log, offset);
+    std::size_t const found = text.find(tag);
     if (found == std::string::npos) return {};
-    std::string const rest = text->substr(found + tag.size(), longest_error);
+    std::string const rest = text.substr(found + tag.size(), longest_error);
     return rest.substr(0, rest.find('\n'));
 }
 

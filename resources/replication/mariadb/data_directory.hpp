@@ -13,7 +13,7 @@ namespace clusterd::mariadb {
 
 // The database existed before clusterd managed it, so a rebuild sets it aside instead of deleting it.
 inline constexpr char const* adopted_marker = "clusterd-foreign";
-// The copy may differ from its source. Version 0.2.0 leaves a log of this name in every copy that it loads from a dump.
+// The copies may differ. Version 0.2.0 leaves a log of this name in every copy that it loads from a dump.
 inline constexpr char const* unverified_marker = "clusterd-setup.err";
 
 class DataDirectory {
@@ -32,6 +32,11 @@ public:
 
     bool has_file(char const* name) const;
     Result<Done> set_marker(char const* name, bool present) const;
+    // A note is a small file. One that cannot be read is empty.
+    std::string read_note(char const* name) const;
+    Result<Done> write_note(char const* name, std::string const& text) const;
+    // Puts everything that has been written on the disk.
+    Result<Done> flush() const;
     // Links the binary logs into .clusterd/replaced-binlogs.
     Result<Done> save_binary_logs() const;
 
@@ -50,8 +55,9 @@ public:
     // Completes a replacement that was committed, and removes what is left of one that was not.
     Result<Done> recover() const;
 
-    // These access the server's error log. The second returns the first error after `offset`, or an empty string.
+    // These access the server's error log. The last returns the first error after `offset`, or an empty string.
     std::uint64_t log_size(std::string const& log) const;
+    std::string read_log(std::string const& log, std::uint64_t offset) const;  // At most 256 KiB.
     std::string first_error(std::string const& log, std::uint64_t offset) const;
 
 private:

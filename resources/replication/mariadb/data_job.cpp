@@ -1,6 +1,8 @@
 #include "resources/replication/mariadb/data_job.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
+#include "resources/replication/mariadb/file_access.hpp"
+#include "resources/replication/mariadb/fragile_tables.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
 
@@ -20,7 +22,7 @@ constexpr Duration job_poll_interval = std::chrono::milliseconds(50);
 constexpr Duration lock_renewal_interval = std::chrono::milliseconds(500);
 constexpr char const* largest_packet = "--max-allowed-packet=1G";
 
-// A restart empties a MEMORY table, and the server logs that as a write of its own. Such a replica would be rebuilt endlessly.
+// The rows of a MEMORY table do not survive the start of the new server, so the replica could not be equal.
 Result<Done> refuse_memory_tables(Session& primary) {
     auto table = primary.first_row(
         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name FROM information_schema.TABLES "
@@ -120,8 +122,9 @@ Result<Done> DataJob::run() {
 Result<Done> DataJob::build() {
     if (auto begun = directory_.begin_staging(); !begun) return begun;
     if (kind_ == Kind::prepare) return install();
-    if (auto const copied = copy_primary(); !copied)
-        return Error{"cannot copy the data from " + settings_.replication.peer + ": " + copied.error()};
+    auto const copied = copy_primary();
+    table_locks_.close();
+    if (!copied) return Error{"cannot copy the data from " + settings_.replication.peer + ": " + copied.error()};
     if (asked_for_backup_) return recover_backup();
     auto installed = install();
     return installed ? load_dump() : installed;
@@ -130,14 +133,13 @@ Result<Done> DataJob::build() {
 // The job may have taken hours, in which somebody could restore a backup or start a server on the old data.
 Result<Done> DataJob::replace_data() {
     step_ = Step::replacing;
-    auto ready = DataDirectory(directory_.staging_path(), settings_.user).set_marker(unverified_marker, !exact_);
-    if (!ready) return ready;
     bool const in_use = server_on_data(settings_) != 0;
     auto const old = Provenance(settings_.data, settings_.user, settings_.serial_file).examine(in_use);
     if (!old) return old.failure();
     if (in_use || old->origin == Origin::foreign || old->id != 0 || !(directory_.is_initialized() || directory_.is_empty()))
         return Error{"something other than clusterd has changed " + settings_.data + ", so the data was not replaced"};
-    ready = Provenance(directory_.staging_path(), settings_.user, settings_.serial_file).seal({}, Provenance::Moment::staging);
+    auto const ready =
+        Provenance(directory_.staging_path(), settings_.user, settings_.serial_file).seal({}, Provenance::Moment::staging);
     return ready ? directory_.commit_staging() : ready;
 }
 
@@ -167,20 +169,41 @@ Result<std::string> DataJob::find_backup_offer(Session& primary) {
     return peer->attributes[backup_offer_attribute];
 }
 
-// The primary ends the connection, and with it the lock, when this node falls silent.
-Result<Done> DataJob::block_schema_changes(Session& primary) const {
-    auto locked = primary.run({"SET wait_timeout = 10, lock_wait_timeout = 20", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
-                              boot_now() + job_statement_timeout);
-    if (locked || !primary.lock_timed_out()) return locked;
-    return Error{std::string("a schema change or a backup is in progress there") +
-                 (is_strict() ? "; if the schema change waits for this replica, set replication=\"sync\" for the rebuild" : "")};
+// Blocks schema changes, and writes to the tables that no snapshot covers. The primary ends the connections, and with them the
+// locks, when this node falls silent.
+Result<Done> DataJob::keep_primary_still(Session& primary) {
+    auto locked = lock_fragile_tables(primary.login());
+    if (locked)
+        locked = primary.run({"SET wait_timeout = 10, lock_wait_timeout = 8", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
+                             boot_now() + job_statement_timeout);
+    if (locked || !(primary.lock_timed_out() || table_locks_.lock_timed_out())) return locked;
+    return Error{std::string("a schema change, a write outside InnoDB or a backup is in progress there") +
+                 (is_strict() ? "; if it waits for this replica, set replication=\"sync\" for the rebuild" : "")};
+}
+
+// The scheduler writes to mysql.event before it runs an event.
+Result<Done> DataJob::lock_fragile_tables(Login const& login) {
+    constexpr int patience_seconds = 8;
+    auto done = table_locks_.open(login);
+    if (done) done = table_locks_.run({"SET wait_timeout = 10"}, boot_now() + job_statement_timeout);
+    auto const fragile = done ? list_fragile_tables(table_locks_, boot_now() + table_search_timeout) : done.failure();
+    if (!fragile) return fragile.failure();
+    std::vector<Part> tables;
+    for (auto const& [table, fragility] : *fragile)
+        if (fragility == Fragility::table && table != Part{"mysql", "event"}) tables.push_back(table);
+    done = lock_for_reading(table_locks_, tables, patience_seconds);
+    // The account lacks LOCK TABLES if an earlier version promoted that server.
+    bool const has_only_accounts = std::ranges::all_of(tables, [](Part const& table) { return table.database == "mysql"; });
+    return has_only_accounts && table_locks_.is_open() && !table_locks_.lock_timed_out() ? Done{} : done;
 }
 
 // A demotion ends the connection, so a transfer that passes has read one primary from start to end.
 Result<Done> DataJob::watch_primary(Session& primary, std::future<Result<Done>> transfer) {
     for (bool finished = false; !finished;) {
         finished = has_finished(transfer, lock_renewal_interval);
-        auto source = primary.first_row("SELECT @@read_only AS read_only", boot_now() + primary_silence_limit);
+        auto const held = table_locks_.is_open() ? table_locks_.run({"DO 0"}, boot_now() + primary_silence_limit) : Done{};
+        auto source =
+            held ? primary.first_row("SELECT @@read_only AS read_only", boot_now() + primary_silence_limit) : held.failure();
         auto const read_only = source ? parse_read_only((*source)["read_only"]) : source.failure();
         if (read_only && !*read_only) continue;
         cancelled_ = true;
@@ -197,13 +220,7 @@ Result<Done> DataJob::watch_primary(Session& primary, std::future<Result<Done>> 
 Result<Done> DataJob::fetch_backup(Session& primary, std::string const& sender_key) {
     Result<std::string> before = std::string();
     if (is_strict()) {
-        if (auto locked = block_schema_changes(primary); !locked) return locked;
-        // A write to an Aria table cannot be rolled back.
-        auto const aria = primary.query(
-            "SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'Aria' AND "
-            "TABLE_SCHEMA NOT IN ('information_schema', 'mysql', 'sys') LIMIT 1",
-            boot_now() + table_search_timeout);
-        exact_ = aria && aria->empty();
+        if (auto locked = keep_primary_still(primary); !locked) return locked;
         before = committed_gtids(primary);
         if (!before) return before.failure();
     }
@@ -259,19 +276,46 @@ Result<Done> DataJob::recover_backup() {
     return done ? store_position(session) : done;
 }
 
-// The dump's snapshot does not cover schema changes.
 Result<Done> DataJob::dump_primary(Session& primary, Login const& login) {
     step_ = Step::dumping;
-    exact_ = false;
-    if (auto locked = block_schema_changes(primary); !locked) return locked;
-    ToolCall const dump{
-        "mariadb-dump",
-        {"--no-defaults", "--protocol=tcp", "--skip-ssl-verify-server-cert", "--host=" + login.address, "--user=" + login.user,
-         "--port=" + std::to_string(login.port), "--all-databases", "--single-transaction", "--master-data=1", "--gtid",
-         "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
-         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
-        login.password};
-    return watch_primary(primary, tools_.start(dump));
+    if (auto locked = keep_primary_still(primary); !locked) return locked;
+    return watch_primary(primary, std::async(std::launch::async, [&] { return write_dump(login); }));
+}
+
+// The triggers must not see the rows. The server's own tables come last, because another series cannot use them for new objects.
+Result<Done> DataJob::write_dump(Login login) {
+    auto const dump = [&](std::vector<std::string> const& selection) {
+        ToolCall call{.program = "mariadb-dump",
+                      .arguments = {"--no-defaults", "--protocol=tcp", "--skip-ssl-verify-server-cert", "--host=" + login.address,
+                                    "--user=" + login.user, "--port=" + std::to_string(login.port), "--single-transaction",
+                                    "--hex-blob", "--default-character-set=utf8mb4", largest_packet},
+                      .password = login.password,
+                      .output = directory_.dump_path()};
+        call.arguments.insert(call.arguments.end(), selection.begin(), selection.end());
+        return tools_.run(call);
+    };
+    login.is_patient = true;
+    Session snapshot(cancelled_);
+    auto done = snapshot.open(login);
+    if (done)
+        done =
+            snapshot.run({"SET idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0",
+                          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", "START TRANSACTION WITH CONSISTENT SNAPSHOT"},
+                         boot_now() + job_statement_timeout);
+    auto const position = done ? committed_gtids(snapshot) : done.failure();
+    if (!position) return position.failure();
+    position_ = *position;
+    done = dump({"--all-databases", "--ignore-database=mysql", "--no-data", "--skip-triggers", "--routines", "--events"});
+    if (!done) return done;
+    auto const file = as_user(settings_.user, [path = directory_.dump_path()] {
+        UniqueFd opened(open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+        if (!opened) throw_errno(path);
+        return opened;
+    });
+    done = file ? rows_.write(snapshot, file->get()) : file.failure();
+    snapshot.close();
+    if (done) done = dump({"--all-databases", "--ignore-database=mysql", "--no-data", "--no-create-info", "--no-create-db"});
+    return done ? dump({"--events", "--ignore-table=mysql.help_topic", "--databases", "mysql"}) : done;
 }
 
 // Any server that starts removes the temporary tables of other servers from /tmp, so the installation does not use /tmp.
@@ -297,11 +341,11 @@ Result<Done> DataJob::load_dump() {
                                             "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
                               .input = directory_.dump_path()});
     if (!loaded) return Error{"cannot load the dump: " + loaded.error()};
-    if (auto opened = session.open(temporary_login()); !opened) return opened;
-    auto copied = session.first_row("SELECT @@gtid_slave_pos AS position", boot_now() + job_statement_timeout);
-    if (!copied) return copied.failure();
-    position_ = (*copied)["position"];
-    return store_position(session);
+    Login login = temporary_login();
+    login.is_patient = true;
+    auto done = session.open(login);
+    if (done) done = rows_.verify(session);
+    return done ? store_position(session) : done;
 }
 
 // It also shuts the temporary server down.

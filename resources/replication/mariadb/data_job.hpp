@@ -1,11 +1,12 @@
 // Work on the data directory that takes too long for a call of the engine. It runs in a thread while the server is stopped.
 //
-// A rebuild receives the primary's files from mariadb-backup (backup_sender.hpp). Where that is impossible, it loads a dump, which
-// can change values, and marks the copy as unverified. The old data is not touched until the new data is complete.
+// A rebuild receives the primary's files from mariadb-backup (backup_sender.hpp). Where that is impossible, it loads a dump, and
+// checks every value (exact_rows.hpp). The old data is not touched until the new data is complete.
 #pragma once
 
 #include "resources/replication/mariadb/backup_channel.hpp"
 #include "resources/replication/mariadb/data_directory.hpp"
+#include "resources/replication/mariadb/exact_rows.hpp"
 #include "resources/replication/mariadb/tools.hpp"
 
 #include <future>
@@ -42,12 +43,14 @@ private:
     Result<Done> replace_data();
     Result<Done> copy_primary();
     Result<std::string> find_backup_offer(Session& primary);
-    Result<Done> block_schema_changes(Session& primary) const;
+    Result<Done> keep_primary_still(Session& primary);
+    Result<Done> lock_fragile_tables(Login const& login);
     Result<Done> watch_primary(Session& primary, std::future<Result<Done>> transfer);
     Result<Done> fetch_backup(Session& primary, std::string const& sender_key);
     Result<Done> receive_backup(std::string const& sender_key);
     Result<Done> recover_backup();
     Result<Done> dump_primary(Session& primary, Login const& login);
+    Result<Done> write_dump(Login login);
     Result<Done> install();
     Result<Done> load_dump();
     Result<Done> launch_temporary_server(std::vector<std::string> const& options);
@@ -68,10 +71,11 @@ private:
     Tools tools_;
     ChannelKeys const keys_;
     std::string position_;  // The GTID position of the new data.
-    bool exact_ = true;
+    ExactRows rows_;
     std::atomic<bool> asked_for_backup_ = false;
     std::atomic<std::uint64_t> received_bytes_ = 0;
     std::atomic<bool> cancelled_ = false;
+    Session table_locks_{cancelled_};
     std::atomic<Step> step_ = Step::cleaning;
     std::shared_future<Result<Done>> outcome_;
 };

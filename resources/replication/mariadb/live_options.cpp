@@ -13,9 +13,9 @@
 namespace clusterd::mariadb {
 namespace {
 
-ServerOptions without_owned_options(ServerOptions options) {
-    std::erase_if(options, [](auto const& option) {
-        return option.first != "event-scheduler" && Settings::overrides(option.first, option.second);
+ServerOptions without_owned_options(Settings const& settings, ServerOptions options) {
+    std::erase_if(options, [&](auto const& option) {
+        return option.first != "event-scheduler" && settings.overrides(option.first, option.second);
     });
     return options;
 }
@@ -44,7 +44,7 @@ std::string LiveOptions::present_stamp() const {
 }
 
 void LiveOptions::note_start(ServerOptions const& options) {
-    options_ = without_owned_options(options);
+    options_ = without_owned_options(settings_, options);
     loaded_.reset(options_);
     stamp_.clear();
     pending_.clear();
@@ -75,7 +75,7 @@ Result<Done> LiveOptions::review(Action action, Login const& login, Instant dead
     has_waiting_change_ = false;
     auto const options = check_installation(settings_);
     if (!options) return options.failure();
-    options_ = without_owned_options(*options);
+    options_ = without_owned_options(settings_, *options);
     if (!loaded_.is_known()) loaded_.reset(options_);
     Session server;
     std::map<Outcome, std::vector<std::string>> names;

@@ -3,19 +3,28 @@
 // A replica acknowledges a transaction when it is in the relay log, and a restarted replica discards its relay log. So from
 // follow() until everything is applied and replication is reset, the copy's id ends with the server's process.
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "resources/replication/file_activity.hpp"
 #include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
 #include "resources/replication/mariadb/catch_up.hpp"
 #include "resources/replication/mariadb/control.hpp"
+#include "resources/replication/mariadb/crash_doubt.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
 #include "resources/replication/mariadb/digest.hpp"
+#include "resources/replication/mariadb/drift.hpp"
+#include "resources/replication/mariadb/earlier_logs.hpp"
 #include "resources/replication/mariadb/live_options.hpp"
+#include "resources/replication/mariadb/local_events.hpp"
+#include "resources/replication/mariadb/long_replay.hpp"
+#include "resources/replication/mariadb/outside_watch.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
 #include "resources/replication/mariadb/scheduled_events.hpp"
+#include "resources/replication/mariadb/table_probe.hpp"
+#include "resources/replication/mariadb/time_zone.hpp"
 #include "resources/replication/process_sockets.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
@@ -39,8 +48,9 @@ constexpr int failures_before_rebuild = 3;
 constexpr int failures_before_dump = 3;
 constexpr std::uint64_t notable_backlog = 100;
 constexpr Duration farewell_patience = std::chrono::milliseconds(20);
-constexpr Duration long_replay = std::chrono::seconds(5);
 constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
+// The reason why a copy was made foreign in order to preserve it.
+constexpr char const* dispute_note = "clusterd-disputed";
 
 Instant soon(Instant deadline) {
     return std::min(deadline, boot_now() + short_call_timeout);
@@ -82,12 +92,11 @@ public:
         }
         state.has_data = run_.answered ? run_.has_data : !directory_.is_empty();
         state.foreign = distrusted_ || identity_.origin == Origin::foreign;
-        state.unverified = !job_ && directory_.has_file(unverified_marker);
+        if (!job_) drift_.describe(state);
+        if (std::string const dispute = state.foreign ? directory_.read_note(dispute_note) : ""; !dispute.empty())
+            state.attributes["disputed"] = dispute;
         if (identity_.is_half_rewound()) state.attributes[copy_incomplete_key] = "1";
         serve_backups(state);
-        if (state.unverified && !backup_failure_.empty())
-            add_warning(state, "The copy was loaded from a dump, because the exact method failed: " + backup_failure_ +
-                                   ". Correct that, and rebuild the copy.");
         return state;
     }
 
@@ -130,7 +139,15 @@ public:
         auto const obstacle = obstacle_to_following(*login, status->stored(), soon(deadline));
         if (!obstacle) return Error{"cannot query the primary on " + settings_.replication.peer + ": " + obstacle.error()};
         run_.rebuild_cause = *obstacle;
-        if (!obstacle->empty()) return Done{};
+        if (obstacle->empty() && doubt_.needs_rebuild(context_.copy_view(), true))
+            run_.rebuild_cause = "this copy has crashed, and has tables outside InnoDB";
+        if (!run_.rebuild_cause.empty()) return Done{};
+        if (run_.has_other_zone) drift_.note_other_time_zone();
+        if (run_.has_other_zone && zone_.take_from(context_.copy_view())) {
+            run_.restart_request = std::to_string(boot_now().ns);
+            return Done{};
+        }
+        doubt_.note_following(context_.copy_view(), std::min(deadline, boot_now() + slow_check_interval));
         if (auto stored = store_id(identity_.id, true); !stored) return stored;
         return control_.start_replication(*login, tls_options_, status->stored(), soon(deadline));
     }
@@ -146,7 +163,12 @@ public:
         return stopping.get();
     }
 
-    Result<Done> rejoin(Instant deadline) override { return may_rewind() ? rewind() : rebuild(identity_.origin, deadline); }
+    Result<Done> rejoin(Instant deadline) override {
+        CopyView const cluster = context_.copy_view();
+        if (may_rewind() && !doubt_.needs_rebuild(cluster, false)) return rewind();
+        std::string const objection = !job_ && identity_.origin == Origin::own ? doubt_.objection_to_rebuild(cluster) : "";
+        return objection.empty() ? rebuild(identity_.origin, deadline) : preserve(objection);
+    }
 
     // If the rebuild fails, the old data must not follow the primary again.
     Result<Done> replace(Instant deadline) override { return rebuild(Origin::claimed, deadline); }
@@ -201,7 +223,7 @@ public:
         if (!read_only) return read_only.failure();
         if (*read_only)
             if (auto const ended = control_.end_history(soon(deadline)); !ended) return ended.failure();
-        status = control_.status(soon(deadline));
+        status = local_.status(control_, soon(deadline));
         if (!status) return status.failure();
         run_.must_wait = false;
         problem_.clear();
@@ -220,6 +242,7 @@ public:
     }
 
     void distrust_copy() override {
+        (void)directory_.set_marker(dispute_note, false);
         identity_ = {.origin = Origin::foreign};
         distrusted_ = !store({.id = draw_copy_id(), .origin = Origin::foreign});
     }
@@ -228,6 +251,7 @@ public:
         if (identity_.origin != Origin::foreign) return Done{};
         if (!identity_.sealed && !run_.expected)
             if (auto sealed = seal(Provenance::Moment::stopped); !sealed) return sealed;
+        (void)directory_.set_marker(dispute_note, false);
         return store_origin(Origin::claimed);
     }
 
@@ -252,8 +276,11 @@ private:
         bool stopping = false;
         bool must_wait = false;
         std::uint64_t log_start = 0;  // The size of the error log at the start.
+        std::uint64_t log_read = 0;
         std::uint64_t most_received = 0;
-        GtidList logged_at_start;
+        GtidList state_at_start;
+        bool has_other_zone = false;  // The primary had another system time zone when this server last tried to follow it.
+        std::string restart_request;
         std::string rebuild_cause;
         std::uint64_t stalled_offset = 0;
         Instant stalled_since = forever;
@@ -265,6 +292,7 @@ private:
         ScheduledEvents events;
         std::string event_warning;
         BacklogMeter replay;
+        LongReplay long_replay;
     };
 
     // The real server never runs beside unfinished work, so any process then belongs to the job of an earlier engine.
@@ -278,7 +306,7 @@ private:
         if (auto const process = process_.status(); process && process->pid != 0 && identity_.sealed)
             if (auto const intact = provenance_.seal_is_intact(); intact && !*intact)
                 (void)store({identity_.id, identity_.ends_with_process, identity_.origin, false});
-        run_.log_start = directory_.log_size(error_log());
+        run_.log_read = run_.log_start = directory_.log_size(error_log());
         adopted_ = true;
         return Done{};
     }
@@ -327,15 +355,16 @@ private:
 
     void finish_stop() {
         run_.stopping = false;
+        doubt_.note_end();
         if (examine() && directory_.is_initialized()) (void)seal(Provenance::Moment::stopped);
     }
 
     // A commit that waits for the replica is in the binary log, but is only prepared in InnoDB. Without waiting, the end of the log
-    // may be the only record of acknowledged writes. A server that has crashed leaves its pid file.
+    // may be the only record of acknowledged writes.
     bool may_rewind() const {
         return !job_ && !run_.expected && !run_.stopping && !start_was_tried_ && identity_.id != 0 &&
                !identity_.ends_with_process && identity_.origin == Origin::own &&
-               settings_.replication.mode != ReplicationMode::async && directory_.has_file("clusterd-server.pid") &&
+               settings_.replication.mode != ReplicationMode::async && directory_.has_file(pid_file_name) &&
                !directory_.has_unfinished_work();
     }
 
@@ -351,6 +380,14 @@ private:
         return ready;
     }
 
+    // The cluster keeps a foreign copy until an operator chooses or discards it.
+    Result<Done> preserve(std::string const& reason) {
+        (void)directory_.write_note(dispute_note, reason);
+        run_.rebuild_cause.clear();
+        offers_rebuild_until_ = long_ago;
+        return store({draw_copy_id(), false, Origin::foreign, identity_.sealed});
+    }
+
     Result<Done> rebuild(Origin origin, Instant deadline) {
         if (job_) return Done{};
         if (run_.answered) (void)shut_down(soon(deadline));
@@ -361,7 +398,7 @@ private:
         if (directory_.is_initialized() && !identity_.is_half_rewound())
             if (auto dropped = store({0, false, origin, identity_.sealed}); !dropped) return dropped;
         failed_starts_ = 0;
-        // A replica that may have rounded values is better than none.
+        (void)zone_.take_from(context_.copy_view());
         bool const use_dump = failed_backups_ >= failures_before_dump;
         if (use_dump) failed_backups_ = 0;
         job_ = std::make_unique<DataJob>(use_dump ? DataJob::Kind::reload : DataJob::Kind::rebuild, settings_, context_);
@@ -372,21 +409,17 @@ private:
     Result<Done> make_claimed_copy_own(Instant deadline) {
         if (identity_.origin == Origin::own) return Done{};
         if (identity_.origin == Origin::foreign) return Error{"something other than clusterd has written to the copy"};
-        auto done = directory_.save_binary_logs();
-        if (done) done = control_.forget_histories(deadline);
+        bool const keeps_log = directory_.has_file(inherited_marker);
+        auto done = keeps_log ? Done{} : directory_.save_binary_logs();
+        if (done) done = control_.forget_histories(keeps_log, deadline);
+        if (done) done = directory_.set_marker(inherited_marker, false);
         run_.most_received = 0;
         return done ? store_origin(Origin::own) : done;
     }
 
     void serve_backups(CopyState& state) {
         std::optional<CopyState> const peer = context_.copy_view().peer;
-        bool const installed = static_cast<bool>(find_program(backup_program));
-        bool const peer_lacks_it = state.streaming && peer && !peer->attributes.contains(backup_offer_attribute);
-        if (state.unverified && (!installed || peer_lacks_it))
-            add_warning(state,
-                        "A rebuild uses a dump, which rounds FLOAT values. For exact copies, install mariadb-backup and this "
-                        "version of clusterd on both nodes.");
-        if (installed) state.attributes[backup_offer_attribute] = keys_.public_text();
+        if (find_program(backup_program)) state.attributes[backup_offer_attribute] = keys_.public_text();
         BackupRequest const request = state.role == CopyRole::primary && peer ? backup_request_of(*peer) : BackupRequest{};
         if (sender_ && sender_->request().key != request.key) sender_.reset();
         if (!sender_ && !request.key.empty()) sender_ = std::make_unique<BackupSender>(settings_, context_, keys_, request);
@@ -396,6 +429,7 @@ private:
         sender_.reset();
         control_.disconnect();
         replica_.set_active(false);
+        probe_.forget();
         run_ = {};
     }
 
@@ -409,7 +443,9 @@ private:
 
     Result<Done> shut_down(Instant deadline) {
         forget_server();
-        return process_.end(SIGTERM, deadline);
+        auto ended = process_.end(SIGTERM, deadline);
+        if (ended) doubt_.note_end();
+        return ended;
     }
 
     Result<Done> prepare_start() {
@@ -424,22 +460,25 @@ private:
         auto ready = examine();
         if (identity_.is_half_rewound()) return Error{"the rewind of the copy has not finished, so the copy must be rebuilt"};
         if (ready && (identity_.id == 0 || identity_.ends_with_process)) ready = store_id(draw_copy_id(), false);
+        if (ready && identity_.origin == Origin::foreign) ready = inherit_earlier_logs(settings_, options_);
         return ready ? run_server({}) : ready;
     }
 
     Result<Done> run_server(std::vector<std::string> const& last_options) {
         start_was_tried_ = true;
         if (auto sealed = seal(Provenance::Moment::in_use); !sealed) return sealed;
+        if (auto noted = doubt_.note_start(); !noted) return noted;
+        if (identity_.origin != Origin::foreign && !zone_.is_recorded()) drift_.note_copy_of_earlier_version();
         auto argv = settings_.server_command(settings_.data);
         if (!argv) return argv.failure();
         argv->insert(argv->end(), {"--socket=" + settings_.socket, "--port=" + std::to_string(settings_.port),
                                    "--skip-networking=OFF", "--bind-address=" + settings_.listen, "--log-error=" + error_log()});
-        for (std::string const& option : Settings::adjustments(options_)) argv->push_back(option);
+        for (std::string const& option : settings_.adjustments(options_)) argv->push_back(option);
         for (std::string const& name : directory_.other_directories()) argv->push_back("--ignore-db-dirs=" + name);
         argv->insert(argv->end(), last_options.begin(), last_options.end());
         live_.note_start(options_);
-        run_.log_start = directory_.log_size(error_log());
-        auto started = process_.start(*argv, settings_.user);
+        run_.log_read = run_.log_start = directory_.log_size(error_log());
+        auto started = process_.start(*argv, settings_.user, zone_.note_start());
         run_.launched = run_.expected = static_cast<bool>(started);
         return started;
     }
@@ -448,10 +487,7 @@ private:
         std::optional<Result<Done>> outcome = job_ ? job_->outcome() : std::nullopt;
         if (!outcome) return;
         bool const was_rebuild = job_->kind() != DataJob::Kind::prepare;
-        if (job_->asked_for_backup()) {
-            failed_backups_ = *outcome ? 0 : failed_backups_ + 1;
-            backup_failure_ = *outcome ? "" : outcome->error();
-        }
+        if (job_->asked_for_backup()) failed_backups_ = *outcome ? 0 : failed_backups_ + 1;
         job_.reset();
         if (*outcome) {
             setbacks_ = 0;
@@ -475,9 +511,9 @@ private:
         state.id = identity_.id;
         if (run_.stopping) return activity_.describe_shutdown(process->pid, state);
         run_.expected = true;
-        auto const status = control_.status(deadline);
+        auto const status = local_.status(control_, deadline);
         if (!status) return run_.answered ? status.failure() : describe_start(process->pid, status.failure(), state);
-        if (!run_.answered) run_.logged_at_start = status->logged;
+        if (!run_.answered) run_.state_at_start = status->state;
         if (identity_.is_half_rewound()) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
         state.id = identity_.id;
         run_.answered = true;
@@ -491,8 +527,9 @@ private:
         if (!status->durable)
             add_warning(state,
                         "A setting that protects the data was changed. Run: SET GLOBAL sync_binlog = 1, "
-                        "innodb_flush_log_at_trx_commit = 1, binlog_format = MIXED.");
-        replica_.set_active(!status->read_only && status->has_replica);
+                        "innodb_flush_log_at_trx_commit = 1, binlog_format = " +
+                            std::string(settings_.logs_rows ? "ROW." : "MIXED."));
+        replica_.set_active(!status->read_only && status->acknowledging_replicas != 0);
         if (!status->read_only) {
             describe_primary(state, *status, deadline);
         } else if (check_relay_log(*status)) {
@@ -501,7 +538,30 @@ private:
             describe_stopped(state, {});
         }
         if (run_.answered) catch_up_.look(*status, run_.replay, context_.copy_view(), state, deadline);
+        if (run_.answered) run_.long_replay.look(control_, *status, process->pid, context_.copy_view().owner, state, deadline);
+        if (run_.answered) look_at_equality(*status, state, deadline);
         return Done{};
+    }
+
+    // A log that has arrived does not yet make a replica equal and usable.
+    void look_at_equality(ServerStatus const& status, CopyState& state, Instant deadline) {
+        CopyView const cluster = context_.copy_view();
+        outside_.look(status, control_.session(), cluster, state, deadline);
+        probe_.look(status, state);
+        state.foreign = identity_.origin == Origin::foreign;
+        CrashDoubt::Verdict const verdict = doubt_.look(status, cluster, state);
+        if (!verdict.rebuild.empty()) run_.rebuild_cause = verdict.rebuild;
+        if (!verdict.preserve.empty() && preserve(verdict.preserve)) state.id = identity_.id;
+        zone_.describe(state);
+        if (!status.read_only || !run_.has_other_zone) return;
+        if (status.receiving) {
+            add_warning(state,
+                        "The replica's system time zone is not the primary's, so their values can differ. Give both machines the "
+                        "same time zone and the same version of tzdata, and restart the database.");
+        } else if (!run_.restart_request.empty()) {
+            state.attributes[restart_wanted_key] = run_.restart_request;
+            state.message = "the server must restart with the primary's time zone";
+        }
     }
 
     // The socket is open during the last part of a crash recovery, but nothing answers yet.
@@ -524,6 +584,7 @@ private:
             Session& server = control_.session();
             if (status.read_only && status.runs_events) (void)server.run({"SET GLOBAL event_scheduler = OFF"}, deadline);
             if (status.receiving && run_.events.primary_has_events()) (void)run_.events.store_statuses(server, deadline);
+            if (!status.read_only) drift_.read_error_log(error_log(), run_.log_read);
             live_.watch(!status.read_only, server.login(), deadline);
         }
         if (!live_.pending().empty()) state.attributes[restart_pending_key] = live_.pending();
@@ -561,10 +622,12 @@ private:
             bool const damaged = suggests_damage(error) && !directory_.is_nearly_full();
             if (damaged && ++failed_starts_ >= failures_before_rebuild) offers_rebuild_until_ = boot_now() + rebuild_offer;
             forget_server();
+            doubt_.note_end();
         }
         auto const examined = examine();
         state.role = CopyRole::stopped;
         state.id = identity_.ends_with_process ? 0 : identity_.id;
+        doubt_.look_at_stopped(context_.copy_view(), state);
         state.needs_rebuild = boot_now() < offers_rebuild_until_ || identity_.is_half_rewound();
         if (may_rewind()) state.attributes[rewinds_at_start_key] = "1";
         state.message = examined || !problem_.empty() ? problem_ : examined.error();
@@ -603,11 +666,6 @@ private:
         problem_.clear();
         run_.replay.observe(boot_now(), state.position.offset, state.position.offset - status.backlog());
         run_.replay.describe(status.unapplied_bytes, state);
-        // A promotion that waited for a long backlog would run out of time, and could show no progress.
-        if (!status.receiving && run_.replay.advances() && run_.replay.remaining() > long_replay && context_.copy_view().owner) {
-            state.role = CopyRole::starting;
-            state.attributes[copy_working_key] = "1";
-        }
         if (state.streaming) rebuild_failure_.clear();
         if (state.needs_rebuild)
             state.message = rebuild_failure_.empty() ? run_.rebuild_cause : "the last rebuild failed: " + rebuild_failure_;
@@ -621,8 +679,7 @@ private:
 
     // Crash recovery may log an interrupted schema change under the server's own id.
     bool was_written_locally(ServerStatus const& status) const {
-        return has_server(status.logged, status.server_id) &&
-               (identity_.ends_with_process || status.logged != run_.logged_at_start);
+        return has_server(status.state, status.server_id) && (identity_.ends_with_process || status.state != run_.state_at_start);
     }
 
     Error end_changed_replica() {
@@ -652,7 +709,7 @@ private:
     }
 
     Result<ServerStatus> replica_status(Instant deadline) {
-        auto status = control_.status(deadline);
+        auto status = local_.status(control_, deadline);
         if (!status) return status;
         if (!status->read_only) return Error{"the server is not read-only"};
         if (auto const intact = check_relay_log(*status); !intact) return intact.failure();
@@ -694,9 +751,13 @@ private:
         auto row = primary.first_row(
             "SELECT @@read_only AS read_only, @@have_ssl AS tls, @@version AS version, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, "
             "''), "
-            "NULLIF(@@gtid_slave_pos, '')) AS known",
+            "NULLIF(@@gtid_slave_pos, '')) AS known, " +
+                zone_fingerprint() + " AS zone",
             deadline);
         if (!row) return row.failure();
+        auto own = control_.session().first_row("SELECT " + zone_fingerprint() + " AS zone", deadline);
+        if (!own) return own.failure();
+        run_.has_other_zone = (*own)["zone"] != (*row)["zone"];
         auto const read_only = parse_read_only((*row)["read_only"]);
         if (!read_only) return read_only.failure();
         if (*read_only) return Error{"the server is read-only"};
@@ -723,6 +784,12 @@ private:
     ReplicaWatch replica_;
     FileActivity activity_;
     LiveOptions live_{settings_};
+    LocalEvents local_{settings_};
+    CrashDoubt doubt_{settings_};
+    TimeZone zone_{settings_};
+    Drift drift_{settings_};
+    TableProbe probe_{settings_};
+    OutsideWatch outside_{settings_};
     std::unique_ptr<DataJob> job_;
     ChannelKeys const keys_;
     std::unique_ptr<BackupSender> sender_;
@@ -736,7 +803,6 @@ private:
     Run run_;
     std::string problem_;  // The last failure, for the status.
     std::string rebuild_failure_;
-    std::string backup_failure_;
     int failed_backups_ = 0;
     int failed_starts_ = 0;
     Instant offers_rebuild_until_ = long_ago;

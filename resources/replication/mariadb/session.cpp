@@ -1,9 +1,11 @@
 #include "resources/replication/mariadb/session.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "resources/replication/mariadb/client_library.hpp"
 
 #include <errmsg.h>
+#include <fcntl.h>
 #include <mysqld_error.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -11,12 +13,14 @@
 #include <sys/socket.h>
 #include <algorithm>
 #include <charconv>
+#include <future>
 #include <utility>
 
 namespace clusterd::mariadb {
 namespace {
 
 constexpr unsigned silence_limit_seconds = 2;
+constexpr unsigned patient_silence_seconds = 3600;
 constexpr int cancellation_poll_ms = 50;
 
 // The server's global settings must not change the meaning of clusterd's statements.
@@ -82,6 +86,7 @@ Result<Done> Session::open_as(Login const& login, bool uses_tls) {
     if (connection_ == nullptr) return Error{"there is not enough memory for a connection"};
     for (auto const option : {MYSQL_OPT_CONNECT_TIMEOUT, MYSQL_OPT_READ_TIMEOUT, MYSQL_OPT_WRITE_TIMEOUT})
         library->set_option(connection_, option, &silence_limit_seconds);
+    if (login.is_patient) library->set_option(connection_, MYSQL_OPT_READ_TIMEOUT, &patient_silence_seconds);
     unsigned const no_local_files = 0;
     library->set_option(connection_, MYSQL_OPT_LOCAL_INFILE, &no_local_files);
     library->set_option(connection_, MYSQL_SET_CHARSET_NAME, "utf8mb4");
@@ -130,6 +135,36 @@ Result<Rows> Session::query(std::string const& statement, Instant deadline) {
     return rows;
 }
 
+// The library blocks while it waits for a row, so another thread ends the connection after a cancellation.
+Result<Done> Session::stream(std::string const& statement, std::function<Result<Done>(RawRow const&)> const& take) {
+    if (connection_ == nullptr) return Error{"the connection to the server is closed"};
+    ClientLibrary const& library = *client_library();
+    UniqueFd const socket(fcntl(library.socket(connection_), F_DUPFD_CLOEXEC, 0));
+    std::future<void> watcher;
+    std::promise<void> finished;  // Its destructor ends the watcher.
+    watcher = std::async(std::launch::async, [this, &socket, end = finished.get_future()] {
+        while (end.wait_for(std::chrono::milliseconds(cancellation_poll_ms)) == std::future_status::timeout)
+            if (cancelled_ && cancelled_()) shutdown(socket.get(), SHUT_RDWR);
+    });
+    bool const began =
+        library.send_query(connection_, statement.data(), statement.size()) == 0 && library.read_query_result(connection_) == 0;
+    MYSQL_RES* const result = began ? library.use_result(connection_) : nullptr;
+    Result<Done> taken = Done{};
+    RawRow row(result == nullptr ? 0 : library.field_count(result));
+    while (char const* const* const values = result != nullptr && taken ? library.fetch_row(result) : nullptr) {
+        unsigned long const* const lengths = library.fetch_lengths(result);
+        for (std::size_t column = 0; column < row.size(); ++column)
+            row[column] =
+                values[column] == nullptr ? std::nullopt : std::optional(std::string_view(values[column], lengths[column]));
+        taken = take(row);
+    }
+    if (taken && library.error_number(connection_) != 0) taken = Error{library.error_message(connection_)};
+    if (!taken) shutdown(socket.get(), SHUT_RDWR);
+    if (result != nullptr) library.free_result(result);
+    if (!taken) close();
+    return taken;
+}
+
 Result<Row> Session::first_row(std::string const& statement, Instant deadline) {
     auto rows = query(statement, deadline);
     if (!rows) return rows.failure();
@@ -156,6 +191,10 @@ bool Session::access_denied() const {
 
 bool Session::lock_timed_out() const {
     return error_number_ == ER_LOCK_WAIT_TIMEOUT;
+}
+
+bool Session::was_interrupted() const {
+    return error_number_ == ER_STATEMENT_TIMEOUT || error_number_ == ER_QUERY_INTERRUPTED || error_number_ == ER_LOCK_DEADLOCK;
 }
 
 bool Session::wait_for_response(Instant deadline) const {

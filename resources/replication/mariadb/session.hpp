@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +18,8 @@ namespace clusterd::mariadb {
 // The values by column name. NULL is the empty string.
 using Row = std::map<std::string, std::string>;
 using Rows = std::vector<Row>;
+// The bytes of each column, or nothing for NULL.
+using RawRow = std::vector<std::optional<std::string_view>>;
 
 struct Login {
     std::string socket = {};  // If this is empty, the connection uses TCP.
@@ -25,6 +28,7 @@ struct Login {
     std::string user = "root";
     std::string password = {};
     std::string spare_user = {};  // It is tried if the server denies `user`.
+    bool is_patient = false;      // The server may pause for long between the rows of a result.
 };
 
 // A string literal for SQL.
@@ -54,6 +58,8 @@ public:
     Result<Rows> query(std::string const& statement, Instant deadline);
     // An empty result gives an empty row.
     Result<Row> first_row(std::string const& statement, Instant deadline);
+    // Passes each row on as it arrives. It has no deadline, and any failure closes the session.
+    Result<Done> stream(std::string const& statement, std::function<Result<Done>(RawRow const&)> const& take);
     // Stops at the first statement that fails.
     Result<Done> run(std::vector<std::string> const& statements, Instant deadline);
 
@@ -62,6 +68,7 @@ public:
     bool server_is_silent() const;
     bool access_denied() const;
     bool lock_timed_out() const;
+    bool was_interrupted() const;
 
 private:
     Result<Done> open_as(Login const& login, bool uses_tls);

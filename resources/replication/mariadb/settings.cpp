@@ -61,6 +61,7 @@ Settings::Settings(ResourceSpec const& spec) : resource(spec.name), replication(
     listen = given.text("listen");
     user = given.text("user");
     password_file = given.text("password-file");
+    logs_rows = given.text("binlog-format") == "row";
     port = given.number("port", 0);
     if (char const* const state = std::getenv("CLUSTERD_STATE_DIR"))
         serial_file = std::string(state) + "/mariadb-" + resource + ".seal";
@@ -122,14 +123,14 @@ Result<std::vector<std::string>> Settings::server_command(std::string const& dir
     auto argv = command("mariadbd");
     if (!argv) return argv;
     std::string const log_name = binary_log_name;
-    argv->insert(argv->end(), {"--datadir=" + directory, "--pid-file=" + directory + "/clusterd-server.pid",
+    argv->insert(argv->end(), {"--datadir=" + directory, "--pid-file=" + directory + "/" + pid_file_name,
                                "--server-id=" + std::to_string(draw_server_id()), "--log-bin=" + log_name,
                                "--log-bin-index=" + log_name + ".index", std::string("--ignore-db-dirs=") + work_directory_name});
     argv->insert(argv->end(), fixed_options.begin(), fixed_options.end());
     return argv;
 }
 
-std::vector<std::string> Settings::adjustments(ServerOptions const& options) {
+std::vector<std::string> Settings::adjustments(ServerOptions const& options) const {
     auto const value = [&](char const* name, char const* usual) { return options.contains(name) ? options.at(name) : usual; };
     // The file ibtmp1 holds the seal (provenance.hpp).
     std::vector<std::string> argv{"--innodb-temp-data-file-path=clusterd-" +
@@ -141,11 +142,13 @@ std::vector<std::string> Settings::adjustments(ServerOptions const& options) {
         argv.emplace_back("--expire-logs-days=10");
     // A statement that calls a function such as UUID() would give each copy another value.
     if (strcasecmp(value("binlog-format", "").c_str(), "statement") == 0) argv.emplace_back("--binlog-format=MIXED");
+    if (logs_rows) argv.insert(argv.end(), {"--binlog-format=ROW", "--slave-run-triggers-for-rbr=NO"});
     return argv;
 }
 
-bool Settings::overrides(std::string const& name, std::string const& value) {
-    if (name == "binlog-format") return strcasecmp(value.c_str(), "statement") == 0;
+bool Settings::overrides(std::string const& name, std::string const& value) const {
+    if (name == "slave-run-triggers-for-rbr") return logs_rows;
+    if (name == "binlog-format") return logs_rows || strcasecmp(value.c_str(), "statement") == 0;
     std::array const others{"datadir", "pid-file", "server-id",       "log-bin",     "log-bin-index",
                             "socket",  "port",     "skip-networking", "bind-address"};
     auto const is_fixed = [&](std::string_view option) {

@@ -8,6 +8,7 @@ namespace clusterd::mariadb {
 
 inline constexpr char const* replication_account = "clusterd_replication";
 inline constexpr char const* binary_log_name = "clusterd-bin";
+inline constexpr char const* pid_file_name = "clusterd-server.pid";  // A server that has crashed leaves it.
 inline constexpr char const* backup_program = "mariadb-backup";
 inline constexpr char const* work_directory_name = ".clusterd";
 
@@ -31,9 +32,9 @@ struct Settings {
     // Starts a read-only server that follows nobody. The caller adds the options for the network and the error log.
     Result<std::vector<std::string>> server_command(std::string const& directory) const;
     // The further options of the real server, which depend on its configuration files.
-    static std::vector<std::string> adjustments(ServerOptions const& options);
+    std::vector<std::string> adjustments(ServerOptions const& options) const;
     // Whether the command line overrides this option of the configuration files.
-    static bool overrides(std::string const& name, std::string const& value);
+    bool overrides(std::string const& name, std::string const& value) const;
     // A random server id. The two nodes draw from different halves of the range.
     std::uint32_t draw_server_id() const;
 
@@ -46,6 +47,7 @@ struct Settings {
     std::string password_file;
     std::string serial_file;  // For Provenance, in clusterd's state directory.
     int port = 0;
+    bool logs_rows = false;
     ReplicationSettings replication;
 };
 

@@ -30,7 +30,7 @@ Result<std::string> Tools::output_of(ToolCall const& call) {
     // mariadb-backup keeps the files of all tables open.
     std::string script = R"sh(ulimit -n "$(ulimit -H -n)"; exec "$@")sh";
     if (!call.input.empty()) script += R"( < "$0")";
-    if (!call.output.empty()) script += R"( > "$0")";
+    if (!call.output.empty()) script += R"( >> "$0")";
     std::string const file = call.input + call.output;
     std::vector<std::string> argv{"/bin/sh", "-c", script, file.empty() ? "sh" : file, *path};
     argv.insert(argv.end(), call.arguments.begin(), call.arguments.end());

@@ -13,8 +13,8 @@ struct ToolCall {
     std::string program;
     std::vector<std::string> arguments;
     std::string password = {};
-    std::string input = {};  // At most one of these two paths is set.
-    std::string output = {};
+    std::string input = {};   // At most one of these two paths is set.
+    std::string output = {};  // The program appends to it.
     std::string directory = "/";
 };
 

@@ -192,30 +192,8 @@ def mariadb_unusual_storage_is_copied(run):
         pair.adapter.sql(primary, "DROP TABLE shop.far")
         primary.run(["mount", "--bind", "/usr/bin/false", "/usr/bin/mariadb-backup"])
         begin_rebuild(pair, replica)
-        await_finding(pair, primary, "server-warning")
-        pair.settle()
-        await_finding(pair, primary, "copy-unverified")
-
-
-@scenario(daemons=False, fresh=True)
-def mariadb_dump_is_unverified(run):
-    """Without mariadb-backup, a rebuilt copy is unverified until it is found equal, or is rebuilt with that program."""
-    with Pair(run, MariadbAdapter(), start=False) as pair:
-        primary, replica = start_without_writer(pair)
-        primary.run(["mount", "--bind", "/dev/null", "/usr/bin/mariadb-backup"])
-        for statements, differences in ((SAMPLES + "UPDATE typed SET f = 1", []),
-                                        ("UPDATE samples.typed SET f = 1234567.75", ["`samples`.`typed`"])):
-            pair.wait("a verified copy", lambda: not has_finding(primary, "copy-unverified"))
-            pair.adapter.sql(primary, statements)
-            begin_rebuild(pair, replica)
-            await_finding(pair, primary, "server-warning")
-            pair.settle()
-            await_finding(pair, primary, "copy-unverified")
-            expect_verdict(pair, *differences)
-        primary.run(["umount", "/usr/bin/mariadb-backup"])
-        pair.wait("the warning to end", lambda: not has_finding(replica, "server-warning"))
         expect_equal_samples(pair)
-        run.expect(not has_finding(primary, "copy-unverified"), "the exact copy is unverified")
+        expect_verdict(pair)
 
 
 @scenario(daemons=False, fresh=True)

@@ -107,7 +107,7 @@ def crash_with_unsent_commit(pair, statement):
     primary.power_on()
     pair.settle(pair.other(primary).name)
     expect_verdict(pair)
-    await_answer(pair, primary, "SELECT (SELECT SUM(n) FROM shop.safe), (SELECT SUM(n) FROM shop.plain)", "1\t1")
+    await_answer(pair, primary, "SELECT SUM(n) FROM shop.safe", "1")
     return not was_rebuilt(pair, primary, "before")
 
 
@@ -117,10 +117,10 @@ def mariadb_crashed_primary_is_rewound(run):
     with Pair(run, MariadbAdapter("strict"), start=False) as pair:
         for node in pair.nodes:
             node.start(wait=False)
-        pair.adapter.sql(pair.settle(), "CREATE DATABASE shop; CREATE TABLE shop.safe SELECT 1 AS n; "
-                                        "CREATE TABLE shop.plain ENGINE = Aria SELECT 1 AS n; FLUSH TABLES")
+        pair.adapter.sql(pair.settle(), "CREATE DATABASE shop; CREATE TABLE shop.safe SELECT 1 AS n")
         run.expect(crash_with_unsent_commit(pair, "INSERT INTO safe VALUES (2)"), "the whole copy was replaced")
-        run.expect(not crash_with_unsent_commit(pair, "INSERT INTO plain VALUES (2)"), "the Aria table was trusted")
+        pair.adapter.sql(pair.settle(), "ALTER TABLE shop.safe ENGINE = Aria")
+        run.expect(not crash_with_unsent_commit(pair, "INSERT INTO safe VALUES (2)"), "the Aria table was trusted")
 
 
 @scenario(daemons=False, fresh=True)
@@ -142,12 +142,13 @@ def mariadb_report_delays_no_failover(run):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_serves_while_replica_catches_up(run):
-    """A move waits for the backlog while commits continue with a delay. That delay ends, even if the agent host was replaced."""
+    """A move waits for the backlog while commits continue with a delay. The user's own delay returns, even under a new agent host."""
     brake = "SELECT @@binlog_commit_wait_count > 0, @@binlog_commit_wait_usec"
     with Pair(run, MariadbAdapter()) as pair:
         for replaces_host in (False, True):
             primary = pair.settle()
             replica = pair.other(primary)
+            pair.adapter.sql(primary, "SET GLOBAL binlog_commit_wait_usec = 1234")
             # The lock of a prepared transaction outlives its connection, so only this test can end the backlog.
             pair.adapter.sql(primary, "CREATE OR REPLACE TABLE shop.gate (n INT PRIMARY KEY) SELECT 1 AS n")
             await_answer(pair, replica, "SELECT n FROM shop.gate", "1")
@@ -163,7 +164,7 @@ def mariadb_serves_while_replica_catches_up(run):
             pair.wait("the lock to end", lambda node=replica: not pair.adapter.sql(node, "XA RECOVER") or
                       pair.adapter.sql(node, "SET sql_log_bin = 0; XA ROLLBACK 'x'"))
             pair.settle(None if replaces_host else replica.name)  # A new agent host may cancel the move.
-            await_answer(pair, primary, brake, "0\t100000")
+            await_answer(pair, primary, brake, "0\t1234")
 
 
 @scenario(daemons=False, fresh=True)
