@@ -120,12 +120,27 @@ ConfigPtr ConfigFileWatch::due_update() const {
     return nullptr;
 }
 
+bool ConfigFileWatch::is_current() const {
+    DecisionPtr const decision = node_.decision();
+    return state_ && state_->was_active && config_file_holds(*state_, node_.config()->hash) &&
+           (!decision || !decision->config || config_file_holds(*state_, decision->config->hash));
+}
+
+void ConfigFileWatch::after_step() {
+    if (patience_ && !is_current()) patience_.reset();
+}
+
 void ConfigFileWatch::check() {
     ConfigPtr const update = loop_.now().mono >= next_attempt_ ? due_update() : nullptr;
-    thread_.run([this, back = thread_.back(), path = path_, known = state_, update] {
+    std::shared_future<void> const patience = patience_.emplace().get_future();
+    after_step();
+    thread_.run([this, back = thread_.back(), path = path_, known = state_, update, patience] {
         as_any_thread();
         bool const failed = update && !update_config_file(path, *known, update->xml);
-        back->post([this, update, failed, changed = read_config_file_state(path, known)] {
+        auto changed = read_config_file_state(path, known);
+        while (!changed && patience.wait_for(config_file_interval) == std::future_status::timeout)
+            changed = read_config_file_state(path, known);
+        back->post([this, update, failed, changed] {
             if (failed) next_attempt_ = loop_.now().mono + std::chrono::minutes(1);
             if (changed) {
                 state_ = changed;

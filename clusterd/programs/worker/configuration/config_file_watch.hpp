@@ -1,7 +1,8 @@
 // Keeps this node's cluster.xml equal to the active configuration, unless somebody has edited the file. Status then says so.
 //
 // The file is checked once a second, and read only if it has changed. That happens on a thread of its own, because the worker's
-// loop must never wait for a filesystem.
+// loop must never wait for a filesystem. The loop is not woken while the file is current. inotify is not used, because closing its
+// descriptor takes up to 20 ms, which would delay the replacement of a killed worker.
 #pragma once
 
 #include "clusterd/core/model/status.hpp"
@@ -9,6 +10,7 @@
 #include "clusterd/platform/loop/loop.hpp"
 
 #include <array>
+#include <future>
 #include <optional>
 #include <string>
 #include <vector>
@@ -37,10 +39,12 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
 class ConfigFileWatch {
 public:
     ConfigFileWatch(Loop& loop, Node const& node, RevisionKeeper const& history, std::string path);
+    void after_step();
     void warn(Hash const& active, Status& status) const;
 
 private:
     void check();
+    bool is_current() const;
     ConfigPtr due_update() const;  // Null if the file is to stay as it is.
 
     Loop& loop_;
@@ -51,6 +55,7 @@ private:
     Instant next_attempt_ = long_ago;  // It is later after an update has failed.
     Loop::HandlePtr timer_;
     IoThread thread_;
+    std::optional<std::promise<void>> patience_;  // While it exists, the thread waits for a change of the file.
 };
 
 }  // namespace clusterd
