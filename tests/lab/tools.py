@@ -182,12 +182,23 @@ def zombies_in(pid_namespace):
     return found
 
 
+def raw_tcp_sockets(pid):
+    """Those in the process's network namespace. The worker has one for each address that has no connections."""
+    found = set()
+    for table in (f"/proc/{pid}/net/raw", f"/proc/{pid}/net/raw6"):
+        if os.path.exists(table):
+            with open(table) as file:
+                found |= {f"socket:[{words[9]}]" for words in map(str.split, file) if words[1].endswith(":0006")}
+    return found
+
+
 def open_files(pid):
     """What each open file descriptor of a process is: a path, or a kind (socket, packet socket, pipe, anon_inode:[eventpoll])."""
     found = []
     try:
         with open(f"/proc/{pid}/net/packet") as file:
             packet = {f"socket:[{line.split()[-1]}]" for line in file.readlines()[1:]}
+        packet |= raw_tcp_sockets(pid)
         for each in os.listdir(f"/proc/{pid}/fd"):
             try:
                 is_open = os.readlink(f"/proc/{pid}/fd/{each}")

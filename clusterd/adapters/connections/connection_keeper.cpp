@@ -1,6 +1,7 @@
 // See connection_keeper.hpp.
 #include "clusterd/adapters/connections/connection_keeper.hpp"
 
+#include "clusterd/adapters/connections/packet_alarm.hpp"
 #include "clusterd/adapters/connections/socket_table.hpp"
 #include "clusterd/adapters/connections/tickle.hpp"
 
@@ -16,6 +17,7 @@ using connections::ListUpdate;
 using std::chrono::milliseconds;
 
 constexpr Duration between_looks = milliseconds(100);
+constexpr Duration between_quiet_looks = std::chrono::seconds(30);  // They find the clients on this machine.
 // With very many sockets, a pause of this many times a look's processor time limits the work to a tenth of a processor.
 constexpr int pause_per_look = 9;
 // The first delay lets the address's announcement go first. Linux answers a connection's tickles only every 500 ms, so the second
@@ -158,23 +160,39 @@ void ConnectionKeeper::peer_lost() {
 }
 
 void ConnectionKeeper::look_after(Duration delay) {
+    look_is_owed_ = true;
+    alarm_watches_.clear();
+    alarms_.reset();
     if (looking_ || !peer_wants_lists_ || served_.empty()) return;
     looking_ = true;
     at_time(look_timer_, delay, [this] { look(); });
 }
 
+void ConnectionKeeper::look_after_packet(Alarms alarms, Duration pause) {
+    alarms_ = std::move(alarms);
+    auto const look_soon = [this, earliest = loop_.now().mono + pause] {
+        look_after(std::max(earliest - loop_.now().mono, between_looks / 2));  // The handshake needs some time.
+    };
+    for (UniqueFd const& alarm : *alarms_) alarm_watches_.push_back(loop_.on_readable(alarm.get(), look_soon));
+    at_time(look_timer_, between_quiet_looks, look_soon);
+}
+
 void ConnectionKeeper::look() {
+    look_is_owed_ = false;
     std::set<IpAddress> addresses;
     for (auto const& [address, timer] : served_) addresses.insert(address);
     with_lists([this, addresses](Lists& lists) { return look_when_changed(lists, addresses); });
 }
 
 // This runs on the thread. While no connection opens or closes, the thread polls the counters without waking the loop. Another job
-// ends the polling at once, and the next look then comes when the next poll was due.
+// ends the polling at once, and the next look then comes when the next poll was due. Without connections, nothing polls: the
+// alarms are opened before the look, so they tell of every connection that it misses.
 ConnectionKeeper::Completion ConnectionKeeper::look_when_changed(Lists& lists, std::set<IpAddress> const& addresses) {
+    Alarms const alarms = std::make_shared<std::vector<UniqueFd>>(lists.found_none ? connections::open_packet_alarms(addresses)
+                                                                                   : std::vector<UniqueFd>());
     connections::ConnectionCounters kernel;
     std::string counters = kernel.read();
-    while (!counters.empty() && counters == lists.counters_when_complete) {
+    while (alarms->empty() && !counters.empty() && counters == lists.counters_when_complete) {
         Instant const due = boot_now() + between_looks;
         if (lists.waiting_jobs.any_within(between_looks)) {
             return [this, due] {
@@ -188,13 +206,17 @@ ConnectionKeeper::Completion ConnectionKeeper::look_when_changed(Lists& lists, s
     auto const current = connections::list_connections(addresses);
     auto const round = current ? lists.sent.follow(*current) : connections::SentLists::Updates{};
     lists.counters_when_complete = round.complete ? counters : "";
+    lists.found_none = current && current->empty() && round.complete;
     std::string const error = current ? "" : current.error();
-    return [this, updates = encode_all(round.updates), error, took = processor_time_of_thread() - began] {
-        send(updates);
-        if (!error.empty()) report(error);
-        looking_ = false;
-        look_after(std::max(between_looks, took * pause_per_look));
-    };
+    Duration const pause = std::max(between_looks, (processor_time_of_thread() - began) * pause_per_look);
+    return
+        [this, updates = encode_all(round.updates), error, pause, quiet = lists.found_none && !alarms->empty() ? alarms : nullptr] {
+            send(updates);
+            if (!error.empty()) report(error);
+            looking_ = false;
+            if (quiet && !look_is_owed_) return look_after_packet(quiet, pause);
+            look_after(pause);
+        };
 }
 
 void ConnectionKeeper::send(std::vector<std::string> const& updates) const {

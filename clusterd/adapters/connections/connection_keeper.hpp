@@ -7,6 +7,7 @@
 
 #include "clusterd/adapters/connections/ledger.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <condition_variable>
 #include <functional>
@@ -65,9 +66,11 @@ private:
         connections::SentLists sent;
         connections::ReceivedLists received;
         std::string counters_when_complete;
+        bool found_none = false;   // The last look found no connection.
         WaitingJobs waiting_jobs;  // Only this member is also used by the loop's thread.
     };
     using Completion = std::function<void()>;
+    using Alarms = std::shared_ptr<std::vector<UniqueFd> const>;
 
     // Runs `job` on the thread, and then its result, if there is one, on the loop.
     void with_lists(std::function<Completion(Lists&)> job);
@@ -77,6 +80,7 @@ private:
     void look_after(Duration delay);
     void look();
     Completion look_when_changed(Lists& lists, std::set<IpAddress> const& addresses);
+    void look_after_packet(Alarms alarms, Duration pause);
     void send(std::vector<std::string> const& updates) const;
     void schedule_tickles(IpAddress const& address, std::size_t round);
     void tickle(IpAddress const& address, std::size_t round);
@@ -90,9 +94,12 @@ private:
     std::map<IpAddress, Loop::HandlePtr> served_;  // The addresses that are online here, each with the timer of its next tickles.
     std::set<IpAddress> spared_, postponed_;
     bool peer_wants_lists_ = false;
-    bool looking_ = false;  // A look is scheduled or running.
+    bool looking_ = false;       // A look is scheduled or running.
+    bool look_is_owed_ = false;  // The running look may have missed an address or a request of the peer.
     bool reported_ = false;
     Loop::HandlePtr look_timer_;
+    Alarms alarms_;
+    std::vector<Loop::HandlePtr> alarm_watches_;
     std::shared_ptr<Lists> const lists_ = std::make_shared<Lists>();
     std::optional<IoThread> thread_;  // It starts with the first job.
 };

@@ -1,6 +1,7 @@
 // See tickle.hpp.
 #include "clusterd/adapters/connections/tickle.hpp"
 
+#include "clusterd/adapters/connections/raw_endpoint.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
 #include <netinet/in.h>
@@ -47,25 +48,6 @@ std::vector<std::uint8_t> packet_of(Header const& header, tcphdr const& segment)
     std::memcpy(packet.data() + sizeof header, &segment, sizeof segment);
     return packet;
 }
-
-struct RawEndpoint {
-    explicit RawEndpoint(IpAddress const& address) : size(address.v6 ? sizeof v6 : sizeof v4) {
-        if (address.v6) {
-            v6 = {.sin6_family = AF_INET6};
-            std::memcpy(&v6.sin6_addr, address.bytes.data(), sizeof v6.sin6_addr);
-        } else {
-            v4 = {.sin_family = AF_INET};
-            std::memcpy(&v4.sin_addr, address.bytes.data(), sizeof v4.sin_addr);
-        }
-    }
-    sockaddr const* get() const { return reinterpret_cast<sockaddr const*>(&v6); }
-
-    union {
-        sockaddr_in v4;
-        sockaddr_in6 v6;
-    };
-    socklen_t size;
-};
 
 }  // namespace
 

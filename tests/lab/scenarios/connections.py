@@ -8,7 +8,7 @@ import signal
 import config
 from helper import HERE, Helper
 from runner import scenario
-from tools import signal_process, wait_for
+from tools import raw_tcp_sockets, signal_process, wait_for
 
 PORT = 83
 UNMANAGED_ADDRESS = f"{config.SERVICE_NET}.1"
@@ -72,3 +72,24 @@ def waiting_clients_are_reset_after_a_power_cut(run):
         wait_for("3,000 clients to be reset", lambda: told(clients) == 3000, limit=60)
     run.alpha.power_on()
     run.settled("beta")
+
+
+@scenario(ipv6=True, **config.PATIENT)
+def first_connection_ends_the_quiet(run):
+    """An owner without connections waits for a packet instead of polling. The standby still learns of the first connection, long
+    before the owner's next regular look. A standby has no host for checks until it takes over."""
+    def alarms():
+        return len(raw_tcp_sockets(run.alpha.the("clusterd-worker").pid))
+
+    def check_hosts(node):
+        return [each for each in node.processes("cluster-agent") if each.arguments[-1] == "checks"]
+
+    run.start_both()
+    for address in (config.ADDRESS, config.ADDRESS6):
+        with server_on(run.alpha):
+            wait_for("alpha to wait for a packet", lambda: known_to(run.beta) == 0 and alarms() == 2, limit=60)
+            with waiting_clients(run.lab, 1, address):
+                wait_for("beta to know the connection", lambda: known_to(run.beta) == 1 and alarms() == 0, limit=20)
+    run.expect(check_hosts(run.alpha) and not check_hosts(run.beta), "only the owner should have a host for checks")
+    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+    wait_for("beta's host for checks", lambda: check_hosts(run.beta))
