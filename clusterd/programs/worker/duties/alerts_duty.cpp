@@ -33,8 +33,9 @@ public:
             if (event.kind == info_of(problem_ended).name) open.erase({event.code, event.group, event.resource});
         }
         for (auto const& [key, severity] : open) ledger_.resume(key, severity, context_.loop.now().mono);
-        review_later();
     }
+
+    void follow() override { task_.set_interval(review_period()); }
 
     void peer_connected() override { share_open_problems(); }
 
@@ -55,11 +56,11 @@ public:
     }
 
 private:
-    void review_later() {
+    Duration review_period() const {
         Duration period = problem_review_period;
         for (GroupSpec const& group : context_.node.spec().groups)
             period += problem_review_per_resource * std::ssize(group.resources);
-        timer_ = context_.loop.at(context_.loop.now().mono + period, [this] { review(); });
+        return period;
     }
 
     void review() {
@@ -74,7 +75,7 @@ private:
             context_.recorder.record_problem(event, change.key.code, change.severity);
         }
         if (!changes.empty()) share_open_problems();
-        review_later();
+        task_.finish();
     }
 
     void share_open_problems() {
@@ -88,7 +89,7 @@ private:
     DutyPost& post_;
     ProblemLedger ledger_;
     ProblemLedger::Open of_peer_;
-    Loop::HandlePtr timer_;
+    ScheduledTask task_{context_.scheduler, {.interval = review_period()}, [this] { review(); }};
 };
 
 }  // namespace

@@ -38,7 +38,10 @@ public:
         watched_ = std::move(next);
         job_.reset();
         take(measured_[at(context_.self)]);
-        measure_after(first_measurement_after);
+        task_.set_interval(Duration{0});
+        task_.finish();
+        task_.postpone();
+        task_.run_within(first_measurement_after);
     }
 
     void peer_connected() override { post_.tell_peer(space_json(measured_[at(context_.self)])); }
@@ -80,17 +83,14 @@ private:
         return filesystems;
     }
 
-    void measure_after(Duration delay) {
-        timer_.reset();
-        if (!watched_.empty()) timer_ = context_.loop.at(context_.loop.now().mono + delay, [this] { measure(); });
-    }
-
     // A job that waits for a disk cannot be killed, so the next one does not start soon after a failure.
     void measure() {
+        if (watched_.empty()) return task_.finish();
         job_ = context_.jobs.run("space", space_json(watched_), std::chrono::minutes(1), [this](Result<std::string> const& line) {
             auto const measured = line ? parse_space(*line) : line.failure();
             if (measured) take(*measured);
-            measure_after(measured ? measurement_interval : std::chrono::minutes(5));
+            task_.set_interval(measured ? measurement_interval : std::chrono::minutes(5));
+            task_.finish();
             job_.reset();
         });
     }
@@ -134,7 +134,7 @@ private:
     std::array<std::vector<FilesystemSpace>, 2> measured_;  // By node.
     std::set<std::string> short_;
     std::unique_ptr<Job> job_;
-    Loop::HandlePtr timer_;
+    ScheduledTask task_{context_.scheduler, {}, [this] { measure(); }};
 };
 
 }  // namespace

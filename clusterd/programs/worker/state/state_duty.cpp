@@ -50,10 +50,10 @@ public:
         groups_ = std::move(groups);
         std::erase_if(states_, [this](auto const& state) { return std::ranges::count(groups_, state.group) == 0; });
         publish();
-        survey_job_.reset();
+        end_survey();
         watch_job_.reset();
         order_ = first_order();
-        survey_at(now() + (is_reconfigured && !states_.empty() ? Duration{0} : state_survey_delay));
+        task_.run_within(is_reconfigured && !states_.empty() ? Duration{0} : state_survey_delay);
     }
 
     void see(Event const& event) override {
@@ -68,8 +68,8 @@ public:
     void before(Effect const& effect) override {
         auto const* const action = std::get_if<effect::ResourceAction>(&effect);
         if (!survey_job_ || action == nullptr || action->kind != ActionKind::stop) return;
-        survey_job_.reset();
-        survey_at(now() + state_survey_delay);
+        end_survey();
+        task_.run_within(state_survey_delay);
     }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
@@ -78,7 +78,7 @@ public:
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         if (request.verb != "survey") return Duty::answer(request, reply);
-        survey_at(now());
+        task_.run_within(Duration{0});
         reply(std::string("{}"));
     }
 
@@ -113,24 +113,21 @@ private:
         return order;
     }
 
-    void survey_at(Instant time) {
-        if (timer_ && due_ <= time) return;
-        due_ = time;
-        timer_ = context_.loop.at(time, [this] { survey(); });
+    void end_survey() {
+        task_.finish();
+        survey_job_.reset();
     }
 
-    void survey_soon() { survey_at(std::max(now() + state_survey_delay, paid_until_ - state_survey_credit)); }
+    void survey_soon() { task_.run_within(std::max(state_survey_delay, paid_until_ - state_survey_credit - now())); }
 
     void survey() {
-        timer_.reset();
-        if (groups_.empty()) return;
-        if (survey_job_) return survey_at(now() + state_survey_delay);
+        if (groups_.empty()) return end_survey();
         paid_until_ = std::min(std::max(paid_until_, now()), now() + state_survey_credit) + state_survey_cost;
         procedures::StateOrder const order{context_.node.config()->xml, context_.options.state_dir, groups_, writes_};
         survey_job_ = context_.jobs.run("state", procedures::pack(order), state_survey_timeout,
                                         [this, sent = std::ssize(writes_)](Result<std::string> const& line) {
                                             if (take_report(line)) writes_.erase(writes_.begin(), writes_.begin() + sent);
-                                            survey_job_.reset();
+                                            end_survey();
                                         });
     }
 
@@ -142,13 +139,12 @@ private:
         publish();
         order_ = std::move(report.watch);
         watch();
-        survey_at(now() + state_survey_interval);
         return true;
     } catch (procedures::Stop const& stop) {
         ++failures_;
         failure_ = stop.message;
         publish();
-        survey_at(now() + std::chrono::minutes(std::min(failures_, 10)));
+        task_.run_within(std::chrono::minutes(std::min(failures_, 10)));
         return false;
     }
 
@@ -165,7 +161,7 @@ private:
     void take_write(std::string const& line) try {
         if (auto write = procedures::unpack<SeenWrite>(line); !write.path.empty()) {
             writes_.push_back(std::move(write));
-            survey_at(now() + std::chrono::minutes(1));
+            task_.run_within(std::chrono::minutes(1));
         }
         survey_soon();
     } catch (procedures::Stop const&) {
@@ -219,9 +215,10 @@ private:
     procedures::WatchOrder order_;
     int failures_ = 0;
     std::string failure_;
-    Instant due_ = forever, paid_until_ = long_ago;
+    Instant paid_until_ = long_ago;
     std::unique_ptr<Job> survey_job_, watch_job_;
-    Loop::HandlePtr timer_, watch_timer_;
+    Loop::HandlePtr watch_timer_;
+    ScheduledTask task_{context_.scheduler, {.interval = state_survey_interval, .is_heavy = true}, [this] { survey(); }};
 };
 
 }  // namespace
