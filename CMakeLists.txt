@@ -155,6 +155,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
 endif()
 
+include(packaging/cmake/size.cmake)
+
 if(NOT CLUSTERD_CORE_ONLY)
   add_subdirectory(packaging)
 endif()
