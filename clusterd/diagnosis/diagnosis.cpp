@@ -174,7 +174,7 @@ std::string headline_of(Findings const& found, Impact impact) {
             break;
     }
     if (auto const failed = std::ranges::find_if(found.all, shows_failed_request); failed != found.all.end())
-        return fmt::format("REQUESTS FAIL ({})", failed->summary);
+        return fmt::format("REQUESTS FAIL ({}{})", failed->group.empty() ? "" : failed->group + ": ", failed->summary);
     bool const ordered = root.cause >= Cause::node_paused && root.cause <= Cause::config_unconfirmed;
     return ordered ? "running; " + orders_text(found) : "running, but " + root.summary;
 }

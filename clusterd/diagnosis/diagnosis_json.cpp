@@ -67,6 +67,8 @@ boost::json::object facts_json(Status const& status) {
                                                {"message", warning.message},
                                                {"next", warning.next},
                                                {"group", json_fields::text_or_null(warning.group)}});
+        if (!warning.resource.empty()) warnings.back().as_object()["resource"] = warning.resource;
+        if (warning.definite) warnings.back().as_object()["definite"] = true;
         if (warning.requests_fail) warnings.back().as_object()["requests_fail"] = true;
     }
     out["warnings"] = std::move(warnings);
@@ -85,6 +87,8 @@ void read_facts(json_fields::Fields const& in, Status& status) {
     in.each("warnings", [&status](json_fields::Fields const& warning) {
         status.typed_warnings.push_back({cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next"),
                                          warning.text_or_null("group")});
+        status.typed_warnings.back().resource = warning.text_or_null("resource");
+        status.typed_warnings.back().definite = warning.has("definite") && warning.flag("definite");
         status.typed_warnings.back().requests_fail = warning.has("requests_fail") && warning.flag("requests_fail");
     });
 }

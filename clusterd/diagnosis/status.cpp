@@ -6,7 +6,7 @@
 #include "clusterd/diagnosis/diagnosis_json.hpp"
 #include "clusterd/diagnosis/group_checks_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
-#include "clusterd/wire/trial.hpp"
+#include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/diagnosis/replication_json.hpp"
 
 #include <fmt/format.h>
@@ -230,7 +230,8 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.field(",\"shared_disk\":", g.shared_disk);
     if (!g.with.empty()) out.field(",\"with\":", g.with);
     if (!g.checks.empty()) out.raw(",\"checks\":"), out.raw(group_checks_json(s, g));
-    if (!g.trials.empty()) out.raw(",\"trials\":"), out.raw(trials_json(g.trials));
+    if (auto const trials = trials_of(g); !trials.empty()) out.raw(",\"trials\":"), out.raw(trials_json(trials));
+    if (TrialStatus const* const evidence = takeover_evidence_of(g)) out.raw(",\"evidence\":"), out.raw(takeover_evidence_json(*evidence));
     if (!g.data.empty()) out.raw(",\"data\":"), out.raw(data_json(g.data));
     if (g.finishing) {
         out.node_or_null(",\"finishing\":{\"node\":", s, g.finishing->node);
@@ -372,6 +373,7 @@ GroupStatus read_group(Status& s, Fields const& in) {
     g.with = in.text_or_null("with");
     if (in.has("checks")) in.each("checks", [&](Fields const& check) { g.checks.push_back(read_group_check(s, check)); });
     if (in.has("trials")) in.each("trials", [&](Fields const& trial) { g.trials.push_back(read_trial_status(trial)); });
+    if (in.has("evidence")) g.trials.push_back(read_takeover_evidence(in.object("evidence")));
     if (in.has("data")) in.each("data", [&](Fields const& data) { g.data.push_back(read_data_status(data)); });
     if (in.has("finishing")) g.finishing = read_finishing(s, in.object("finishing"));
     if (in.has("failovers_in_window")) g.failovers_in_window = in.small("failovers_in_window");

@@ -26,7 +26,7 @@ BOOST_DESCRIBE_STRUCT(ServerPorts, (), (ports))
 BOOST_DESCRIBE_STRUCT(SelfCheckRequest, (),
                       (node, peer, key_file, key_hash, state_dir, run_dir, addresses, paths, secret_files, needs_curl,
                        programs_stamp, servers, peer_ports))
-BOOST_DESCRIBE_STRUCT(SelfCheckResult, (), (needs, replaced, ports, taken, programs_stamp, installing))
+BOOST_DESCRIBE_STRUCT(SelfCheckResult, (), (needs, replaced, ports, taken, programs_stamp, installing, watched, stamp))
 
 template <class Document>
 std::string start_check_json(Document const& document) {

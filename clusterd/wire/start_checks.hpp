@@ -89,7 +89,9 @@ struct SelfCheckResult {
     std::vector<Finding> replaced = {};  // `message` is the program. `next` is empty unless clusterd cannot restart it.
     std::vector<ServerPort> ports = {}, taken = {};
     std::string programs_stamp = {};
-    bool installing = false;  // A package manager is at work.
+    bool installing = false;                // A package manager is at work.
+    std::vector<std::string> watched = {};  // A change of one of these paths calls for another check.
+    std::uint32_t stamp = 0;                // The sum of their machine::stamp_of().
 };
 
 // Defined for the documents above that are not part of another one, and for PreflightOfNode.

@@ -8,7 +8,7 @@
 #include "resources/commands/daemon_watch.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
-#include "resources/common/tcp_listeners.hpp"
+#include "clusterd/platform/net/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 

@@ -1,11 +1,11 @@
 // Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
 // health checks that are aimed at the resource itself.
 #include "clusterd/core/model/warm.hpp"
+#include "clusterd/platform/net/tcp_listeners.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
 #include "config/types.hpp"
 #include "resources/common/readiness_parts.hpp"
-#include "resources/common/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 

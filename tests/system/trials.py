@@ -21,7 +21,7 @@ SERVERS = {  # The unit, its health check, a configuration file, and a line that
 INSPECTOR = f"""#!/bin/sh -ex
 for kind in pid ipc net mnt uts user; do test -z "$(grep -F "$(readlink /proc/self/ns/$kind)" /srv/namespaces)"; done
 ip address show dev host0 | grep -q {ADDRESS}/24
-test -z "$(ip route)"
+test -z "$(ip route | grep -v trial-names)"
 test -z "$(find /dev -type b)"
 test ! -w /proc/sys/kernel/hostname
 findmnt -no OPTIONS /sys | tail -n 1 | grep -q ^ro
@@ -113,7 +113,6 @@ def snapshot(node):
 def install(world):
     options = ["-o", f"Dir::Cache::archives={DOWNLOADS}", "install", "-y", "--no-install-recommends", *PACKAGES]
     for node in world.nodes.values():
-        node.system_calls += ["fanotify_init", "fanotify_mark"]
         node.boot()
         node.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
         node.write("/etc/hosts", f"127.0.0.1 localhost\n{node.address} {node.name}.test {node.name}\n")
@@ -161,10 +160,10 @@ def error_log(world):
 
 
 def no_false_alarm(world):
-    with with_line(world["beta"], "/srv/site/extra.conf", "upstream app { server app.test; }"):
-        found = await_outcomes(world, nginx="inconclusive", haproxy="started")
-        say(found["nginx"]["message"])
-        say(found["haproxy"]["message"])
+    with with_line(world["beta"], "/srv/site/extra.conf", "upstream app { server 192.0.2.1; }"), \
+            with_line(world["beta"], HAPROXY, "  server far 192.0.2.1:80 check backup"):
+        found = try_now(world)
+        expect(all(each["outcome"] == "passed" for each in found.values()), "passes", found)
         expect("trial-failed" not in json.dumps(world["alpha"].status()), "no finding", found)
     await_outcomes(world)
 
@@ -251,7 +250,8 @@ def configuration_tests(world):
     apply(world, storage("/srv/shared") + "".join(f'<service name="{name}" unit="{each[0]}.service" depends="data"/>'
                                                   for name, each in units.items()))
     found = try_now(world)
-    expect(all(found[name]["outcome"] == "configuration-tested" for name in units), "the weaker test", found)
+    weaker = {"nginx": "started", "samba": "started", "postgres": "configuration-tested", "mariadb": "configuration-tested"}
+    expect({name: found[name]["outcome"] for name in units} == weaker, weaker, found)
     say(found["nginx"]["message"])
     with contextlib.ExitStack() as stack:
         for _, path, line in units.values():
@@ -265,7 +265,7 @@ STEPS = [
     ("their trials pass, and leave the standby unchanged", all_pass),
     ("a typo in each configuration is found, and its finding ends with it", all_fail),
     ("a failure that Apache writes only to its log is quoted", error_log),
-    ("missing DNS and back ends raise no warning", no_false_alarm),
+    ("back ends outside the sandbox raise no warning", no_false_alarm),
     ("trials wait for dpkg", package_run),
     ("a passed trial ends the finding of a failed move", failed_move),
     ("a takeover ignores a failed trial, and ends a running one", takeover),

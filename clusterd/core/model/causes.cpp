@@ -265,7 +265,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::trial_failed, "trial-failed", Severity::warning, "a trial start failed on the standby",
      "The standby tried to start a service in a sandbox, and the start or a health check failed. A takeover would still be "
      "attempted, and would probably fail in the same way.",
-     "Fix the cause on the standby. The trial is repeated automatically, or at once with: clusterctl check-standby --trial"},
+     "Fix the cause on the standby. The trial is repeated automatically, or at once with: clusterctl check-standby"},
     {Cause::standby_check_failing, "standby-check-failing", Severity::warning, "a check of a group is failing on the standby",
      "A check of a group fails on the node that does not run the group. The group still moves there if its node is lost.",
      "Fix the service that the check tests. If the service runs only together with the group, put the check into the service's "
@@ -352,7 +352,8 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::accounts_note, "accounts-note", Severity::info, "a Unix account is not the same on both nodes",
      "It has another ID where that does no harm, or has become an administrator's. This message is only for information.", ""},
     {Cause::database_note, "database-note", Severity::info, "a note on a database",
-     "Something about a replicated database is worth knowing, and puts no write at risk. This message is only for information.", ""},
+     "Something about a replicated database is worth knowing, and puts no write at risk. This message is only for information.",
+     ""},
     {Cause::data_preserved, "data-preserved", Severity::info, "an earlier state of a data directory is preserved",
      "A node kept its own files before it received the owner's. Delete them when you do not need them.", ""},
     {Cause::data_missing, "data-missing", Severity::info, "a failover returned to an earlier moment of the data",

@@ -373,7 +373,7 @@ void Worker::create_quorum_and_keys(KeyRing const& keys) {
 
 void Worker::create_standby() {
     standby_ = std::make_unique<Standby>(
-        loop_, *hosts_, self_,
+        loop_, scheduler_, *hosts_, self_,
         Standby::Callbacks{
             .config = [this] { return node_.config(); },
             .decision = [this] { return node_.decision(); },

@@ -148,7 +148,7 @@ def standby_that_lacks(run):
         return node.ctl("check-standby")
 
     done = check_standby(run.alpha)
-    run.expect(done.returncode == 0 and "beta could take over: web-ip, web-server" in done.stdout, f"a sound standby isn't ready: {done.stdout}{done.stderr}")
+    run.expect(done.returncode == 0 and "No problem was found on beta with: web-ip, web-server" in done.stdout, f"a sound standby isn't ready: {done.stdout}{done.stderr}")
 
     def told(what, words):
         for node in (run.alpha, run.beta):

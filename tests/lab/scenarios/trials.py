@@ -31,5 +31,27 @@ def trial_finds_a_typo(run):
     run.beta.run(["sed", "-i", "s/worker_procesess/worker_processes/", CONFIGURATION])
     wait_for("the repeated trial to pass", lambda: outcome(run.alpha) == ["passed"], limit=120, every=0.2)
     wait_for("the finding to end", lambda: "unknown directive" not in status_text(run.alpha), limit=30)
-    run.expect("beta passed a trial start" in status_text(run.alpha), "status should show the pass")
+    run.expect("web: passed a trial start on beta" in status_text(run.alpha), "status should show the pass")
     run.beta.run(["test", "!", "-e", "/run/lab/nginx/nginx.pid"])
+
+
+@scenario(fresh=True, **config.PATIENT)
+def status_gives_its_evidence(run):
+    """Status admits that a group has never run on the standby. A run there is evidence, also after a restart of clusterd."""
+    def await_evidence(node, kind, standby):
+        def is_shown():
+            evidence = node.status()["groups"][0].get("evidence", {})
+            return (evidence.get("kind"), evidence.get("node")) == (kind, standby)
+        wait_for(f"the evidence '{kind}' on {node.name}", is_shown, limit=60, every=0.2)
+    run.start_both()
+    for node in (run.alpha, run.beta):
+        await_evidence(node, "none", "beta")
+    run.expect("web: has never run on beta" in status_text(run.alpha), status_text(run.alpha))
+    wait_for("a passed check", lambda: run.alpha.status()["groups"][0]["resources"][-1]["health"] == "ok", limit=60)
+    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+    await_evidence(run.beta, "ran", "alpha")
+    run.expect("nothing has changed" not in status_text(run.beta), "without automatic trials, nothing watches the files")
+    wait_for("the record", lambda: run.alpha.run(["grep", "-q", '"is_running":false', "/run/lab/state/runs.json"]), limit=60)
+    run.alpha.terminate()
+    run.alpha.start()
+    await_evidence(run.alpha, "ran", "alpha")

@@ -23,7 +23,7 @@ TEST(CheckStandby, ReadyIsZeroAndALackIsOneWithWhatToDo) {
     });
     Ran r = run({"check-standby", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0) << r.err;
-    EXPECT_THAT(r.out, AllOf(HasSubstr("alpha could take over: web-ip"), HasSubstr("beta could take over: web-ip")));
+    EXPECT_THAT(r.out, AllOf(HasSubstr("No problem was found on alpha with: web-ip"), HasSubstr("No problem was found on beta with: web-ip")));
     daemon.on_loop([&] { daemon.backend.ready.peer->lacks = {{.message = "/usr/sbin/nginx isn't there", .next = "install it as on the other node", .resource = "web-server"}}; });
     r = run({"check-standby", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 1);

@@ -26,11 +26,12 @@ std::vector<std::string> own_program_paths(std::string const& run_dir) {
 }
 
 // It changes when a program or the directory of the system's libraries does.
-std::string stamp_of_programs(std::vector<std::string> paths) {
+std::string stamp_of_programs(std::vector<std::string> paths, SelfCheckResult& result) {
     paths.emplace_back("/etc/ld.so.cache");
     if (Dl_info libc{}; dladdr(stdin, &libc) != 0) paths.push_back(std::filesystem::path(libc.dli_fname).parent_path());
     std::string stamp;
     for (std::string const& path : paths) {
+        watch_for_self_check(path, result);
         struct stat status{};
         if (stat(path.c_str(), &status) == 0) stamp += fmt::format("{}.{} ", status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
     }
@@ -53,7 +54,7 @@ std::string why_not_loadable(std::string const& program) {
 void check_own_programs(SelfCheckRequest const& request, SelfCheckResult& result) {
     if (result.installing) return;
     std::vector<std::string> const programs = own_program_paths(request.run_dir);
-    result.programs_stamp = stamp_of_programs(programs);
+    result.programs_stamp = stamp_of_programs(programs, result);
     if (result.programs_stamp == request.programs_stamp) return;
     auto const report = [&](std::string const& problem) {
         result.needs.push_back({.message = problem, .next = "Reinstall the package of that file on " + request.node + "."});

@@ -82,7 +82,9 @@ void check_own_settings(SystemdManager& systemd, SelfCheckResult& result) {
     std::string const replacement = "/etc/systemd/system/clusterd.service";
     std::error_code error;
     files.insert(files.begin(), std::filesystem::exists(replacement, error) ? replacement : "/lib/systemd/system/clusterd.service");
+    for (std::string const& file : files) watch_for_self_check(file, result);
     for (UnitSetting const& setting : read_unit_settings(files)) {
+        if (setting.value.starts_with('/')) watch_for_self_check(setting.value.substr(0, setting.value.find(' ')), result);
         if (setting.value.starts_with("/usr/sbin/clusterd ")) continue;  // check_own_programs() reports that program.
         if (std::string const why = why_setting_stops_clusterd(setting, systemd); !why.empty())
             result.needs.push_back({.message = fmt::format("{} sets {}=, but {}", setting.file, setting.key, why),

@@ -1,7 +1,7 @@
 // Examines the processes of the resources that run on this node: their programs, and the TCP ports on which they listen.
+#include "clusterd/platform/net/tcp_listeners.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "resources/common/inspection_tools.hpp"
-#include "resources/common/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -48,12 +48,13 @@ ServerProcesses processes_of_server(WatchedServer const& server, std::string con
 }
 
 // A wrapper's shell is not the server. After a graceful restart, old processes finish their work beside the new ones.
-std::string deleted_program_among(ServerProcesses const& processes) {
+std::string deleted_program_among(ServerProcesses const& processes, SelfCheckResult& result) {
     constexpr std::string_view deleted = " (deleted)";
     std::set<std::string> programs;
     std::error_code error;
     for (int const pid : processes) programs.insert(std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error));
     for (std::string const& link : programs) {
+        watch_for_self_check(link, result);
         if (!link.ends_with(deleted) || link.starts_with("/memfd:")) continue;
         std::string program = link.substr(0, link.size() - deleted.size());
         if (!programs.contains(program) && !program.ends_with("/bash") && !program.ends_with("/dash")) return program;
@@ -62,7 +63,7 @@ std::string deleted_program_among(ServerProcesses const& processes) {
 }
 
 void check_server_program(Finding problem, ServerProcesses const& processes, SelfCheckResult& result) {
-    problem.message = deleted_program_among(processes);
+    problem.message = deleted_program_among(processes, result);
     if (problem.message.empty()) return;
     if (find_program(problem.message).empty())
         problem.next = "Install the program again first, because a restart would fail without it.";

@@ -1,9 +1,11 @@
 // Checks the files and addresses that clusterd reads only when it starts.
 #include "clusterd/adapters/store/verification.hpp"
+#include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/text/values.hpp"
@@ -68,14 +70,47 @@ void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& resul
     }
 }
 
+void watch_own_files(SelfCheckRequest const& request, SelfCheckResult& result) {
+    std::vector<std::string> paths{request.key_file,
+                                   "/etc/hostname",
+                                   "/proc/sys/kernel/hostname",
+                                   "/etc/fstab",
+                                   "/etc/group",
+                                   "/etc/default/clusterd",
+                                   "/etc/systemd/system",
+                                   "/etc/systemd/system/multi-user.target.wants",
+                                   "/etc/systemd/system/clusterd.service.d",
+                                   "/run/systemd/system/clusterd.service.d",
+                                   "/etc/systemd/system/clusterd.service",
+                                   "/lib/systemd/system/clusterd.service",
+                                   "/var/lib/dpkg/status",
+                                   "/proc/net/if_inet6",
+                                   "/proc/net/fib_trie",
+                                   request.state_dir};
+    paths.insert(paths.end(), request.secret_files.begin(), request.secret_files.end());
+    // These need only exist, and the quorum disk is written all the time.
+    for (std::string const& path : request.paths) paths.push_back(std::filesystem::path(path).parent_path());
+    for (auto const& entry : unit_files::entries_of_directory(request.state_dir))
+        if (std::string const name = entry.stem();
+            name == "store" || name == "terms" || name == "decision" || name.starts_with("config-"))
+            paths.push_back(entry);
+    for (std::string const& path : paths) watch_for_self_check(path, result);
+}
+
 }  // namespace
+
+void watch_for_self_check(std::string const& path, SelfCheckResult& result) {
+    if (path.empty() || std::ranges::count(result.watched, path) != 0) return;
+    result.watched.push_back(path);
+    result.stamp += machine::stamp_of(path);
+}
 
 void run_self_check_job(JobChannel& channel) {
     auto const request = parse_start_check<SelfCheckRequest>(channel.receive());
     if (!request) throw std::runtime_error(request.error());
     SelfCheckResult result{.installing = package_manager_is_at_work()};
-    for (auto* const check : {check_own_key, check_own_state, check_own_paths, check_own_addresses, check_own_programs,
-                              check_own_unit, check_running_servers})
+    for (auto* const check : {watch_own_files, check_own_key, check_own_state, check_own_paths, check_own_addresses,
+                              check_own_programs, check_own_unit, check_running_servers})
         check(*request, result);
     channel.send(start_check_json(result));
 }

@@ -52,7 +52,7 @@ std::string recent_error_in(std::string const& log) {
     if (status.st_mtime < std::time(nullptr) - recent_seconds) return {};
     ::lseek(file.get(), -tail_size, SEEK_END);  // A shorter file stays at its start.
     auto const tail = os::read_up_to(file.get(), tail_size);
-    return tail ? one_line(last_logged_error(*tail), 250) : "";
+    return tail ? one_line(last_logged_error(*tail), 200) : "";
 }
 
 }  // namespace
@@ -84,7 +84,7 @@ void run_clues_job(JobChannel& channel) {
     std::string text;
     for (std::string const& clue : site_clues(machine::unit_profile(channel.receive())))
         text.append(text.empty() ? "" : "; ").append(clue);
-    channel.send(one_line(text, 1000));
+    channel.send(one_line(text, 350));
 }
 
 }  // namespace clusterd

@@ -16,6 +16,8 @@ void run_self_check_job(JobChannel& channel);
 void run_clues_job(JobChannel& channel);
 
 // The parts of the self-check that have files of their own.
+// Call it before the path is examined.
+void watch_for_self_check(std::string const& path, SelfCheckResult& result);
 void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result);
 void check_own_programs(SelfCheckRequest const& request, SelfCheckResult& result);
 void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result);

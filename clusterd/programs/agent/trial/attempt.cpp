@@ -8,6 +8,8 @@
 #include "clusterd/programs/agent/starts/site_clues.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
+#include "clusterd/programs/agent/trial/file_recorder.hpp"
+#include "clusterd/programs/agent/trial/hangs.hpp"
 #include "clusterd/programs/agent/trial/sandbox_guard.hpp"
 #include "clusterd/programs/agent/trial/sandbox_systemd.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
@@ -18,6 +20,7 @@
 #include "resources/driver.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -29,6 +32,7 @@ namespace clusterd::trial {
 namespace {
 
 constexpr Duration least_time_alive = std::chrono::seconds(1);
+constexpr Duration least_start_patience = std::chrono::seconds(20);
 constexpr Duration check_patience = std::chrono::seconds(10);  // For known servers, and at least for all others.
 constexpr Duration excused_check_patience = std::chrono::seconds(2);
 
@@ -69,26 +73,27 @@ struct Surroundings {
     std::vector<std::string> const& hidden;
 };
 
+// What the candidate needs, and what does not run in the sandbox.
+struct Missing {
+    std::string text;
+    bool has_storage = false;
+};
+
 class Attempt {
 public:
-    // `missing` lists the resources that the candidate needs and that do not run in the sandbox.
-    Attempt(Surroundings& around, Candidate const& candidate, std::string missing)
+    Attempt(Surroundings& around, Candidate const& candidate, Missing missing, Duration usual_start)
         : around_(around),
           candidate_(candidate),
           resource_(candidate.resource),
           unit_(Attributes(resource_.attributes).text("unit")),
-          missing_(std::move(missing)) {}
+          missing_(std::move(missing.text)),
+          lacks_storage_(missing.has_storage),
+          usual_start_(usual_start) {}
 
-    TrialStatus run() {
-        if (!missing_.empty() && !candidate_.test.empty()) return test_configuration();
-        if (auto const failure = unit_.empty() ? start_process() : start_unit()) return *failure;
-        std::this_thread::sleep_for(least_time_alive);
-        TrialStatus result =
-            missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
-        for (HealthSpec const& check : resource_.health)
-            if (missing_.empty() && result.outcome != trial_outcome::failed) result = run_check(check).value_or(result);
-        std::string const how = how_it_ended();
-        return how.empty() ? result : start_failure(how);
+    TrialAttempt run() {
+        made_.status = !missing_.empty() && candidate_.is_only_tested ? test_configuration() : start_and_check();
+        if (made_.status.outcome == trial_outcome::passed) made_.reach = TrialReach::passed;
+        return made_;
     }
 
 private:
@@ -99,8 +104,30 @@ private:
         return status(if_excused, fmt::format("the sandbox lacks {}, which may explain this: {}", excuse, message));
     }
 
-    Symptoms symptoms(std::string const& text) const {
-        return {text, undelivered_attempts() > undelivered_before_, candidate_.is_known_server};
+    Symptoms symptoms(std::string const& text) const { return {text, undelivered_attempts() > undelivered_before_}; }
+
+    // How long a start may wait without doing anything, before it counts as hanging.
+    Duration patience() const { return std::max(least_start_patience, 10 * usual_start_); }
+
+    TrialStatus start_and_check() {
+        if (auto const failure = unit_.empty() ? start_process() : start_unit()) return after_failed_start(*failure);
+        std::this_thread::sleep_for(least_time_alive);
+        TrialStatus result =
+            missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
+        for (HealthSpec const& check : resource_.health)
+            if (result.outcome != trial_outcome::failed) result = run_check(check).value_or(result);
+        if (std::string const how = how_it_ended(); !how.empty()) return after_failed_start(start_failure(how));
+        made_.reach = TrialReach::started;
+        made_.start_ms = to_ms(boot_now() - began_);
+        return result;
+    }
+
+    // The server's own test can tell a mistake in the configuration from a lack of the sandbox.
+    TrialStatus after_failed_start(TrialStatus const& failure) {
+        if (candidate_.test.empty() || made_.has_hung) return failure;
+        TrialStatus const test = test_configuration();
+        if (failure.outcome == trial_outcome::failed || test.outcome == trial_outcome::inconclusive) return failure;
+        return test.outcome == trial_outcome::failed ? test : status(trial_outcome::tested, failure.message);
     }
 
     TrialStatus test_configuration() {
@@ -110,10 +137,12 @@ private:
             OneShot(around_.guard, around_.guard.events())
                 .run(resource_.name, "status", candidate_.test, *settings, boot_now() + std::chrono::minutes(1));
         std::string const command = join_words(candidate_.test);
-        if (result.succeeded())
+        if (result.succeeded()) {
+            made_.reach = TrialReach::tested;
             return status(
                 trial_outcome::tested,
-                fmt::format("the sandbox lacks {}, so only '{}' was run, which is weaker than a start", missing_, command));
+                fmt::format("the sandbox lacks {}, so only '{}' passed, which is weaker than a start", missing_, command));
+        }
         if (result.end != OneShotResult::End::exited)
             return status(trial_outcome::inconclusive, fmt::format("'{}' did not finish", command));
         // A test may warn about the missing data and then fail for another reason.
@@ -121,8 +150,9 @@ private:
         for (std::string_view const line : split_lines(result.output))
             if (line.find("skipping missing") == std::string_view::npos && line.find("Warning") == std::string_view::npos)
                 errors.append(line).append("\n");
-        return judge(fmt::format("'{}' failed: {}", command, last_words(errors)),
-                     excuse_for_start(symptoms(errors), around_.hidden), trial_outcome::inconclusive);
+        std::string const excuse = excuse_for_start({.text = errors}, around_.hidden);
+        made_.is_rejected = excuse.empty();
+        return judge(fmt::format("'{}' failed: {}", command, last_words(errors)), excuse, trial_outcome::inconclusive);
     }
 
     TrialStatus start_failure(std::string const& how) const {
@@ -132,7 +162,8 @@ private:
         if (said.empty() || said.find("error log") != std::string::npos) said += (said.empty() ? "" : "\n") + logged;
         if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
         std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
-        return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_,
+        std::string const evidence = fmt::format("{}\n{}", fmt::join(last_lines(said), "\n"), how);
+        return judge(message, missing_.empty() ? excuse_for_start(symptoms(evidence), around_.hidden) : missing_,
                      trial_outcome::inconclusive);
     }
 
@@ -148,15 +179,43 @@ private:
         if (auto const allowed = UnitCondition(resource_.name, unit_).allow_start(); !allowed)
             throw std::runtime_error(allowed.error());
         new_journal_output();
-        around_.systemd->deadline(boot_now() + resource_.online_timeout);
+        around_.systemd->deadline(boot_now() + std::min<Duration>(resource_.online_timeout, std::chrono::seconds(2)));
         auto const started = around_.systemd->start(unit_);
-        UnitState const state = state_of(unit_);
+        std::string const job_result = around_.systemd->last_job_result();
+        UnitState const state = job_result.empty() ? await_start() : state_of(unit_);
+        bool const has_not_begun =
+            job_result.empty() && state.active == "inactive" && state.main_code == 0 && state.load == "loaded";
         (void)around_.guard.own_cgroup(resource_.name, state.cgroup, true);
-        if (started) return std::nullopt;
-        if (around_.systemd->last_job_result() == "dependency" || (state.job && state.active == "inactive"))
+        if (started || (!state.job && state.runs())) return std::nullopt;
+        if (job_result == "dependency" || has_not_begun)
             return status(trial_outcome::inconclusive,
                           fmt::format("{} needs another unit, which did not start in the sandbox", unit_));
-        return start_failure(state.active == "failed" ? how_it_ended() : started.error());
+        if (state.job && state.result == "success") return hang_of(state);
+        if (job_result.empty() && state.result == "success" && state.type == "oneshot") return std::nullopt;
+        std::string const how = how_it_ended();
+        return start_failure(how.empty() ? started.error() : how);
+    }
+
+    // A first start may take its whole timeout, unless it waits for something that cannot come.
+    UnitState await_start() const {
+        for (int idle_looks = 0;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+            UnitState state = state_of(unit_);
+            Duration const time = boot_now() - began_;
+            if (!state.job || state.result != "success" || time > resource_.online_timeout || !password_question().empty())
+                return state;
+            bool const is_late = time > patience() && (usual_start_ != Duration{0} || symptoms("").reached_out);
+            idle_looks = is_late && !is_working(state.cgroup) ? idle_looks + 1 : 0;
+            if (idle_looks > 10) return state;
+        }
+    }
+
+    TrialStatus hang_of(UnitState const& state) {
+        made_.has_hung = true;
+        if (std::string const question = password_question(); !question.empty())
+            return status(trial_outcome::failed, fmt::format("it waits for somebody to type a password (\"{}\")", question));
+        std::string const programs = programs_in(state.cgroup);
+        return start_failure(fmt::format("the start hangs{}, and had not ended after {} s",
+                                         programs.empty() ? "" : " in " + programs, to_ms(boot_now() - began_) / 1000));
     }
 
     UnitState state_of(std::string const& unit) const {
@@ -174,15 +233,15 @@ private:
         }
         UnitState const state = state_of(unit_);
         if (state.active == "inactive" && state.type != "oneshot") return unit_ + " exited, or one of its conditions is not met";
-        if (!state.runs() && state.result != "success") return fmt::format("{} failed with the result '{}'", unit_, state.result);
+        if (!state.runs() && state.result != "success") return fmt::format("systemd's result: {}", state.result);
         for (std::string const& part : around_.systemd->relations(unit_).consists_of)
             if (state_of(part).active == "failed") return part + " failed";
         return {};
     }
 
-    std::string with_clues(std::string message) const {
-        for (std::string const& clue : site_clues(unit_.empty() ? Profile{} : candidate_.profile)) message += "; " + clue;
-        return message;
+    std::string with_clues(std::string const& message) const {
+        auto const clues = site_clues(unit_.empty() ? Profile{} : candidate_.profile);
+        return clues.empty() ? message : message + "; " + clues.back();
     }
 
     // A check that accepts any status passes even if the site's files are missing. They may be on a mount that the sandbox hides.
@@ -197,25 +256,39 @@ private:
             is_empty ? "it responds with an empty page, which usually has content"
                      : fmt::format("it responds with HTTP status {} instead of the usual {}", outcome.http_status, usual);
         return judge(with_clues(symptom) + "; check the site's files and their permissions",
-                     mount == around_.hidden.end() ? "" : *mount, trial_outcome::started);
+                     lacks_storage_                  ? missing_
+                     : mount == around_.hidden.end() ? ""
+                                                     : *mount,
+                     trial_outcome::started);
+    }
+
+    // A back end on the machine itself, such as PHP or a database, may leave no other trace than the server's error.
+    std::string excuse_for_answer(Symptoms seen, bool may_need_back_end, std::uint64_t refused_before) {
+        if (may_need_back_end) seen.text = with_clues(seen.text);
+        std::string excuse = excuse_for_check(seen, around_.hidden);
+        if (excuse.empty()) excuse = missing_;
+        made_.is_explained = !excuse.empty() || (may_need_back_end && refused_attempts() > refused_before);
+        return excuse.empty() && may_need_back_end ? "other servers" : excuse;
     }
 
     // Returns nothing if the check passes.
     std::optional<TrialStatus> run_check(HealthSpec const& check) {
         AgentPtr const agent = make_agent(check, resource_, around_.guard, around_.guard.events());
-        bool const starts_quickly = candidate_.is_known_server && check.start_period_adapts;
-        Duration const patience = starts_quickly ? check_patience : std::max(check.start_period, check_patience);
+        bool const starts_quickly = !candidate_.test.empty() && check.start_period_adapts;
+        Duration limit = starts_quickly ? check_patience : std::max(check.start_period, check_patience);
+        if (usual_start_ != Duration{0}) limit = std::min(limit, patience());
         bool always_left_sandbox = true;
         for (Instant const began = boot_now();; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
             std::uint64_t const unrouted = unrouted_attempts();
+            std::uint64_t const refused = refused_attempts();
             CheckOutcome const outcome = agent->check(boot_now() + std::max<Duration>(check.timeout, std::chrono::seconds(2)));
             if (outcome.result == Health::ok || outcome.result == Health::degraded) return compare_with_owner(check, outcome);
             always_left_sandbox = always_left_sandbox && unrouted_attempts() > unrouted;
             Symptoms seen = symptoms(outcome.message);
             seen.check_left_sandbox = always_left_sandbox;
-            std::string const excuse = excuse_for_check(seen, around_.hidden);
+            std::string const excuse = excuse_for_answer(seen, is_server_error(outcome.message), refused);
             bool const is_failure = excuse.empty() && outcome.result == Health::failed;
-            if (boot_now() - began < (is_failure ? patience : excused_check_patience) && how_it_ended().empty()) continue;
+            if (boot_now() - began < (is_failure ? limit : excused_check_patience) && how_it_ended().empty()) continue;
             if (outcome.result != Health::failed)
                 return status(trial_outcome::started,
                               fmt::format("its {} check could not be run: {}", check.type, outcome.message));
@@ -229,28 +302,56 @@ private:
     ResourceSpec const& resource_;
     std::string const unit_;  // Empty for a process.
     std::string const missing_;
+    bool const lacks_storage_;
+    Duration const usual_start_;  // It is zero if no trial has started it yet.
+    Instant const began_ = boot_now();
+    TrialAttempt made_;
     std::uint64_t const undelivered_before_ = undelivered_attempts();
     LogSizes const log_sizes_ = sizes_of_error_logs(candidate_.profile);
     DriverPtr driver_;
 };
 
+Missing missing_for(Candidate const& candidate, TrialPlan const& plan, std::set<std::string> const& running) {
+    std::set<std::string> names = candidate.needs;
+    for (std::string const& name : running) names.erase(name);
+    if (names.empty()) return {};
+    return {(names.size() == 1 ? "the resource " : "the resources ") + listed(names),
+            std::ranges::any_of(names, [&plan](std::string const& name) { return plan.storage.contains(name); })};
+}
+
+std::vector<TrialAttempt> attempt_each(TrialPlan const& plan, std::vector<TrialBaseline> const& baselines, Surroundings& around) {
+    std::set<std::string> running;
+    for (auto const& [name, path] : plan.copies)
+        if (std::ranges::count(around.hidden, path) == 0) running.insert(name);
+    std::vector<TrialAttempt> attempts;
+    for (Candidate const& candidate : plan.candidates) {
+        auto const baseline = std::ranges::find(baselines, candidate.resource.name, &TrialBaseline::resource);
+        Duration const usual = std::chrono::milliseconds(baseline == baselines.end() ? 0 : baseline->start_ms);
+        attempts.push_back(Attempt(around, candidate, missing_for(candidate, plan, running), usual).run());
+        if (attempts.back().reach == TrialReach::passed) running.insert(candidate.resource.name);
+    }
+    return attempts;
+}
+
 }  // namespace
 
-std::vector<TrialStatus> attempt_starts(TrialPlan const& plan, std::vector<std::string> const& hidden) {
+TrialResult attempt_starts(TrialPlan const& plan, std::vector<TrialBaseline> const& baselines,
+                           std::vector<std::string> const& hidden) {
     auto systemd = plan.sandbox.with_systemd ? await_systemd() : nullptr;
     static SandboxGuard guard;
     Surroundings around{guard, std::move(systemd), hidden};
-    std::set<std::string> running;
-    std::vector<TrialStatus> results;
-    for (Candidate const& candidate : plan.candidates) {
-        std::set<std::string> missing = candidate.needs;
-        for (std::string const& name : running) missing.erase(name);
-        std::string names = listed(missing);
-        if (!names.empty()) names.insert(0, missing.size() == 1 ? "the resource " : "the resources ");
-        results.push_back(Attempt(around, candidate, names).run());
-        if (results.back().outcome == trial_outcome::passed) running.insert(candidate.resource.name);
+    // The machine's own programs keep most of root's watches.
+    FileRecorder recorder(std::min<std::size_t>(number_after(file_text("/proc/sys/fs/inotify/max_user_watches"), "") / 4, 9000));
+    TrialResult result;
+    {
+        std::jthread const listener([&recorder](std::stop_token const& stop) {
+            while (!stop.stop_requested()) recorder.listen(std::chrono::milliseconds(50));
+        });
+        result.attempts = attempt_each(plan, baselines, around);
     }
-    return results;
+    result.files.assign(recorder.read().begin(), recorder.read().end());
+    result.written.assign(recorder.written().begin(), recorder.written().end());
+    return result;
 }
 
 }  // namespace clusterd::trial

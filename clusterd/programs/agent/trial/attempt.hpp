@@ -2,10 +2,12 @@
 #pragma once
 
 #include "clusterd/programs/agent/trial/trial_plan.hpp"
+#include "clusterd/wire/trial_records.hpp"
 
 namespace clusterd::trial {
 
 // It stops nothing, because the whole sandbox is killed afterwards.
-std::vector<TrialStatus> attempt_starts(TrialPlan const& plan, std::vector<std::string> const& hidden);
+TrialResult attempt_starts(TrialPlan const& plan, std::vector<TrialBaseline> const& baselines,
+                           std::vector<std::string> const& hidden);
 
 }  // namespace clusterd::trial

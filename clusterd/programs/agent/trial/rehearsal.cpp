@@ -65,8 +65,7 @@ int print_rehearsal(std::string const& units, std::string const& address, std::s
     auto const work = [most_watches, names = procedures::unpack<Texts>(units)](Texts const&) {
         return pack(start_and_stop(names, most_watches));
     };
-    ChangeWatch unused(-1);
-    auto const result = run_in_sandbox(plan, work, -1, unused);
+    auto const result = run_in_sandbox(plan, work, -1, nullptr);
     fmt::print("{}\n", result ? *result : pack(RehearsedStart{.obstacle = result.error()}));
     return 0;
 } catch (procedures::Stop const& stop) {

@@ -83,7 +83,7 @@ void keep_only_run_directory_in_environment() {
 
 class Sandbox {
 public:
-    Sandbox(SandboxPlan const& plan, ChangeWatch& watch) : plan_(plan), watch_(watch), network_(plan_network(plan.addresses)) {}
+    Sandbox(SandboxPlan const& plan, NameRelay* names) : plan_(plan), names_(names), network_(plan_network(plan.addresses)) {}
     Sandbox(Sandbox const&) = delete;
     Sandbox& operator=(Sandbox const&) = delete;
     ~Sandbox() {
@@ -113,10 +113,11 @@ public:
 
     Result<std::string> supervise(int cancel_fd) {
         for (Instant const deadline = boot_now() + plan_.time_limit; ms_left(deadline) > 0;) {
-            std::array<pollfd, 2> events{{{cancel_fd, POLLIN, 0}, {link_.get(), POLLIN, 0}}};
+            std::vector<pollfd> events = names_ != nullptr ? names_->descriptors() : std::vector<pollfd>();
+            events.insert(events.begin(), {{cancel_fd, POLLIN, 0}, {link_.get(), POLLIN, 0}});
             ::poll(events.data(), events.size(), 50);
             if (events[0].revents != 0) return Error{"the trial was cancelled"};
-            watch_.add_files_that_were_read();
+            if (names_ != nullptr) names_->relay();
             if (cgroup_.uses_more_than(memory_limit_ / 2) || available_memory() < memory_limit_ / 2)
                 return Error{fmt::format("the trial was ended at its memory limit of {} MiB", memory_limit_ >> 21)};
             if (events[1].revents == 0) continue;
@@ -133,10 +134,7 @@ private:
             return Error{"the sandbox ended unexpectedly"};
         auto const line = lines_.next();
         if (!line) return std::nullopt;
-        if (line->starts_with(has_result)) {
-            watch_.add_code_of(processes_in(cgroup_.path()));
-            return line->substr(1);
-        }
+        if (line->starts_with(has_result)) return line->substr(1);
         if (!line->starts_with(wants_id_maps)) throw std::runtime_error(line->substr(1));
         map_ids_of(first_process_);
         (void)os::write_all(link_.get(), "\n");
@@ -150,8 +148,7 @@ private:
         put_file("/proc/self/oom_score_adj", "1000");
         set_hard_limits();
         keep_only_run_directory_in_environment();
-        SandboxRoot root = enter_sandbox_root(plan_.shared_mounts, memory_limit_ / 2);
-        watch_.observe_reads(root.overlays);
+        SandboxRoot root = enter_sandbox_root(plan_.shared_mounts, plan_.copies, memory_limit_ / 2);
         must(::unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP) == 0,
              "create a user namespace (see the sysctl user.max_user_namespaces)");
         must(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0, "tie the sandbox to its supervisor");
@@ -162,6 +159,7 @@ private:
         mount_new("cgroup2", "/sys/fs/cgroup", MS_NOSUID | MS_NODEV | MS_NOEXEC);
         build_network(network_, root.network_settings.get());
         root.network_settings.reset();
+        if (names_ != nullptr) names_->connect_sandbox();
         forget_inheritance(link);
         return std::move(root.hidden);
     }
@@ -174,14 +172,14 @@ private:
         must(worker >= 0, "start a process");
         if (worker == 0) {
             tell_supervisor(link, has_result, work(hidden));
-            for (;;) ::pause();  // The files that were read have their paths only while the sandbox exists.
+            for (;;) ::pause();  // The supervisor ends the sandbox.
         }
         if (plan_.with_systemd) become_systemd();
         for (pid_t ended = 0; ended >= 0 && ended != worker;) ended = ::wait(nullptr);
     }
 
     SandboxPlan const& plan_;
-    ChangeWatch& watch_;
+    NameRelay* const names_;
     SandboxNetwork const network_;
     std::uint64_t const memory_limit_ = std::min(plan_.most_memory, available_memory() / 2);
     SandboxCgroup const cgroup_;
@@ -192,10 +190,10 @@ private:
 
 }  // namespace
 
-Result<std::string> run_in_sandbox(SandboxPlan const& plan, SandboxWork const& work, int cancel_fd, ChangeWatch& watch) {
+Result<std::string> run_in_sandbox(SandboxPlan const& plan, SandboxWork const& work, int cancel_fd, NameRelay* names) {
     try {
         if (::geteuid() != 0) throw std::runtime_error("clusterd does not run as root");
-        Sandbox sandbox(plan, watch);
+        Sandbox sandbox(plan, names);
         sandbox.start(work);
         return sandbox.supervise(cancel_fd);
     } catch (std::exception const& error) {

@@ -6,8 +6,9 @@
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/time.hpp"
-#include "clusterd/programs/agent/trial/change_watch.hpp"
+#include "clusterd/programs/agent/trial/name_relay.hpp"
 #include "clusterd/programs/agent/trial/sandbox_network.hpp"
+#include "clusterd/programs/agent/trial/sandbox_root.hpp"
 
 #include <functional>
 #include <string>
@@ -18,6 +19,7 @@ namespace clusterd::trial {
 struct SandboxPlan {
     std::vector<FloatingAddress> addresses = {};
     std::vector<std::string> shared_mounts = {};
+    std::vector<DataCopy> copies = {};
     bool with_systemd = false;
     std::uint64_t most_memory = std::uint64_t{4} << 30;  // Half is for processes, and half for written files.
     Duration time_limit = std::chrono::minutes(8);
@@ -27,7 +29,7 @@ struct SandboxPlan {
 using SandboxWork = std::function<std::string(std::vector<std::string> const& hidden)>;
 
 // The caller must have only one thread, and cannot start processes afterwards. The sandbox is killed as soon as `cancel_fd` is
-// readable or closed, or the caller dies.
-Result<std::string> run_in_sandbox(SandboxPlan const& plan, SandboxWork const& work, int cancel_fd, ChangeWatch& watch);
+// readable or closed, or the caller dies. Without `names`, no name resolves.
+Result<std::string> run_in_sandbox(SandboxPlan const& plan, SandboxWork const& work, int cancel_fd, NameRelay* names);
 
 }  // namespace clusterd::trial

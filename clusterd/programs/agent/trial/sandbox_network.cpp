@@ -13,17 +13,6 @@
 namespace clusterd::trial {
 namespace {
 
-Result<Done> try_ip(std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), "ip");
-    auto const run = os::run_child({.argv = std::move(arguments)}, {.timeout = std::chrono::seconds(20)});
-    if (run && run->success()) return Done{};
-    return Error{run ? std::string(trim(run->output)) : run.error()};
-}
-
-void run_ip(std::vector<std::string> const& arguments) {
-    if (auto const done = try_ip(arguments); !done) throw std::runtime_error("cannot set up the network with ip: " + done.error());
-}
-
 void add_unconnected_interface(std::string const& name, int number) {
     if (try_ip({"link", "add", "name", name, "type", "dummy"})) return;
     std::string const other_end = fmt::format("trial-end{}", number);
@@ -44,6 +33,26 @@ std::uint64_t snmp_counter(std::string const& wanted) {
 
 }  // namespace
 
+Result<Done> try_ip(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), "ip");
+    auto const run = os::run_child({.argv = std::move(arguments)}, {.timeout = std::chrono::seconds(20)});
+    if (run && run->success()) return Done{};
+    return Error{run ? std::string(trim(run->output)) : run.error()};
+}
+
+void run_ip(std::vector<std::string> const& arguments) {
+    if (auto const done = try_ip(arguments); !done) throw std::runtime_error("cannot set up the network with ip: " + done.error());
+}
+
+std::map<std::string, std::string> network_settings() {
+    std::map<std::string, std::string> settings;
+    for (std::string const name :
+         {"ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv4/ip_unprivileged_port_start", "ipv6/bindv6only",
+          "ipv4/ping_group_range", "ipv4/ip_forward", "ipv6/conf/lo/disable_ipv6", "core/somaxconn"})
+        settings[name] = file_text("/proc/sys/net/" + name);
+    return settings;
+}
+
 SandboxNetwork plan_network(std::vector<FloatingAddress> const& floating) {
     auto const own = net::list_addresses();
     if (!own) throw std::runtime_error(own.error());
@@ -61,10 +70,7 @@ SandboxNetwork plan_network(std::vector<FloatingAddress> const& floating) {
                 interface = net::link_name(other.link);
         network.addresses[interface.empty() ? "trial0" : interface].insert(each.address);
     }
-    for (std::string const name :
-         {"ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv4/ip_unprivileged_port_start", "ipv6/bindv6only",
-          "ipv4/ping_group_range", "ipv4/ip_forward", "ipv6/conf/lo/disable_ipv6", "core/somaxconn"})
-        network.settings[name] = file_text("/proc/sys/net/" + name);
+    network.settings = network_settings();
     return network;
 }
 
@@ -89,6 +95,10 @@ void build_network(SandboxNetwork const& network, int settings_directory) {
 
 std::uint64_t unrouted_attempts() {
     return snmp_counter("OutNoRoutes") + number_after(file_text("/proc/net/snmp6"), "Ip6OutNoRoutes");
+}
+
+std::uint64_t refused_attempts() {
+    return snmp_counter("AttemptFails");
 }
 
 std::uint64_t undelivered_attempts() {

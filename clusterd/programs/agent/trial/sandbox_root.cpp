@@ -69,7 +69,7 @@ public:
         }
     }
 
-    SandboxRoot build() {
+    SandboxRoot build(std::vector<DataCopy> const& copies) {
         fs::create_directory(new_root);
         must(overlay(mounts_.at("/")), "lay an overlay over the root filesystem");
         make_run();
@@ -79,6 +79,7 @@ public:
             bool const local = is_local_filesystem(entry.type) && !shared_devices_.contains(entry.device);
             if (!local || !overlay(entry)) made_.hidden.push_back(point);
         }
+        for (DataCopy const& copy : copies) show_copy(copy);
         make_dev();
         make_proc();
         mount_new("sysfs", inside("/sys"), kernel_mount_flags | MS_RDONLY);
@@ -95,8 +96,8 @@ private:
     }
 
     // A socket or FIFO that is seen through an overlay is not connected to the original, and MS_NODEV disables device files.
-    bool overlay(os::MountEntry const& entry) {
-        std::string const target = inside(entry.mount_point);
+    bool overlay(os::MountEntry const& entry) { return overlay(entry, inside(entry.mount_point)); }
+    bool overlay(os::MountEntry const& entry, std::string const& target) {
         UniqueFd const lower(::open(entry.mount_point.c_str(), O_PATH | O_CLOEXEC));
         struct stat status{};
         if (!lower || ::fstat(lower.get(), &status) != 0 || ::access(target.c_str(), F_OK) != 0) return false;
@@ -109,9 +110,21 @@ private:
         if (entry.mount_options.find("nosuid") != std::string::npos) flags |= MS_NOSUID;
         std::string const options = fmt::format("lowerdir=/proc/self/fd/{},upperdir={},workdir={},redirect_dir=on,index=off",
                                                 lower.get(), upper, scratch_directory());
-        if (::mount("overlay", target.c_str(), "overlay", flags, options.c_str()) != 0) return false;
-        made_.overlays.push_back(entry.mount_point);
-        return true;
+        return ::mount("overlay", target.c_str(), "overlay", flags, options.c_str()) == 0;
+    }
+
+    // A symbolic link in the path would lead out of the new root. Without a copy, the service may begin with empty data.
+    void show_copy(DataCopy const& copy) {
+        std::string const target = inside(copy.path);
+        std::error_code error;
+        if (fs::weakly_canonical(target, error) != target) return;
+        fs::create_directories(target, error);
+        os::MountEntry files;
+        files.mount_point = copy.files;
+        if (!copy.files.empty() && overlay(files, target))
+            std::erase(made_.hidden, copy.path);
+        else if (struct stat status{}; ::stat(target.c_str(), &status) == 0 && status.st_uid == 0 && fs::is_empty(target, error))
+            fs::permissions(target, fs::perms::all, error);
     }
 
     bool copy_mounted_file(std::string const& path, struct stat const& status) {
@@ -192,13 +205,14 @@ private:
 
 }  // namespace
 
-SandboxRoot enter_sandbox_root(std::vector<std::string> const& shared_mounts, std::uint64_t space) {
+SandboxRoot enter_sandbox_root(std::vector<std::string> const& shared_mounts, std::vector<DataCopy> const& copies,
+                               std::uint64_t space) {
     RootBuilder builder(shared_mounts);
     must(::unshare(CLONE_NEWNS) == 0, "create a mount namespace");
     // As a slave, the namespace does not hold on to a filesystem that the machine unmounts in the meantime.
     must(::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0, "separate the mounts from the machine's");
     mount_new("tmpfs", scratch_point, MS_NOSUID, fmt::format("mode=755,size={},nr_inodes=100k", space));
-    SandboxRoot root = builder.build();
+    SandboxRoot root = builder.build(copies);
     must(::chdir(new_root) == 0 && ::syscall(SYS_pivot_root, ".", ".") == 0 && ::umount2(".", MNT_DETACH) == 0 && ::chdir("/") == 0,
          "change the root directory");
     empty_large_logs();

@@ -3,10 +3,11 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
+#include "clusterd/programs/agent/trial/inputs.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
-#include "config/attributes.hpp"
 #include "config/parse.hpp"
 #include "resources/common/inspection_tools.hpp"
 
@@ -16,20 +17,6 @@
 
 namespace clusterd {
 namespace {
-
-void watch_what_it_needs(trial::ChangeWatch& watch, GroupSpec const& group) {
-    watch.add_system_files();
-    for (FilesSpec const& files : group.files) watch.add_tree(files.path);
-    for (ResourceSpec const& resource : group.resources) {
-        std::string const unit = Attributes(resource.attributes).text("unit");
-        if (unit.empty()) continue;
-        for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/share/"})
-            watch.add_named_path(parent + unit.substr(0, unit.find_first_of("@.")));
-        for (std::string const& path : machine::expand_paths(machine::unit_profile(unit).configuration))
-            watch.add_paths_named_in(path);
-    }
-    for (FilesSpec const& files : group.files) watch.add_paths_named_in(files.path);
-}
 
 // Empty if the loader finds everything. It does not run the program.
 std::string loader_complaint(std::string const& program) {
@@ -50,28 +37,65 @@ std::map<std::string, std::string> loader_complaints(trial::TrialPlan const& pla
     return by_resource;
 }
 
-std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
-    auto const not_run = [&order](std::string const& why) {
-        return trial_report_json(uniform_report(order, trial_outcome::not_run, why));
-    };
-    if (package_manager_is_at_work()) return trial_report_json({.postponed = true});
-    ParseResult const parsed = parse_config(order.xml, "cluster.xml", Standing::counts);
-    GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order.group) : nullptr;
-    if (group == nullptr) return not_run("cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
-    trial::ChangeWatch watch(job_shared_descriptor);
-    watch_what_it_needs(watch, *group);
-    trial::TrialPlan const plan = trial::plan_trial(*parsed.spec, *group, order);
+TrialResult trial_not_run(TrialOrder const& order, std::string const& why) {
+    TrialResult result;
+    for (std::string const& resource : order.resources) result.attempts.push_back({{resource, trial_outcome::not_run, why}});
+    return result;
+}
+
+TrialResult try_in_sandbox(trial::TrialPlan const& plan, TrialTask const& task, int cancel_fd) {
     auto const work = [&](std::vector<std::string> const& hidden) {
-        return trial_report_json({.groups = {{order.group, trial::attempt_starts(plan, hidden)}}});
+        return trial_document_json(trial::attempt_starts(plan, task.baselines, hidden));
     };
     auto complaints = loader_complaints(plan);
-    auto const report = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, watch);
-    if (package_manager_is_at_work()) return trial_report_json({.postponed = true});
-    if (report) return *report;
-    TrialReport without_sandbox = uniform_report(order, trial_outcome::not_run, report.error());
-    for (TrialStatus& each : without_sandbox.groups[0].trials)
-        if (!complaints[each.resource].empty()) each = {each.resource, trial_outcome::failed, complaints[each.resource]};
-    return trial_report_json(without_sandbox);
+    trial::NameRelay names;
+    auto const line = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, &names);
+    auto result = line ? parse_trial_document<TrialResult>(*line) : line.failure();
+    if (result) {
+        result->names = names.names();
+        result->name_servers = names.servers();
+        return std::move(*result);
+    }
+    TrialResult without_sandbox = trial_not_run(task.order, result.error());
+    for (TrialAttempt& each : without_sandbox.attempts)
+        if (std::string const& complaint = complaints[each.status.resource]; !complaint.empty())
+            each = {.status = {each.status.resource, trial_outcome::failed, complaint}, .is_rejected = true};
+    return without_sandbox;
+}
+
+// A copy that receives a moment during the trial may look damaged.
+std::uint32_t stamp_of_copies(trial::TrialPlan const& plan) {
+    std::uint32_t stamp = 0;
+    for (trial::DataCopy const& copy : plan.sandbox.copies)
+        if (!copy.files.empty()) stamp += machine::stamp_of(std::filesystem::path(copy.files).parent_path());
+    return stamp;
+}
+
+TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
+    if (package_manager_is_at_work()) return {.postponed = true};
+    ParseResult const parsed = parse_config(task.order.xml, "cluster.xml", Standing::counts);
+    GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, task.order.group) : nullptr;
+    if (group == nullptr)
+        return trial_not_run(task.order, "cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
+    trial::Inputs inputs(*group, task.order.state_dir, job_shared_descriptor);
+    bool const has_changed = inputs.have_changed();
+    if (task.only_if_changed && !has_changed) return {};
+    inputs.add_expected();
+    inputs.have_changed();
+    trial::TrialPlan const plan = trial::plan_trial(*parsed.spec, *group, task.order, task.with_copies);
+    std::uint32_t const copies = stamp_of_copies(plan);
+    TrialResult result = try_in_sandbox(plan, task, cancel_fd);
+    if (package_manager_is_at_work()) return {.postponed = true, .has_changed = has_changed};
+    bool const is_outdated = inputs.have_changed();
+    result.has_changed = has_changed || is_outdated;
+    result.is_disturbed = is_outdated || copies != stamp_of_copies(plan);
+    inputs.add_observed(result);
+    inputs.have_changed();
+    inputs.store(!is_outdated);
+    result.newest_change_ms = inputs.newest_change_ms();
+    result.files.clear();
+    result.written.clear();
+    return result;
 }
 
 }  // namespace
@@ -79,8 +103,8 @@ std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
 // The worker ends a job by closing the channel and killing its process group. The supervisor leaves that group, so that it can
 // remove the sandbox's cgroup.
 void run_trial_job(JobChannel& channel) {
-    auto const order = read_trial_order(channel.receive());
-    if (!order) throw std::runtime_error(order.error());
+    auto const task = parse_trial_document<TrialTask>(channel.receive());
+    if (!task) throw std::runtime_error(task.error());
     pid_t const supervisor = ::fork();
     trial::must(supervisor >= 0, "start a process");
     if (supervisor > 0) {
@@ -88,7 +112,7 @@ void run_trial_job(JobChannel& channel) {
         return;
     }
     ::setsid();
-    channel.send(conduct_trial(*order, channel.fd()));
+    channel.send(trial_document_json(conduct_trial(*task, channel.fd())));
     ::_exit(0);
 }
 

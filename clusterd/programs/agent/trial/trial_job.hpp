@@ -1,4 +1,4 @@
-// The job `trial`: reads one TrialOrder and answers with a TrialReport. Its shared descriptor is the worker's inotify instance.
+// The job `trial`: reads one TrialTask and answers with a TrialResult. Its shared descriptor is the worker's inotify instance.
 #pragma once
 
 #include "clusterd/programs/agent/jobs/job_channel.hpp"

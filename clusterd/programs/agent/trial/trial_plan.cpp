@@ -9,6 +9,7 @@
 #include "clusterd/wire/client_survey.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
+#include "config/resource_types/data.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/words.hpp"
 #include "config/types.hpp"
@@ -66,7 +67,7 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
         .resource = resource, .needs = with_dependencies(group, resource.name), .profile = machine::resource_profile(resource)};
     candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit"), candidate.profile)
                                                         : test_of_command(given.text("command"), candidate.profile);
-    candidate.is_known_server = !candidate.test.empty();
+    candidate.is_only_tested = !candidate.test.empty() && candidate.profile.tests.empty();
     for (FilesSpec const& files : group.files)
         if (files.reload == resource.name && !files.validate.empty() && only_root_can_write(files.path))
             candidate.test = command_words(files.validate);
@@ -118,11 +119,17 @@ void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::str
 
 }  // namespace
 
-TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const& order) {
+TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const& order, bool with_copies) {
     TrialPlan plan;
     for (GroupSpec const& each : spec.groups)
         for (ResourceSpec const& resource : each.resources) add_to_sandbox(plan.sandbox, resource, order.node);
     for (ResourceSpec const& resource : group.resources) {
+        if (descriptor_of(resource).mounts) plan.storage.insert(resource.name);
+        if (is_data(resource)) {
+            bool const has_copy = with_copies && resource.traits.copied;
+            plan.sandbox.copies.push_back({data_path_of(resource), has_copy ? resource.attributes.at("device") : ""});
+            if (has_copy) plan.copies[resource.name] = data_path_of(resource);
+        }
         if (std::ranges::find(order.resources, resource.name) == order.resources.end()) continue;
         plan.candidates.push_back(candidate_for(group, resource, order.node));
         if (group.client_check) add_usual_statuses(plan.candidates.back().resource, order);

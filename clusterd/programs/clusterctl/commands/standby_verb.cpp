@@ -5,6 +5,9 @@
 #include "clusterd/programs/clusterctl/commands/trial_run.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
+#include "clusterd/programs/clusterctl/text/trials_text.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "clusterd/wire/trial.hpp"
@@ -79,6 +82,15 @@ void print_items(std::vector<Finding> const& items, char const* label, Paint con
     }
 }
 
+// What the checks have found besides the obstacles to a takeover.
+std::vector<Finding> other_results(Status const& s) {
+    constexpr std::array causes{Cause::service_unreachable, Cause::http_status_changed, Cause::answer_changed, Cause::certificate_expired, Cause::certificate_expiring, Cause::next_start_at_risk, Cause::program_replaced};
+    std::vector<Finding> found;
+    for (Finding const& warning : s.typed_warnings)
+        if (std::ranges::count(causes, warning.cause) > 0) found.push_back({.message = warning.message, .next = warning.next});
+    return found;
+}
+
 // Ready, or all that it lacks.
 bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint const& paint) {
     auto const line = [&](Tone tone, char const* sign, std::string const& text) { std::printf("%s%s\n", paint(tone, sign).c_str(), wrapped(text, paint.width, 2).c_str()); };
@@ -89,7 +101,7 @@ bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint
         return false;
     }
     if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} is not ready to take over, because of these problems:", name));
-    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready, but is currently not the standby for any group.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
+    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready, but is currently not the standby for any group.", name) : fmt::format("No problem was found on {} with: {}", name, fmt::join(r->looked_at, ", ")));
     print_items(r->lacks, "", paint);
     print_items(r->remarks, "Note: ", paint);
     return r->lacks.empty();
@@ -99,7 +111,11 @@ int check(Options const& options, bool with_trials) {
     Daemon daemon(options.socket);
     catch_interrupts();
     try_duty(daemon, "compare/now");  // Its findings become part of the readiness.
-    auto const trials = with_trials ? run_trials(daemon, status_of(daemon), options.json) : std::vector<TrialStatus>();
+    try_duty(daemon, "audit/now");
+    Status const before = status_of(daemon);
+    for (NodeStatus const& node : before.nodes)
+        if (is_member(node) && is_up(before)) try_duty(daemon, "self-check/checks", "{}", node.name);
+    auto const trials = with_trials ? run_trials(daemon, before, options.json) : run_usual_trials(daemon, before, options.json);
     Readinesses both = fresh(daemon);
     if (accounts_are_unanswered(both)) both = fresh(daemon);
     Status const status = status_of(daemon);
@@ -109,13 +125,16 @@ int check(Options const& options, bool with_trials) {
     bool ready = false;
     if (options.json) {
         std::string json = readinesses_json(both);
-        if (with_trials) json.insert(json.rfind('}'), ",\"trials\":" + trials_json(trials));
+        if (with_trials || !trials.empty()) json.insert(json.rfind('}'), ",\"trials\":" + trials_json(trials));
+        json.insert(json.rfind('}'), ",\"evidence\":" + evidence_by_group_json(status));
         std::printf("%s\n", json.c_str());
         ready = is_member(own) && is_member(peer) && both.own && both.own->lacks.empty() && both.peer && both.peer->lacks.empty();
     } else {
         Paint const paint = stdout_paint();
         bool const own_ready = print_node(own, both.own, paint);
         ready = print_node(peer, both.peer, paint) && own_ready;
+        print_items(other_results(status), "Note: ", paint);
+        std::printf("%s", evidence_text(status, paint, wall_now_ms()).c_str());
     }
     return ready ? exit_done : exit_failed;
 }
@@ -123,9 +142,9 @@ int check(Options const& options, bool with_trials) {
 }  // namespace
 
 void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now. The command checks the node's programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
+    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now, and show the evidence. The command inspects and compares the nodes, tests the services as a client, and, as root, repeats the trial starts");
     auto const trial = std::make_shared<bool>();
-    verb.add_flag("--trial", *trial, "Also start the services and processes in a sandbox on their standby, and run their health checks. Requires root");
+    verb.add_flag("--trial", *trial, "Also try the services and processes that have no automatic trial starts. Requires root");
     verb.callback([&options, &chosen, trial] { chosen = [&options, trial] { return check(options, *trial); }; });
 }
 

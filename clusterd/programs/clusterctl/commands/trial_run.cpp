@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 #include "clusterd/wire/trial.hpp"
 
+#include <unistd.h>
 #include <cstdio>
 
 namespace clusterd::tool {
@@ -36,6 +37,26 @@ std::vector<TrialStatus> run_trials(Daemon& daemon, Status const& status, bool s
     }
     if (!silent && all.empty()) std::puts("No trial start was run: neither node is the standby of a <service> or <process>.");
     return all;
+}
+
+std::vector<TrialStatus> run_usual_trials(Daemon& daemon, Status const& status, bool silent) try {
+    std::vector<TrialStatus> all;
+    if (::geteuid() != 0) return all;
+    for (NodeStatus const& node : status.nodes) {
+        auto report = read_trial_report(try_duty(daemon, "trials/now", "{}", node.name).body);
+        if (!report) continue;
+        for (GroupTrial& group : report->groups) {
+            all.insert(all.end(), group.trials.begin(), group.trials.end());
+            std::erase_if(group.trials, [](TrialStatus const& each) {
+                return each.outcome == trial_outcome::passed || each.outcome == trial_outcome::failed;
+            });
+            if (!silent) std::printf("%s", trials_text(group.group, group.trials, stdout_paint(), wall_now_ms()).c_str());
+        }
+    }
+    return all;
+} catch (Stop const& stop) {
+    if (stop.code == exit_interrupted) throw;
+    return {};  // The evidence then has the time of the previous trial.
 }
 
 }  // namespace clusterd::tool

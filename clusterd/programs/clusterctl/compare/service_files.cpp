@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
 #include "config/file_sets.hpp"
+#include "config/profiles/trial_choice.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -62,7 +63,7 @@ Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spe
         lacking_include_.clear();
     }
     // An older peer would refuse the attribute.
-    bool const may_try = nodes_respond_ && addition.profile.safe_for_trial.value_or(false);
+    bool const may_try = nodes_respond_ && order.type == "service" && gets_trials(addition.subject, addition.profile);
     auto const decides_trial = [](auto const& attribute) { return attribute.first == "trial" || attribute.first == "runs"; };
     if (may_try && std::ranges::none_of(addition.attributes, decides_trial)) addition.attributes.emplace_back("trial", "yes");
     addition.files = copy_.sets;

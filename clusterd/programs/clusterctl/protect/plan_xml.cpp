@@ -9,6 +9,7 @@
 #include "config/edit/accounts_edit.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/parse.hpp"
+#include "config/profiles/trial_choice.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -56,6 +57,7 @@ std::string add_unit_to(ApplicationEdit& edit, editing::Addition addition, std::
     addition.subject = unit;
     addition.depends = fmt::format("{}", fmt::join(needed, " "));
     Spec const spec = spec_or_stop(edit.xml);
+    if (!is_cron_unit(unit) && gets_trials(unit, addition.profile)) addition.attributes.emplace_back("trial", "yes");
     Names taken = names_in_use(spec);
     if (!unit.ends_with(".service")) addition.name = take_name(taken, unit, "");
     if (is_cron_unit(unit)) addition.name = take_name(taken, addition.group, "-cron");

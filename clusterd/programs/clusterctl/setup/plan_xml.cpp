@@ -3,6 +3,7 @@
 
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
+#include "config/profiles/trial_choice.hpp"
 
 #include <fmt/format.h>
 
@@ -102,7 +103,7 @@ std::string group_xml(Plan const& plan) {
                                         .port = index == 0 ? plan.port : 0,
                                         .profile = profile};
         if (plan.further_ports.contains(unit)) service.port = plan.further_ports.at(unit);
-        if (profile.safe_for_trial.value_or(false)) service.attributes.emplace_back("trial", "yes");
+        if (gets_trials(unit, profile)) service.attributes.emplace_back("trial", "yes");
         if (finishes) service.attributes.emplace_back("warm", "yes");
         for (std::string const& line : editing::service_lines(service))
             xml += (line.starts_with('\t') ? "      " + line.substr(1) : "    " + line) + "\n";

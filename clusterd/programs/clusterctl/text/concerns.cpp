@@ -50,11 +50,23 @@ std::int64_t diagnosed_since(Status const& s, Diagnosis const& diagnosis, std::i
     return heard >= 0 && (root == Cause::peer_down || root == Cause::split) ? now_ms - heard : 0;
 }
 
+// One fault of a standby can fail its inspection, its trial and a real start. The most direct report is enough for the screen.
+bool is_symptom(Status const& s, Finding const& finding) {
+    if (finding.cause != Cause::trial_failed && finding.cause != Cause::start_failed) return false;
+    auto const own = std::ranges::find(s.typed_warnings, finding.message, &Finding::message);
+    if (own == s.typed_warnings.end() || own->resource.empty()) return false;
+    return std::ranges::any_of(s.typed_warnings, [&](Finding const& other) {
+        bool const is_direct = other.cause == Cause::standby_not_ready ? other.definite : other.cause == Cause::trial_failed && finding.cause == Cause::start_failed;
+        return is_direct && other.resource == own->resource;
+    });
+}
+
 }  // namespace
 
 std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
     std::vector<Concern> out;
     for (auto& finding : diagnosis_at(s, now_ms).findings) {
+        if (is_symptom(s, finding)) continue;
         Tone const tone = finding.severity == Severity::info ? Tone::plain : finding.severity == Severity::warning ? Tone::warn : Tone::bad;
         out.push_back({tone, std::move(finding)});
     }

@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/text/watch.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
@@ -19,7 +20,7 @@ namespace {
 
 Tone tone_of(std::string_view state) {
     if (state == "online" || state == "up" || state == "ok") return Tone::good;
-    if (state == "failed" || state == "down" || state == "uninitialised") return Tone::bad;
+    if (state == "failed" || state == "failing" || state == "down" || state == "uninitialised") return Tone::bad;
     if (state == "offline" || state == "none") return Tone::faint;
     return Tone::warn;
 }
@@ -142,6 +143,15 @@ bool shows_an_address(GroupStatus const& g) {
     return std::ranges::any_of(g.resources, [](ResourceStatus const& r) { return !r.address.empty(); });
 }
 
+// Its health checks pass, or it has none, but a finding says that clients are not served.
+bool fails_requests(Status const& s, GroupStatus const& g, ResourceStatus const& r) {
+    if (r.report.health != Health::ok && r.report.health != Health::none) return false;
+    return std::ranges::any_of(s.typed_warnings, [&](Finding const& warning) {
+        bool const names_it = warning.resource.empty() ? warning.group == g.name && r.report.health == Health::ok : warning.resource == r.name;
+        return names_it && (warning.requests_fail || warning.cause == Cause::service_unreachable);
+    });
+}
+
 std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
     if (s.groups.empty()) return "No groups are configured, or the configuration isn't known yet.\n";
     Table table({paint.terminal ? 24 : 200, 20, 15, 11, 16});  // a program gets whole names
@@ -158,7 +168,7 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
                    idle ? Table::Cell{"offline", Tone::faint} : cell(spell(g.state)),
                    g.maintenance_until != 0 ? Table::Cell{"maintenance", Tone::warn} : Table::Cell{}});
         for (auto const& r : g.resources) {
-            std::string const health = r.report.health == Health::none ? "-" : std::string(spell(r.report.health));
+            std::string const health = fails_requests(s, g, r) ? "failing" : r.report.health == Health::none ? "-" : std::string(spell(r.report.health));
             table.add({{"  " + r.name},
                        {r.type, Tone::faint},
                        cell(r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state)),
@@ -220,7 +230,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
     std::string const seen = point_of_view(s, paint, verbose);
     std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms) + promise_text(s, paint, verbose);
-    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms) + trials_text(s, paint, now_ms);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms) + evidence_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
     auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };

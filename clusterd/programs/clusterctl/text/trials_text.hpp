@@ -1,4 +1,4 @@
-// The results of trial starts, as status and check-standby show them.
+// The evidence about the standby, and the results of trial starts, as status and check-standby show them.
 #pragma once
 
 #include "clusterd/core/model/status.hpp"
@@ -6,8 +6,9 @@
 
 namespace clusterd::tool {
 
-// A failure's message is left out, because its finding has it.
+// One line for each group. Groups with the same evidence share a line.
+std::string evidence_text(Status const& status, Paint const& paint, std::int64_t now_ms);
+// With the reasons. A failure's message is left out, because its finding has it.
 std::string trials_text(std::string const& group, std::vector<TrialStatus> const& trials, Paint const& paint, std::int64_t now_ms);
-std::string trials_text(Status const& status, Paint const& paint, std::int64_t now_ms);
 
 }  // namespace clusterd::tool

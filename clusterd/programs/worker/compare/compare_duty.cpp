@@ -4,8 +4,6 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/machine_differences.hpp"
-#include "clusterd/platform/loop/io_thread.hpp"
-#include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 
@@ -19,10 +17,10 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration stamp_interval = std::chrono::seconds(15);
+constexpr Duration first_survey_delay = std::chrono::seconds(15);
 constexpr Duration survey_interval = std::chrono::hours(1);
 constexpr Duration survey_timeout = std::chrono::minutes(1);
-// It is longer than `stamp_interval`, so that a change that is made on both nodes at once is never reported.
+// It is longer than MachineChanges::reading_interval, so that a change that is made on both nodes at once is never reported.
 constexpr Duration difference_delay = std::chrono::seconds(25);
 
 Finding finding_of_differences(std::vector<machine::Difference> const& differences, Spec const& spec, NodeIndex standby) {
@@ -50,11 +48,12 @@ Finding finding_of_differences(std::vector<machine::Difference> const& differenc
 
 class CompareDuty final : public Duty {
 public:
-    CompareDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) { check_after(stamp_interval); }
+    CompareDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) {}
 
     void follow() override {
         if (!post_.has_peer()) peer_.reset();
-        if (own_ && !survey_job_ && own_->configuration != configuration()) check_after(Duration{0});
+        if (own_ && surveyed_ != configuration()) survey_if_connected();
+        if (post_.has_peer() && (!own_ || surveyed_ != configuration())) surveying_.run_within(first_survey_delay);
         judge_after(std::chrono::milliseconds(500));
     }
 
@@ -79,24 +78,20 @@ public:
             if (!post_.has_peer())
                 return reply(
                     Error{"the other node is not connected, or has an older version of clusterd. See 'clusterctl status'"});
-            waiting_.emplace_back([this, reply](Result<std::string> const& own) { own ? survey_peer(reply) : reply(own); });
+            surveying_.run_now([this, reply] { own_ ? survey_peer(reply) : reply(survey_outcome()); });
         } else if (request.verb == "survey") {
-            waiting_.emplace_back([this, reply](Result<std::string> const& own) {
+            surveying_.run_now([this, reply] {
                 judge(true);
-                reply(own);
+                reply(survey_outcome());
             });
         } else {
-            return forward_to_job(request, reply);
+            forward_to_job(request, reply);
         }
-        survey();
     }
 
 private:
     std::string configuration() const { return hex_text(context_.node.config()->hash); }
     Instant now() const { return context_.loop.now().mono; }
-    void check_after(Duration delay) {
-        check_timer_ = context_.loop.at(now() + delay, [this] { check_for_changes(); });
-    }
     void judge_after(Duration delay) {
         judge_timer_ = context_.loop.at(now() + delay, [this] { judge(false); });
     }
@@ -111,27 +106,16 @@ private:
         });
     }
 
-    void check_for_changes() {
-        check_after(stamp_interval);
-        if (!post_.has_peer()) return;
-        if (now() >= next_survey_ || (own_ && own_->configuration != configuration())) return survey();
-        if (thread_ || !own_) return;
-        thread_ = std::make_unique<IoThread>("compare", context_.loop, Duration{0});
-        thread_->run([this, back = thread_->back(), paths = watched_] {
-            std::uint32_t stamp = 0;
-            for (std::string const& path : *paths) stamp += machine::stamp_of(path);
-            back->post([this, stamp] {
-                thread_.reset();
-                if (own_ && own_->stamp != stamp) survey();
-            });
-        });
+    void survey_if_connected() {
+        if (post_.has_peer()) surveying_.run_within(Duration{0});
     }
 
-    // A survey that is in progress may have missed a change, so a request waits for the next one.
     void survey() {
-        if (survey_job_) return;
+        if (!post_.has_peer() && !surveying_.is_awaited()) {
+            own_.reset();
+            return surveying_.finish();
+        }
         ConfigPtr const config = context_.node.config();
-        served_ = std::exchange(waiting_, {});
         surveyed_ = configuration();
         std::string const order = machine::to_json(machine::SurveyOrder{config->xml, config->spec.nodes[at(context_.self)].name});
         survey_job_ = context_.jobs.run("compare", "survey " + order, survey_timeout, [this](Result<std::string> const& line) {
@@ -139,23 +123,25 @@ private:
         });
     }
 
+    Result<std::string> survey_outcome() const {
+        if (own_) return std::string("{}");
+        return Error{context_.node.config()->spec.nodes[at(context_.self)].name + " could not be inspected: " + survey_error_};
+    }
+
     void take_survey(Result<machine::Survey> result) {
         survey_job_.reset();
         own_.reset();
-        next_survey_ = now() + (result ? survey_interval : survey_timeout);
-        Result<std::string> outcome = std::string("{}");
         if (result) {
             own_ = std::move(*result);
             own_->configuration = surveyed_;
-            watched_ = std::make_shared<std::vector<std::string>>(std::exchange(own_->watched, {}));
+            changes_.expect(std::exchange(own_->watched, {}), own_->stamp);
             post_.tell_peer(machine::to_json(*own_));
         } else {
-            outcome =
-                Error{context_.node.config()->spec.nodes[at(context_.self)].name + " could not be inspected: " + result.error()};
+            survey_error_ = result.error();
+            surveying_.run_within(survey_timeout);
         }
         judge_after(Duration{0});
-        for (DutyReply const& reply : std::exchange(served_, {})) reply(outcome);
-        if (!waiting_.empty()) survey();
+        surveying_.finish();
     }
 
     void survey_peer(DutyReply const& reply) {
@@ -234,15 +220,14 @@ private:
     DutyContext context_;
     DutyPost& post_;
     std::optional<machine::Survey> own_, peer_;
-    std::shared_ptr<std::vector<std::string> const> watched_;
     std::map<std::string, Instant> due_;  // When each difference is reported.
-    Instant next_survey_ = long_ago;
-    std::string surveyed_;                     // The configuration of the survey in progress.
-    std::vector<DutyReply> served_, waiting_;  // They wait for the survey in progress, and for the next one.
+    std::string surveyed_;                // The configuration of the latest survey.
+    std::string survey_error_;
     std::unique_ptr<Job> survey_job_;
     std::list<std::unique_ptr<Job>> other_jobs_;
-    std::unique_ptr<IoThread> thread_;
-    Loop::HandlePtr check_timer_, judge_timer_;
+    ScheduledTask surveying_{context_.scheduler, {.interval = survey_interval, .is_heavy = true}, [this] { survey(); }};
+    MachineChanges::Subscription changes_{context_.standby.changes(), {}, [this] { survey_if_connected(); }};
+    Loop::HandlePtr judge_timer_;
 };
 
 }  // namespace

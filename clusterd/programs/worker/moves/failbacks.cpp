@@ -1,6 +1,7 @@
 // make_failbacks_duty() of move_duties.hpp. It works on both nodes, because either may become the leader.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/programs/worker/moves/evidence_checks.hpp"
 #include "clusterd/programs/worker/moves/move_duties.hpp"
 #include "config/attributes.hpp"
@@ -50,7 +51,7 @@ private:
         Status const status = context_.status();
         View const view = view_for_duty(context_, status);
         for (GroupStatus const& group : status.groups)
-            if (group.owner && !group.trials.empty()) objections.by_node[at(other(*group.owner))].erase(group.name);
+            if (group.owner && !trials_of(group).empty()) objections.by_node[at(other(*group.owner))].erase(group.name);
         for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
             Evidence const evidence =
                 weigh_evidence(view, {arrival_of(view, {away.begin(), away.end()}, name_of(view.spec, node))});

@@ -35,10 +35,11 @@ std::optional<Finding> why_not_writable(std::string const& directory) {
 
 }  // namespace
 
-Standby::Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories)
-    : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)), directories_(std::move(directories)) {
+Standby::Standby(Loop& loop, Scheduler& scheduler, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories)
+    : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)), directories_(std::move(directories)), changes_(loop, scheduler),
+      subscription_(changes_, {.events = true}, [this] { look(); }), task_(scheduler, {.interval = pace}, [this] { begin(); }) {
     hosts_.on_looked([this](std::string const& resource, Inspection found) { take_inspection(resource, std::move(found)); });
-    pace_ = loop_.at(loop_.now().mono + std::chrono::seconds(5), [this] { look(); });
+    task_.run_within(std::chrono::seconds(5));
 }
 
 void Standby::take_inspection(std::string const& resource, Inspection found) {
@@ -54,10 +55,7 @@ void Standby::take_inspection(std::string const& resource, Inspection found) {
 }
 
 // What it stands by for: resources that may run here and whose group the other node has, or that nobody has yet.
-void Standby::look() {
-    pace_ = loop_.at(loop_.now().mono + pace, [this] { look(); });
-    asked_again_ = is_looking();
-    if (asked_again_) return;
+void Standby::begin() {
     ConfigPtr const config = callbacks_.config();
     began_ = loop_.now().mono;
     next_ = {};
@@ -73,7 +71,7 @@ void Standby::look_at_groups_from(std::size_t place, ConfigPtr const& config) {
     next_turn_.reset();
     if (config != callbacks_.config()) {  // The hosts would not respond for resources that have been removed.
         awaited_.clear();
-        return look();
+        return begin();
     }
     DecisionPtr const decision = callbacks_.decision();
     for (std::size_t resources = 0; place < config->spec.groups.size(); ++place) {
@@ -133,17 +131,17 @@ void Standby::finish() {
     Instant const now = loop_.now().mono;
     // Inspections that take long are repeated less often.
     next_quick_look_ = now + std::clamp<Duration>(10 * (now - began_), pace_while_lacking, 5 * pace_while_lacking);
-    if (asked_again_) pace_ = loop_.at(now, [this] { look(); });
-    else look_soon_if_lacking();
+    task_.finish();
+    look_soon_if_lacking();
 }
 
 // A difference between the nodes may be corrected on either of them.
 void Standby::look_soon_if_lacking() {
-    if (!both_.own || is_looking() || asked_again_) return;
+    if (!both_.own || is_looking()) return;
     Readinesses found = both_;
     if (DecisionPtr const decision = callbacks_.decision()) add_differences(found, callbacks_.config()->spec, *decision);
     bool const peer_differs = found.peer && both_.peer && found.peer->lacks.size() > both_.peer->lacks.size();
-    if (peer_differs || (found.own && !found.own->lacks.empty())) pace_ = loop_.at(next_quick_look_, [this] { look(); });
+    if (peer_differs || (found.own && !found.own->lacks.empty())) task_.run_within(next_quick_look_ - loop_.now().mono);
 }
 
 Readinesses Standby::both() const {
@@ -209,6 +207,7 @@ std::vector<Finding> Standby::warnings(bool peer_up) const {
             std::string const todo = lack.next.empty() ? "" : " (" + lack.next + ")";
             add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.message, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.message, todo),
                 f.group ? f.group->name : "", resource);
+            if (untold == 0) out.back().definite = lack.definite;
         }
     }
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)

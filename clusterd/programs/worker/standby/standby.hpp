@@ -9,6 +9,7 @@
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/loop/loop.hpp"
 #include "clusterd/core/model/status.hpp"
+#include "clusterd/programs/worker/standby/machine_changes.hpp"
 #include "clusterd/wire/readiness.hpp"
 
 #include <functional>
@@ -31,9 +32,10 @@ public:
     };
     // The loop, the hosts and all that the callbacks use outlive it.
     // A takeover has to write to `directories`.
-    Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
+    Standby(Loop& loop, Scheduler& scheduler, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
 
-    void look();                        // now; again every 45 s
+    MachineChanges& changes() { return changes_; }
+    void look() { task_.run_within(Duration{0}); }  // also every 45 s, and after a change
     void peer_up() { tell_own(); }      // it may have missed what was told
     void take_peer_report(std::string_view json);
     void test_vote_and_look();
@@ -42,6 +44,7 @@ public:
     std::vector<Finding> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:
+    void begin();
     void look_at_groups_from(std::size_t place, ConfigPtr const& config);
     bool is_looking() const { return next_turn_ || !awaited_.empty(); }
     void look_at_group(GroupSpec const& group, bool owned);
@@ -60,14 +63,16 @@ private:
     Readiness next_;                // being put together
     std::set<std::string> awaited_;  // resources; the empty name stands for the directories
     std::set<std::string> owned_;    // of these only the settings are wanted
-    bool asked_again_ = false;       // while a look was in progress, which may have missed the newest change
     std::unique_ptr<IoThread> thread_;  // exists while the directories are checked
     std::uint64_t rounds_ = 0;
     Instant began_ = long_ago, next_quick_look_ = forever;
     std::int64_t clock_apart_ms_ = 0;
     bool clock_seems_behind_ = false;
-    Loop::HandlePtr patience_, pace_;
+    Loop::HandlePtr patience_;
     Loop::HandlePtr next_turn_;  // exists while there are groups that the hosts have not been asked about
+    MachineChanges changes_;
+    MachineChanges::Subscription subscription_;
+    ScheduledTask task_;
 };
 
 }  // namespace clusterd

@@ -15,7 +15,7 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration clues_pace = std::chrono::seconds(8);
+constexpr Duration clues_pace = std::chrono::seconds(8), calm_clues_pace = std::chrono::seconds(20);
 constexpr std::size_t most_suspects = 8;
 
 bool fails_its_clients(Status const& status, GroupStatus const& group, ResourceStatus const& resource) {
@@ -37,7 +37,13 @@ public:
             for (ResourceSpec const& resource : group.resources)
                 if (std::string const unit = Attributes(resource.attributes).text("unit"); !unit.empty())
                     units_[resource.name] = unit;
-        look_later();
+        task_.set_interval(units_.empty() ? Duration{0} : calm_clues_pace);
+        task_.run_within(clues_pace);
+    }
+
+    void see(Event const& event) override {
+        auto const* const health = std::get_if<event::HealthResult>(&event);
+        if (health != nullptr && health->result != Health::ok && !units_.empty()) task_.run_within(clues_pace);
     }
 
 private:
@@ -45,14 +51,7 @@ private:
         std::string group, resource, unit;
     };
 
-    void look_later() {
-        timer_ = context_.loop.at(context_.loop.now().mono + clues_pace, [this] { look(); });
-    }
-
     void look() {
-        if (units_.empty()) return post_.report({});
-        look_later();
-        if (job_) return;
         Status const status = context_.status();
         suspects_.clear();
         for (GroupStatus const& group : status.groups)
@@ -65,7 +64,7 @@ private:
 
     // Only a unit with a profile can have clues, so the search goes on until one has.
     void examine(std::size_t index) {
-        if (index == suspects_.size()) return post_.report({});
+        if (index == suspects_.size()) return conclude({});
         job_ = context_.jobs.run(
             "clues", suspects_[index].unit, std::chrono::minutes(1), [this, index](Result<std::string> const& clues) {
                 auto const finished = std::move(job_);
@@ -73,9 +72,15 @@ private:
                 if (!clues || clues->empty() || !units_.contains(suspect.resource)) return examine(index + 1);
                 std::string const message = fmt::format("A possible cause for {} on {}: {}.", suspect.resource,
                                                         name_of(context_.node.spec(), context_.self), *clues);
-                post_.report({Finding{
+                conclude({Finding{
                     .cause = Cause::resource_message, .message = message, .group = suspect.group, .resource = suspect.resource}});
             });
+    }
+
+    void conclude(std::vector<Finding> findings) {
+        post_.report(std::move(findings));
+        if (!suspects_.empty()) task_.run_within(clues_pace);
+        task_.finish();
     }
 
     DutyContext context_;
@@ -83,7 +88,7 @@ private:
     ConfigPtr config_;
     std::map<std::string, std::string> units_;  // By resource.
     std::vector<Suspect> suspects_;
-    Loop::HandlePtr timer_;
+    ScheduledTask task_{context_.scheduler, {}, [this] { look(); }};
     std::unique_ptr<Job> job_;
 };
 

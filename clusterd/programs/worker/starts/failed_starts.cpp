@@ -2,10 +2,9 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/platform/loop/io_thread.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/starts/start_ledger.hpp"
+#include "clusterd/programs/worker/starts/state_file.hpp"
 
 #include <fmt/format.h>
 
@@ -13,24 +12,15 @@ namespace clusterd {
 namespace {
 
 constexpr Duration start_review_pace = std::chrono::milliseconds(500);
-constexpr Duration ledger_retry_pace = std::chrono::seconds(10);
-constexpr std::size_t largest_start_ledger = 4U << 20U;
 
-// It is called before the loop runs.
-FailedStarts load_failed_starts(std::string const& path) {
-    auto const text = os::read_file(path, largest_start_ledger);
-    if (!text) return {};
-    auto const stored = parse_start_check<FailedStarts>(*text);
+FailedStarts failed_starts_in(StateFile const& file) {
+    auto const stored = parse_start_check<FailedStarts>(file.load());
     return stored ? *stored : FailedStarts{};
 }
 
 class FailedStartsDuty final : public Duty {
 public:
-    FailedStartsDuty(DutyContext context, DutyPost& post)
-        : context_(std::move(context)),
-          post_(post),
-          path_(context_.options.state_dir + "/failed-starts.json"),
-          ledger_(load_failed_starts(path_)) {}
+    FailedStartsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
     void follow() override {
         if (std::exchange(config_, context_.node.config()) != context_.node.config())
@@ -61,18 +51,18 @@ public:
 
 private:
     void review_later() {
-        if (!ledger_.has_news() || std::exchange(review_is_due_, true)) return;
-        review_ = context_.loop.at(context_.loop.now().mono + start_review_pace, [this] {
-            review_is_due_ = false;
-            ledger_.review(context_.loop.now().mono, context_.node.spec());
-            update();
-            review_later();
-        });
+        if (ledger_.has_news()) review_.run_within(start_review_pace);
+    }
+
+    void review() {
+        ledger_.review(context_.loop.now().mono, context_.node.spec());
+        update();
+        review_later();
+        review_.finish();
     }
 
     void update() {
-        if (ledger_.take_change()) unsaved_ = true;
-        save();
+        if (bool const changed = ledger_.take_change(); std::exchange(unsaved_, false) || changed) file_.save();
         std::set<std::string> names;
         for (FailedStart const& start : ledger_.failed().starts) names.insert(start.resource);
         if (names.empty()) return post_.report({});
@@ -104,31 +94,15 @@ private:
                 .hinders = context_.self};
     }
 
-    void save() {
-        if (writer_ || !std::exchange(unsaved_, false)) return;
-        writer_ = std::make_unique<IoThread>("failed-starts", context_.loop, Duration{0});
-        writer_->run([this, back = writer_->back(), path = path_, text = start_check_json(ledger_.failed())] {
-            back->post([this, written = static_cast<bool>(os::replace_file(path, text))] { saved(written); });
-        });
-    }
-
-    // A full disk may be the very reason for the failed start.
-    void saved(bool written) {
-        writer_.reset();
-        if (written) return save();
-        unsaved_ = true;
-        retry_ = context_.loop.at(context_.loop.now().mono + ledger_retry_pace, [this] { save(); });
-    }
-
     DutyContext context_;
     DutyPost& post_;
-    std::string path_;
-    StartLedger ledger_;
+    StateFile file_{context_.loop, context_.options.state_dir + "/failed-starts.json",
+                    [this] { return start_check_json(ledger_.failed()); }};
+    StartLedger ledger_{failed_starts_in(file_)};
     ConfigPtr config_;
     bool unsaved_ = false;
-    bool review_is_due_ = false;
-    Loop::HandlePtr review_, update_, retry_;
-    std::unique_ptr<IoThread> writer_;
+    Loop::HandlePtr update_;
+    ScheduledTask review_{context_.scheduler, {}, [this] { review(); }};
 };
 
 }  // namespace

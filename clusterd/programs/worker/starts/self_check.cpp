@@ -1,4 +1,5 @@
-// Runs the job "self-check" regularly. Files change during a key rotation or an upgrade, so only a repeated result is reported.
+// Runs the job "self-check" when something that it has examined changes. Files change during a key rotation or an upgrade, so only
+// a repeated result is reported. The verb "checks" runs all of this node's checks.
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -19,7 +20,7 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration self_check_pace = std::chrono::seconds(40);
+constexpr Duration self_check_pace = std::chrono::minutes(10), self_check_after_decision = std::chrono::seconds(20);
 constexpr Duration self_check_quick_pace = std::chrono::seconds(3);
 constexpr Duration self_check_patience = std::chrono::seconds(20);
 constexpr std::size_t most_watched_servers = 500;
@@ -67,13 +68,9 @@ bool lists_finding(std::vector<Finding> const& findings, Finding const& finding)
 
 class SelfCheckDuty final : public Duty {
 public:
-    SelfCheckDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {
-        check_within(self_check_pace);
-    }
+    SelfCheckDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
-    void follow() override {
-        if (!shown_.empty()) check_within(self_check_quick_pace);
-    }
+    void follow() override { task_.run_within(shown_.empty() ? self_check_after_decision : self_check_quick_pace); }
     void peer_connected() override {
         if (!ports_.ports.empty()) post_.tell_peer(start_check_json(ports_));
     }
@@ -81,7 +78,14 @@ public:
         auto const told = parse_start_check<ServerPorts>(payload);
         if (!told) return;
         peer_ports_ = *told;
-        check_within(self_check_quick_pace);
+        task_.run_within(self_check_quick_pace);
+    }
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        return verb == "checks" ? std::optional(api::Access::look) : std::nullopt;
+    }
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb != "checks") return Duty::answer(request, reply);
+        context_.scheduler.run_checks([reply] { reply(std::string("{}")); });
     }
 
 private:
@@ -94,13 +98,7 @@ private:
         return placed.owner == node && placed.wanted_online && !placed.draining_to;
     }
 
-    void check_within(Duration time) {
-        due_ = std::min(due_, context_.loop.now().mono + time);
-        if (!job_) timer_ = context_.loop.at(due_, [this] { check(); });
-    }
-
     void check() {
-        due_ = forever;
         Spec const& spec = context_.node.spec();
         SelfCheckRequest request{.node = own_name(),
                                  .peer = name_of(spec, other(context_.self)),
@@ -148,10 +146,15 @@ private:
         bool const urgent = !found.empty();
         for (Finding const& program : result.replaced) add_replaced_program(program, result.installing, found);
         shown_ = found;
-        std::erase_if(shown_, [this](Finding const& finding) { return !lists_finding(previous_, finding); });
+        std::erase_if(shown_, [this](Finding const& finding) {
+            return !lists_finding(previous_, finding) && !(finding.hinders && task_.is_awaited());
+        });
         previous_ = std::move(found);
         post_.report(shown_);
-        check_within(urgent || shown_ != previous_ ? self_check_quick_pace : self_check_pace);
+        changes_.expect(result.watched, result.stamp);
+        if (urgent || shown_ != previous_) task_.run_within(self_check_quick_pace);
+        if (!shown_.empty() || result.installing) task_.run_within(self_check_after_decision);
+        task_.finish();
     }
 
     // The standby's inspection already reports the ports that the configuration names.
@@ -193,8 +196,8 @@ private:
     std::string programs_stamp_;
     ServerPorts ports_, peer_ports_;
     std::vector<Finding> previous_, shown_;
-    Instant due_ = forever;
-    Loop::HandlePtr timer_;
+    ScheduledTask task_{context_.scheduler, {.interval = self_check_pace, .is_check = true}, [this] { check(); }};
+    MachineChanges::Subscription changes_{context_.standby.changes(), {.ports = true}, [this] { task_.run_within(Duration{0}); }};
     std::unique_ptr<Job> job_;
 };
 

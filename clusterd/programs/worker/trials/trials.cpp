@@ -2,12 +2,18 @@
 #include "clusterd/programs/worker/trials/trials.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/programs/worker/trials/file_changes.hpp"
+#include "clusterd/diagnosis/takeover_evidence.hpp"
+#include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/programs/worker/starts/state_file.hpp"
+#include "clusterd/programs/worker/trials/name_watch.hpp"
+#include "clusterd/programs/worker/trials/run_records.hpp"
+#include "clusterd/programs/worker/trials/trial_verdicts.hpp"
 #include "clusterd/wire/rfc3339.hpp"
-#include "clusterd/wire/trial.hpp"
 #include "config/attributes.hpp"
+#include "config/types.hpp"
 
 #include <fmt/format.h>
 
@@ -18,103 +24,132 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration trial_quiet_time = std::chrono::seconds(2);      // after a change or a real start
-constexpr Duration longest_trial_delay = std::chrono::seconds(20);  // while files keep changing
-// Changes cause up to 30 rounds of trials in quick succession, and then one each minute.
+constexpr Duration trial_quiet_time = std::chrono::seconds(2);  // After a real start or stop.
+// Changes cause up to 30 trials in quick succession, and then one each minute.
 constexpr Duration trial_round_cost = std::chrono::minutes(1), trial_round_credit = 30 * trial_round_cost;
+constexpr Duration run_review_delay = std::chrono::milliseconds(500);
+constexpr std::int64_t just_run_ms = 120'000;
 
-bool any_trial_is(std::vector<TrialStatus> const& trials, char const* outcome) {
-    return std::ranges::any_of(trials, [outcome](TrialStatus const& trial) { return trial.outcome == outcome; });
-}
+// Each includes the resources of the previous one.
+enum class TrialRequest : std::uint8_t { none, usual, all };
 
 struct TriedGroup {
     Instant due = forever;
-    bool requested = false;    // An administrator waits for it.
-    bool only_failed = false;  // The request adds no resource to those that were tried before.
+    bool is_suspect = false;  // A file may have changed. The job finds out.
+    bool with_copies = false;
+    TrialRequest request = TrialRequest::none;
     // A real start can fail for a reason that the sandbox hides, so a pass disproves that failure only after a change.
     bool changed = false;
     int failures = 0;
     bool is_current = true;  // The last trial could be run, so no failure was carried over from an earlier one.
-    std::vector<TrialStatus> results = {};
+    std::vector<TrialVerdict> verdicts = {};
 };
+
+bool has_trial_finding(std::vector<TrialVerdict> const& verdicts) {
+    return std::ranges::any_of(verdicts, [](TrialVerdict const& each) { return !each.finding.empty(); });
+}
 
 class Trials final : public Duty {
 public:
-    Trials(DutyContext context, DutyPost& post)
-        : context_(std::move(context)), post_(post), changes_(context_.loop, [this] { files_changed(); }) {}
+    Trials(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
     void follow() override {
-        ConfigPtr const previous = std::exchange(config_, context_.node.config());
-        bool const reconfigured = previous && previous->hash != config_->hash;
+        bool const reconfigured = std::exchange(config_, context_.node.config()) != context_.node.config();
+        review_runs();
         std::map<std::string, TriedGroup> kept;
         for (GroupSpec const& group : config_->spec.groups) {
             auto known = groups_.extract(group.name);
             if (!known && resources_to_try(group, {}).empty()) continue;
-            if (!is_standby_for(group)) continue;
-            TriedGroup& state = kept[group.name] = known ? std::move(known.mapped()) : TriedGroup{};
-            if (known && reconfigured) forget_outdated(state, find_group(previous->spec, group.name), group);
-            if (!known || reconfigured || state.due == forever) state.due = now() + trial_quiet_time;
+            if (is_standby_for(group))
+                follow_group(group, kept[group.name] = known ? std::move(known.mapped()) : TriedGroup{}, reconfigured);
+            else
+                names_.forget(group.name);
         }
         groups_ = std::move(kept);
-        if (reconfigured || !post_.has_peer() || !groups_.contains(order_.group)) interrupt();
-        if (!post_.has_peer()) peer_results_.clear();
+        context_.standby.changes().listen_to_files(!groups_.empty());
+        if (reconfigured || !post_.has_peer() || !groups_.contains(task_.order.group)) interrupt();
+        if (!post_.has_peer()) peer_.reset();
         publish();
         schedule();
+    }
+
+    void see(Event const& event) override {
+        if (!std::holds_alternative<event::ResourceChanged>(event) && !std::holds_alternative<event::HealthResult>(event)) return;
+        if (records_.see(wall_ms(), event)) review_.run_within(run_review_delay);
     }
 
     // A stop ends the trial too, because its overlays would keep a filesystem in use that a script unmounts.
     void before(Effect const& effect) override {
         auto const* const action = std::get_if<effect::ResourceAction>(&effect);
-        bool const acts = action != nullptr && (action->kind == ActionKind::start || action->kind == ActionKind::prepare ||
-                                                action->kind == ActionKind::stop || action->kind == ActionKind::kill);
-        if (!job_ || !(acts || std::holds_alternative<effect::EmergencyStop>(effect))) return;
-        interrupt();
-        schedule();
+        auto const is = [action](ActionKind kind) { return action != nullptr && action->kind == kind; };
+        if (is(ActionKind::start)) records_.note_start(action->resource);
+        if (is(ActionKind::stop) && records_.has_good_news()) review_runs();  // A drill's visit is short.
+        if (is(ActionKind::start) || is(ActionKind::prepare) || is(ActionKind::stop) || is(ActionKind::kill) ||
+            std::holds_alternative<effect::EmergencyStop>(effect))
+            interrupt();
     }
 
     void peer_connected() override {
         told_.clear();
-        publish();
+        if (config_) publish();
     }
 
     void from_peer(std::string_view payload) override {
-        auto report = read_trial_report(payload);
-        peer_results_.clear();
-        if (report)
-            for (GroupTrial& group : report->groups) peer_results_[group.group] = std::move(group.trials);
+        auto report = parse_trial_document<StandbyReport>(payload);
+        peer_ = report ? std::optional(std::move(*report)) : std::nullopt;
     }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
-        return verb == "run" ? std::optional(api::Access::all) : std::nullopt;
+        return verb == "run" || verb == "now" ? std::optional(api::Access::all) : std::nullopt;
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
-        if (request.verb != "run" && request.verb != "repeat") return Duty::answer(request, reply);
+        if (request.verb != "run" && request.verb != "now" && request.verb != "repeat") return Duty::answer(request, reply);
         follow();
         interrupt();  // A trial in progress may have read the files before the administrator's last change.
         for (auto& [name, state] : groups_)
-            if (state.failures > 0 && !state.requested) state.requested = state.only_failed = true;
+            if (state.failures > 0 || request.verb == "now") state.request = std::max(state.request, TrialRequest::usual);
         for (GroupSpec const& group : config_->spec.groups) {
-            if (request.verb != "run" || !is_standby_for(group) || resources_to_try(group, {.requested = true}).empty()) continue;
-            groups_[group.name].requested = true;
-            groups_[group.name].only_failed = false;
+            if (request.verb != "run" || !is_standby_for(group) || std::ranges::none_of(group.resources, can_be_tried)) continue;
+            follow_group(group, groups_[group.name], false);
+            groups_[group.name].request = TrialRequest::all;
         }
         waiting_.push_back(reply);
-        not_before_ = now();
         schedule();
     }
 
     void complete(Status& status) const override {
-        for (GroupStatus& group : status.groups) {
-            if (auto const own = groups_.find(group.name); own != groups_.end())
-                group.trials = own->second.results;
-            else if (auto const peers = peer_results_.find(group.name); peers != peer_results_.end())
-                group.trials = peers->second;
-        }
+        if (!config_) return;
+        StandbyReport const own = report();
+        add_takeover_evidence(status, context_.node.spec(), {&own, peer_ ? &*peer_ : nullptr});
     }
 
 private:
     Instant now() const { return context_.loop.now().mono; }
+    std::int64_t wall_ms() const { return context_.loop.now().wall_ms; }
+
+    GroupRecords load_records() {
+        auto stored = parse_trial_document<GroupRecords>(file_.load());
+        if (stored) return std::move(*stored);
+        review_.run_within(std::chrono::seconds(5));
+        is_unsaved_ = true;
+        return {.since_ms = context_.node.decision() ? wall_ms() : 0};
+    }
+
+    void review_runs() {
+        DecisionPtr const decision = context_.node.decision();
+        if (!decision || !records_.review(wall_ms(), context_.node.spec(), *decision, context_.self)) return;
+        is_unsaved_ = true;
+        review_.run_within(run_review_delay);
+    }
+
+    void keep_records() {
+        review_runs();
+        if (records_.renew(wall_ms()) || is_unsaved_) file_.save();
+        is_unsaved_ = false;
+        if (config_) publish();
+        review_.finish();
+    }
 
     GroupDecision const* decided(GroupSpec const& group) const {
         DecisionPtr const decision = context_.node.decision();
@@ -131,11 +166,10 @@ private:
     std::vector<std::string> resources_to_try(GroupSpec const& group, TriedGroup const& state) const {
         std::vector<std::string> names;
         for (ResourceSpec const& resource : group.resources) {
-            if ((resource.type != "service" && resource.type != "process") || !resource.possible[at(context_.self)]) continue;
-            bool const repeated =
-                state.failures > 0 && std::ranges::count(state.results, resource.name, &TrialStatus::resource) > 0;
-            if ((state.requested && !state.only_failed) || repeated || is_automatic(group, resource))
-                names.push_back(resource.name);
+            if (!can_be_tried(resource) || !resource.possible[at(context_.self)]) continue;
+            auto const is_its = [&resource](TrialVerdict const& each) { return each.status.resource == resource.name; };
+            bool const repeated = state.failures > 0 && std::ranges::any_of(state.verdicts, is_its);
+            if (state.request == TrialRequest::all || repeated || is_automatic(group, resource)) names.push_back(resource.name);
         }
         return names;
     }
@@ -145,163 +179,252 @@ private:
         return decision != nullptr && decision->wanted_online && !decision->held_offline.contains(resource.name);
     }
 
-    static void forget_outdated(TriedGroup& state, GroupSpec const* was, GroupSpec const& is) {
-        if (was != nullptr && was->resources == is.resources) return;
-        state.results.clear();
-        state.failures = 0;
-        state.changed = true;
+    void follow_group(GroupSpec const& group, TriedGroup& state, bool reconfigured) {
+        bool const with_copies =
+            std::ranges::none_of(group.resources, [](ResourceSpec const& each) { return each.traits.copied; }) ||
+            old_storage(group, *context_.node.decision(), context_.self) == nullptr;
+        bool is_due = (state.due == forever && !job_) || state.verdicts.size() < resources_to_try(group, {}).size();
+        is_due = (!std::exchange(state.with_copies, with_copies) && with_copies) || is_due;
+        GroupRecord& record = records_.of(group.name);
+        if (std::string const definition = reconfigured || is_due ? definition_of_group(group) : record.tried_as;
+            std::exchange(record.tried_as, definition) != definition) {
+            record.baselines.clear();
+            state = {.with_copies = with_copies, .request = state.request, .changed = reconfigured};
+            is_due = true;
+        }
+        state.is_suspect = state.is_suspect || reconfigured;
+        bool const is_being_tried = job_ && task_.order.group == group.name && !task_.only_if_changed;
+        if (is_due && !is_being_tried) state.due = std::min(state.due, now() + trial_quiet_time);
     }
 
-    void files_changed() {
-        if (first_change_ == forever) first_change_ = now();
-        Instant const due = std::max(now(), credit_used_until_ - trial_round_credit);
-        not_before_ = std::max(not_before_, std::min(now() + trial_quiet_time, first_change_ + longest_trial_delay));
-        for (auto& [name, state] : groups_) {
-            state.due = std::min(state.due, due);
-            state.changed = true;
-        }
+    void suspect_changes() {
+        for (auto& [name, state] : groups_) state.is_suspect = true;
+        schedule();
+    }
+
+    void repeat_trial(std::string const& group) {
+        if (groups_.contains(group)) groups_.at(group).due = now();
         schedule();
     }
 
     void interrupt() {
         if (!job_) return;
         job_.reset();
-        not_before_ = now() + trial_quiet_time;
-        if (groups_.contains(order_.group)) groups_.at(order_.group).due = now();
+        trying_.finish();
+        if (auto const tried = groups_.find(task_.order.group); tried != groups_.end()) {
+            tried->second.is_suspect = true;
+            if (!task_.only_if_changed) tried->second.due = now() + trial_quiet_time;
+        }
+        schedule();
+    }
+
+    Instant start_for(TriedGroup const& state) const {
+        if (state.request != TrialRequest::none) return long_ago;
+        return std::max(not_before_, std::min(state.due, state.is_suspect ? credit_used_until_ - trial_round_credit : forever));
+    }
+
+    std::map<std::string, TriedGroup>::iterator next_group() {
+        return std::ranges::min_element(groups_, {}, [this](auto const& entry) { return start_for(entry.second); });
     }
 
     void schedule() {
-        timer_.reset();
         if (job_) return;
-        auto const due_of = [](auto const& entry) { return entry.second.requested ? long_ago : entry.second.due; };
-        auto const next = std::ranges::min_element(groups_, {}, due_of);
-        if (next == groups_.end() || !next->second.requested) {
-            if (!waiting_.empty()) reply_to_all(results_json());
+        auto const next = next_group();
+        if (next == groups_.end() || next->second.request == TrialRequest::none) {
+            if (!waiting_.empty()) reply_to_all(trial_report_json({report().groups}));
         } else if (!post_.has_peer()) {
             reply_to_all(Error{"the other node is not connected, or runs an older version"});
         }
-        if (next == groups_.end() || due_of(*next) == forever) return changes_.ignore();
-        if (post_.has_peer())
-            timer_ = context_.loop.at(std::max(due_of(*next), not_before_), [this, name = next->first] { begin(name); });
+        if (next != groups_.end() && start_for(next->second) != forever && post_.has_peer())
+            trying_.run_within(std::max(start_for(next->second), now()) - now());
     }
 
     void reply_to_all(Result<std::string> const& result) {
-        for (auto& [name, state] : groups_) state.requested = false;
+        for (auto& [name, state] : groups_) state.request = TrialRequest::none;
         for (DutyReply const& reply : std::exchange(waiting_, {})) reply(result);
     }
 
-    void begin(std::string const& name) {
-        TriedGroup& state = groups_.at(name);
-        state.due = forever;
-        order_ = {.node = name_of(config_->spec, context_.self),
-                  .group = name,
-                  .resources = resources_to_try(*find_group(config_->spec, name), state)};
-        if (order_.resources.empty()) {
-            state.requested = false;
-            return schedule();
-        }
-        if (std::exchange(first_change_, forever) != forever)
-            credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
-        TrialOrder whole = order_;
-        whole.state_dir = context_.options.state_dir;
-        whole.xml = config_->xml;
-        auto const done = [this](Result<std::string> const& line) { finish(line ? read_trial_report(*line) : line.failure()); };
-        job_ = context_.jobs.run("trial", trial_order_json(whole), std::chrono::minutes(9), done, changes_.listen());
+    void begin() {
+        auto const next = next_group();
+        if (next != groups_.end() && start_for(next->second) <= now() && post_.has_peer()) begin_job(next->first, next->second);
+        if (job_) return;
+        trying_.finish();
+        schedule();
     }
 
-    void finish(Result<TrialReport> const& answer) {
+    void begin_job(std::string const& name, TriedGroup& state) {
+        task_ = {.order = {.node = name_of(config_->spec, context_.self),
+                           .group = name,
+                           .resources = resources_to_try(*find_group(config_->spec, name), state),
+                           .state_dir = context_.options.state_dir},
+                 .only_if_changed = state.request == TrialRequest::none && state.due > now(),
+                 .with_copies = state.with_copies,
+                 .baselines = records_.of(name).baselines};
+        state.is_suspect = false;
+        if (!task_.only_if_changed) state.due = forever;
+        if (task_.order.resources.empty()) {
+            state.request = TrialRequest::none;
+            return;
+        }
+        TrialTask whole = task_;
+        whole.order.xml = config_->xml;
+        auto const done = [this](Result<std::string> const& line) {
+            finish(line ? parse_trial_document<TrialResult>(*line) : line.failure());
+        };
+        job_ = context_.jobs.run("trial", trial_document_json(whole), std::chrono::minutes(9), done,
+                                 context_.standby.changes().watches());
+    }
+
+    void finish(Result<TrialResult> const& answer) {
         job_.reset();
-        TriedGroup& state = groups_.at(order_.group);
-        TrialReport report = answer ? *answer : uniform_report(order_, trial_outcome::not_run, answer.error());
-        if (report.postponed || report.groups.empty()) {
-            state.due = not_before_ = now() + std::chrono::seconds(5);
+        trying_.finish();
+        TriedGroup& state = groups_.at(task_.order.group);
+        TrialResult result = answer ? *answer : TrialResult{.has_changed = true};
+        for (std::string const& resource : answer ? std::vector<std::string>() : task_.order.resources)
+            result.attempts.push_back({{resource, trial_outcome::not_run, answer.error()}});
+        if (result.postponed) {
+            not_before_ = now() + std::chrono::seconds(5);
+            state.is_suspect = true;
+            if (!task_.only_if_changed) state.due = not_before_;
             reply_to_all(Error{"packages are being installed. Try again afterwards"});
-        } else if (!may_have_seen_half_a_change(state, report.groups[0].trials)) {
-            record(state, std::move(report.groups[0].trials));
+        } else if (!result.attempts.empty()) {
+            if (task_.only_if_changed) credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
+            take_trial(state, result);
             publish();
         }
         schedule();
     }
 
-    // Only one failure in a row is set aside, so that files that never stop changing do not hide a fault.
-    bool may_have_seen_half_a_change(TriedGroup& state, std::vector<TrialStatus> const& results) const {
-        return first_change_ != forever && !state.requested && any_trial_is(results, trial_outcome::failed) &&
-               state.failures++ == 0;
+    // Returns whether this is the first look after a run, and has found nothing newer than its start.
+    bool compare_with_run(GroupRecord& record, TrialResult const& result) const {
+        bool const is_first = !std::exchange(record.is_compared, true);
+        if (is_first)
+            record.has_changed = result.newest_change_ms == 0 || result.newest_change_ms > record.started_ms;
+        else
+            record.has_changed = record.has_changed || result.has_changed;
+        return is_first && !record.has_changed && record.ran_as == record.tried_as && wall_ms() - record.ran_ms < just_run_ms;
     }
 
-    void record(TriedGroup& state, std::vector<TrialStatus> results) {
-        bool const is_current = !any_trial_is(results, trial_outcome::not_run);
-        if (std::exchange(state.is_current, is_current) != is_current) told_.clear();
-        for (TrialStatus& result : results) {
-            result.node = order_.node;
-            result.at = rfc3339(context_.loop.now().wall_ms);
-            auto const last = std::ranges::find(state.results, result.resource, &TrialStatus::resource);
-            bool const had_failed = last != state.results.end() && last->outcome == trial_outcome::failed;
-            if (had_failed && result.outcome == trial_outcome::not_run) result = *last;
-            if (result.outcome == trial_outcome::passed && (state.changed || state.requested || had_failed))
-                post_.ask(context_.self, {"starts", "passed", fmt::format(R"({{"resource":"{}"}})", result.resource)},
+    void take_trial(TriedGroup& state, TrialResult const& result) {
+        GroupRecord& record = records_.of(task_.order.group);
+        bool const was_compared = record.is_compared;
+        TrialCircumstances const circumstances{task_.order.node, compare_with_run(record, result), task_.with_copies};
+        GroupRecord judged = record;
+        std::vector<TrialVerdict> verdicts = judge_trial(result, circumstances, judged);
+        state.changed = state.changed || (result.has_changed && (was_compared || record.has_changed));
+        // The trial may have seen half a change. This is assumed only once, so that files that never rest hide no fault.
+        if (result.is_disturbed && has_trial_finding(verdicts) && state.request == TrialRequest::none &&
+            std::ranges::none_of(result.attempts, &TrialAttempt::has_hung) && state.failures++ == 0) {
+            state.due = now() + trial_quiet_time;
+            return;
+        }
+        record = std::move(judged);
+        file_.save();
+        names_.watch(record.group, has_trial_finding(verdicts) ? std::vector<LookedUpName>() : record.names, result.name_servers);
+        take_verdicts(state, std::move(verdicts));
+    }
+
+    void take_verdicts(TriedGroup& state, std::vector<TrialVerdict> verdicts) {
+        auto const has_run = [](TrialVerdict const& each) { return each.status.outcome != trial_outcome::not_run; };
+        state.is_current = std::ranges::all_of(verdicts, has_run);
+        told_.clear();
+        for (TrialVerdict& verdict : verdicts) {
+            TrialStatus& status = verdict.status;
+            status.node = task_.order.node;
+            status.at = rfc3339(wall_ms());
+            auto const last = std::ranges::find_if(state.verdicts, [&status](TrialVerdict const& each) {
+                return each.status.resource == status.resource && !each.finding.empty();
+            });
+            bool const had_failed = last != state.verdicts.end();
+            if (had_failed && !has_run(verdict)) verdict = *last;
+            if (status.outcome == trial_outcome::passed && (state.changed || state.request != TrialRequest::none || had_failed))
+                post_.ask(context_.self, {"starts", "passed", fmt::format(R"({{"resource":"{}"}})", status.resource)},
                           std::chrono::seconds(5), [](Result<std::string> const&) {});
         }
-        state.failures = any_trial_is(results, trial_outcome::failed) ? state.failures + 1 : 0;
-        Duration pause = std::chrono::hours(any_trial_is(results, trial_outcome::not_run) ? 1 : 24);
+        state.failures = has_trial_finding(verdicts) ? state.failures + 1 : 0;
+        Duration pause = std::chrono::hours(state.is_current ? 24 : 1);
         if (state.failures > 0) pause = std::chrono::seconds(10) * std::min(state.failures, 6);
-        state.due = std::min(state.due, now() + pause);
-        state.requested = false;
-        state.changed = first_change_ != forever;
-        state.results = std::move(results);
+        state.due = now() + (state.with_copies && !task_.with_copies ? trial_quiet_time : pause);
+        state.request = TrialRequest::none;
+        state.changed = false;
+        state.verdicts = std::move(verdicts);
     }
 
-    std::string results_json() const {
-        TrialReport report;
-        for (auto const& [name, state] : groups_)
-            if (!state.results.empty()) report.groups.push_back({name, state.results});
-        return trial_report_json(report);
+    // Only automatic trials watch the files, so all the group's programs must have them.
+    bool is_unchanged(GroupRecord const& record) const {
+        auto const tried = groups_.find(record.group);
+        if (tried == groups_.end() || !tried->second.is_current || tried->second.verdicts.empty()) return false;
+        GroupSpec const& group = *find_group(config_->spec, record.group);
+        auto const is_watched = [&](ResourceSpec const& each) {
+            std::string const unit = Attributes(each.attributes).text("unit");
+            bool const is_job = !each.affects_group || unit.ends_with(".timer");
+            return is_job || (can_be_tried(each) ? is_automatic(group, each)
+                                                 : !(descriptor_of(each).runs_program || descriptor_of(each).is_guest));
+        };
+        return record.is_compared && !record.has_changed && record.ran_as == record.tried_as &&
+               std::ranges::all_of(group.resources, is_watched);
+    }
+
+    StandbyReport report() const {
+        StandbyReport all{.runs = std::vector<GroupRun>(), .since_ms = records_.since_ms()};
+        for (auto const& [name, state] : groups_) {
+            if (!state.verdicts.empty()) all.groups.push_back({name});
+            for (TrialVerdict const& verdict : state.verdicts) all.groups.back().trials.push_back(verdict.status);
+        }
+        for (auto const& [name, record] : records_.all())
+            if (record.ran_ms != 0 && !record.is_running) all.runs->push_back({name, record.ran_ms, is_unchanged(record)});
+        return all;
     }
 
     // A mistake in the group's <files> has come from the owner, whose next start would fail too.
-    std::string advice_for(GroupSpec const& group) const {
-        std::string advice = "Fix the cause on " + name_of(config_->spec, context_.self);
+    Finding finding_of(GroupSpec const& group, TrialVerdict const& verdict, bool is_current) const {
+        std::string next = "Fix the cause on " + name_of(config_->spec, context_.self);
         if (!group.files.empty())
-            advice +=
-                fmt::format(", or on {} if it is in a copied file, such as one in {} ('clusterctl files log {}' shows the changes)",
-                            name_of(config_->spec, other(context_.self)), group.files[0].path, group.files[0].name);
-        return advice + ". The trial is repeated automatically, or at once with: clusterctl check-standby --trial";
+            next += fmt::format(", or on {} if it is in a copied file", name_of(config_->spec, other(context_.self)));
+        next += ". To try again now: clusterctl check-standby";
+        if (!verdict.is_definite)
+            next += fmt::format(". If only the sandbox is to blame, 'clusterctl drill {}' proves that.", group.name);
+        return {.cause = Cause::trial_failed,
+                .message = fmt::format("A trial start of {} {}", verdict.status.resource, verdict.finding),
+                .next = next,
+                .group = group.name,
+                .resource = verdict.status.resource,
+                .hinders = context_.self,
+                .definite = is_current && verdict.is_definite};
     }
 
     void publish() {
-        std::string json = results_json();
+        std::string json = trial_document_json(report());
         if (json == told_) return;
         told_ = std::move(json);
         std::vector<Finding> findings;
         for (auto const& [name, state] : groups_)
-            for (TrialStatus const& result : state.results)
-                if (result.outcome == trial_outcome::failed)
-                    findings.push_back({.cause = Cause::trial_failed,
-                                        .message = fmt::format("A trial start of {} failed on {}: {}", result.resource, result.node,
-                                                               result.message),
-                                        .next = advice_for(*find_group(config_->spec, name)),
-                                        .group = name,
-                                        .resource = result.resource,
-                                        .hinders = context_.self,
-                                        .definite = state.is_current});
+            for (TrialVerdict const& verdict : state.verdicts)
+                if (!verdict.finding.empty())
+                    findings.push_back(finding_of(*find_group(config_->spec, name), verdict, state.is_current));
         post_.report(std::move(findings));
         post_.tell_peer(told_);  // A failback that waits for the results must see the findings first.
     }
 
     DutyContext const context_;
     DutyPost& post_;
-    FileChanges changes_;
     ConfigPtr config_;
+    ScheduledTask trying_{context_.scheduler, {.is_heavy = true}, [this] { begin(); }};
+    ScheduledTask review_{context_.scheduler, {.interval = std::chrono::hours(1)}, [this] { keep_records(); }};
+    StateFile file_{context_.loop, context_.options.state_dir + "/runs.json",
+                    [this] { return trial_document_json(records_.document()); }};
+    bool is_unsaved_ = false;
+    RunRecords records_{load_records()};
+    MachineChanges::Subscription changes_{context_.standby.changes(), {.events = true}, [this] { suspect_changes(); }};
+    NameWatch names_{context_.loop, context_.scheduler, [this](std::string const& group) { repeat_trial(group); }};
     std::map<std::string, TriedGroup> groups_;  // Each is in config_, and this node is its standby.
-    std::map<std::string, std::vector<TrialStatus>> peer_results_;
+    std::optional<StandbyReport> peer_;
     std::string told_;
     std::vector<DutyReply> waiting_;
     Instant not_before_ = now();
-    Instant first_change_ = forever;  // Since the last trial began.
     Instant credit_used_until_ = now();
-    TrialOrder order_;  // Of job_, without the XML.
+    TrialTask task_;  // Of job_, without the XML.
     std::unique_ptr<Job> job_;
-    Loop::HandlePtr timer_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
-// The duty `trials`: decides when this node tries the start of the peer's groups, and keeps the results (docs/trials.md).
+// The duty `trials`: decides when this node tries the start of the peer's groups, and keeps the evidence (docs/trials.md).
 //
-// The verb `run` tries all services and processes now, and answers with a TrialReport.
+// The verb `run` tries all services and processes now, `now` those that have automatic trials, and `repeat` those that have
+// failed. Each answers with a TrialReport.
 #pragma once
 
 #include "clusterd/programs/worker/duties/duty.hpp"

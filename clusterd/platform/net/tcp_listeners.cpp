@@ -1,5 +1,5 @@
 // See tcp_listeners.hpp.
-#include "resources/common/tcp_listeners.hpp"
+#include "clusterd/platform/net/tcp_listeners.hpp"
 
 #include "clusterd/platform/net/netlink_request.hpp"
 
