@@ -2,6 +2,7 @@
 #include "agents/tcp.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/net/half_open.hpp"
 #include "agents/text.hpp"
 #include "config/text/words.hpp"
 #include "config/attributes.hpp"
@@ -25,6 +26,7 @@ public:
     }
 
     CheckOutcome check(Instant deadline) override {
+        if (send_.empty() && expect_.empty() && to_.broken.empty()) return knock(deadline);
         Connection server(to_);
         auto const opened = server.open(deadline);
         if (opened.result != Health::ok) return opened;
@@ -33,6 +35,14 @@ public:
     }
 
 private:
+    // Many servers log a client that connects and leaves, so the server does not get to see this one.
+    CheckOutcome knock(Instant deadline) const {
+        int const error = try_half_open(to_, deadline);
+        if (error == 0) return {Health::ok, to_.where + ": connected"};
+        if (error == ETIMEDOUT) return {Health::failed, to_.where + ": the connection attempt timed out"};
+        return {own_fault(error) || error == EAFNOSUPPORT ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, std::strerror(error))};
+    }
+
     CheckOutcome listen(Connection& server, Instant deadline) const {
         std::string answer;
         std::string const wanted = fmt::format("expected \"{}\"", one_line(expect_, 100));

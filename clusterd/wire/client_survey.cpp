@@ -34,9 +34,24 @@ BOOST_DESCRIBE_STRUCT(Network, (),
                       (floating, links, peer_links, peer_macs, peer_connected, macs, own_addresses, missing_links, drops, strangers,
                        routing, clients, obstacles))
 BOOST_DESCRIBE_STRUCT(Note, (), (key, value, version))
-BOOST_DESCRIBE_STRUCT(Survey, (), (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes))
+BOOST_DESCRIBE_ENUM(Grade, not_asked, unreachable, silent, garbled, failing, refused, missing, empty, good)
+BOOST_DESCRIBE_STRUCT(Answer, (), (grade, text))
+BOOST_DESCRIBE_STRUCT(Credentials, (), (merits, flaws, objection, names, valid_from, valid_until))
+BOOST_DESCRIBE_ENUM(Asker, owner, outsider, standby)
+BOOST_DESCRIBE_STRUCT(Question, (), (resource, address, port, udp, dialect, name, asker, is_identification, answer, credentials))
+BOOST_DESCRIBE_STRUCT(Place, (), (host, port))
+BOOST_DESCRIBE_STRUCT(Mention, (), (place, protocol, is_declared, has_own_port))
+BOOST_DESCRIBE_STRUCT(ServedName, (), (protocol, name))
+BOOST_DESCRIBE_STRUCT(PortHint, (), (port, dialect, proxy, tls))
+BOOST_DESCRIBE_STRUCT(Reading, (), (files, stamp, names, mentions, hints))
+BOOST_DESCRIBE_STRUCT(Listener, (), (address, port, udp, socket))
+BOOST_DESCRIBE_STRUCT(Service, (), (group, resource, unit, program, addresses, paths, udp_ports, checked_names, reading, listeners, contacts))
+BOOST_DESCRIBE_STRUCT(Approach, (), (lookup, address, connection, request))
+BOOST_DESCRIBE_STRUCT(BackEnd, (), (resource, mention, is_used, owner, standby))
+BOOST_DESCRIBE_STRUCT(Inquiry, (), (services, questions, back_ends))
+BOOST_DESCRIBE_STRUCT(Survey, (), (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes, inquiry))
 BOOST_DESCRIBE_STRUCT(PortSummary, (),
-                      (group, resource, address, port, protocol, owner, from_standby, standby_firewall, http_status))
+                      (group, resource, address, port, protocol, owner, from_standby, standby_firewall, http_status, question))
 BOOST_DESCRIBE_STRUCT(Summary, (), (ports, accepted))
 
 std::string survey_json(Survey const& survey) {

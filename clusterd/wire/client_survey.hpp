@@ -3,8 +3,10 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/wire/inquiry.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +14,7 @@
 namespace clusterd::clients {
 
 inline constexpr std::size_t most_ports = 256;
-inline constexpr std::size_t most_notes = 2000;
+inline constexpr std::size_t most_notes = 4000;
 inline constexpr std::size_t most_remote_clients = 16;
 // These addresses are reserved for documentation, and stand for all clients with public addresses. Nothing is sent to them.
 inline constexpr char const* any_client = "203.0.113.77";
@@ -61,13 +63,13 @@ struct Port {
     bool listening = false;                                // A socket of the owner accepts on the floating address.
     std::string listens_on = {};                           // Another address on which the owner listens on this port.
     int owner_status = 0, standby_status = 0;              // The HTTP status that each node got, or 0.
-    std::int64_t valid_from = 0, valid_until = 0;          // Of the certificate, in Unix time, or 0.
+    std::int64_t valid_from = 0, valid_until = 0;          // Unused, but a peer of 0.3.0 requires them.
     std::string failure = {};                              // Why the check failed on the standby.
     Knock to_floating = {}, to_owner = {};                 // Sent by the standby.
     Knock to_standby = {}, as_stranger = {};               // Sent by the owner, from its own and from the floating address.
     std::vector<Admission> owner_admits = {}, standby_admits = {};
     std::int64_t page_size = -1;  // It is known only for a plain GET.
-    int outsider_status = 0;      // The HTTP status of the front page for an address outside the nodes' subnets, or 0.
+    int outsider_status = 0;      // Unused, but a peer of 0.3.0 requires it.
 };
 
 // A resource whose listening sockets are added to the ports.
@@ -152,13 +154,14 @@ struct Note {
 struct Survey {
     Step step = Step::look;
     std::uint8_t round = 0;  // It tells this round's knocks from those of others.
-    bool with_certificates = false;
+    bool with_certificates = false;  // Unused, but a peer of 0.3.0 requires it.
     bool with_control = false;  // The standby also knocks at the owner's own address.
     std::vector<Server> servers = {};
     std::vector<Port> ports = {};
     Network network = {};
     std::string notes_file = {};  // The step clears it if the file cannot be written.
     std::vector<Note> notes = {};
+    std::optional<Inquiry> inquiry = {};  // A peer of 0.3.0 drops it.
 };
 
 std::string survey_json(Survey const& survey);
@@ -188,6 +191,7 @@ struct PortSummary {
     int port = 0;
     std::string protocol = {}, owner = {}, from_standby = {}, standby_firewall = {};
     int http_status = 0;
+    std::optional<std::string> question = {};  // The dialect in which the port is asked, if any.
 };
 struct Summary {
     std::vector<PortSummary> ports = {};

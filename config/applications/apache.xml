@@ -5,8 +5,9 @@
   <configuration path="/etc/httpd"/>
   <test command="/usr/sbin/apache2ctl -t" file-option="-f" option="-t"/>
   <test command="/usr/sbin/httpd -t" file-option="-f" option="-t"/>
-  <health type="http" url="http://{address}/" status="200-599" selects-port="no"
-          note="Any response counts as healthy. To be stricter, change the URL and the status."/>
+  <!-- No access rule applies to this request, so it never counts as a failed login. -->
+  <health port="80" send="OPTIONS * HTTP/1.0\r\n\r\n" expect="HTTP/1." every="10s" timeout="5s" selects-port="no"
+          note="Any response counts as healthy. Each check is a line in the access log."/>
   <reload closes-connections="yes"/>
   <log path="/var/log/apache2/*error*log"/>
   <log path="/var/log/httpd/*error*log"/>
@@ -15,4 +16,6 @@
   <files path="/var/lib/apache2"/>
   <local path="/var/cache/apache2"/>
   <local path="/var/cache/httpd"/>
+  <names after="ServerName" protocol="http"/>
+  <back-end after="ProxyPass ProxyPassMatch BalancerMember"/>
 </application>

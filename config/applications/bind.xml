@@ -10,4 +10,6 @@
   <!-- A zone with a relative file name is in the cache. Its journal shows that it has been updated. -->
   <unprotected path="/var/cache/bind/*.jnl"/>
   <local path="/var/cache/bind/managed-keys.bind*"/>
+  <names after="zone" protocol="dns"/>
+  <back-end after="forwarders" protocol="dns"/>
 </application>

@@ -7,4 +7,5 @@
   <log path="/var/log/lighttpd/error.log"/>
   <site directive="server.document-root" files="/etc/lighttpd/lighttpd.conf /etc/lighttpd/conf-enabled/*" placeholder="index.lighttpd.html"/>
   <local path="/var/cache/lighttpd"/>
+  <names after="host" protocol="http"/>
 </application>

@@ -11,4 +11,6 @@
   <log path="/var/log/nginx/error.log"/>
   <site directive="root" files="/etc/nginx/sites-enabled/* /etc/nginx/conf.d/*" placeholder="index.nginx-debian.html"/>
   <local path="/var/lib/nginx"/>
+  <names after="server_name" protocol="http"/>
+  <back-end after="proxy_pass fastcgi_pass uwsgi_pass grpc_pass"/>
 </application>

@@ -5,4 +5,6 @@
   <reload/>
   <!-- Each node keeps its trust anchor up to date by itself. -->
   <local path="/var/lib/unbound"/>
+  <names after="local-data" protocol="dns"/>
+  <back-end after="forward-addr stub-addr" protocol="dns"/>
 </application>

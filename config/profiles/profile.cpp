@@ -15,6 +15,9 @@ void merge_profile(Profile& all, Profile const& later) {
     for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})
         if (!(later.*text).empty()) all.*text = later.*text;
     all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
+    all.questions.insert(all.questions.begin(), later.questions.begin(), later.questions.end());
+    all.names.insert(all.names.end(), later.names.begin(), later.names.end());
+    all.back_ends.insert(all.back_ends.end(), later.back_ends.begin(), later.back_ends.end());
     all.is_stateless = all.is_stateless || later.is_stateless;
     all.needs_sync = all.needs_sync || later.needs_sync;
     all.has_numeric_owners = all.has_numeric_owners || later.has_numeric_owners;

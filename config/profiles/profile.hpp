@@ -48,6 +48,17 @@ struct ProfileReload {
     bool by_hangup = false;           // SIGHUP reloads the program, whatever its options.
 };
 
+// The words of a configuration that are followed by a served name, or by back ends.
+struct ProfileWords {
+    std::vector<std::string> after = {};
+    std::string protocol = {};
+};
+
+struct ProfileQuestion {
+    int port = 0;
+    std::string dialect = {};  // See protocols.hpp.
+};
+
 // Units and paths are shell patterns.
 struct Profile {
     std::vector<std::string> units = {};
@@ -70,6 +81,8 @@ struct Profile {
     std::vector<std::string> configuration = {};  // A machine may have only some of these paths.
     std::vector<std::string> logs = {};
     std::vector<ProfileTest> tests = {};  // The first one whose program is installed applies.
+    std::vector<ProfileWords> names = {}, back_ends = {};
+    std::vector<ProfileQuestion> questions = {};  // The first one for a port applies.
     std::optional<ProfileCheck> check = {};
     std::optional<ProfileSite> site = {};
     std::optional<ProfileReload> reload = {};

@@ -1,6 +1,7 @@
 // Reads a profile with the attribute rules of the configuration. See profile.hpp.
 #include "config/builder/reader.hpp"
 #include "config/profiles/profile.hpp"
+#include "config/profiles/protocols.hpp"
 #include "config/text/scan.hpp"
 #include "config/text/values.hpp"
 #include "config/validation.hpp"
@@ -101,7 +102,8 @@ private:
             {"client", &ProfileReader::read_client},     {"health", &ProfileReader::read_health},
             {"reload", &ProfileReader::read_reload},     {"site", &ProfileReader::read_site},
             {"start", &ProfileReader::read_start},       {"stop", &ProfileReader::read_stop},
-            {"test", &ProfileReader::read_test},         {"prepare", &ProfileReader::read_prepare}};
+            {"test", &ProfileReader::read_test},         {"prepare", &ProfileReader::read_prepare},
+{"names", &ProfileReader::read_words}, {"back-end", &ProfileReader::read_words}, {"question", &ProfileReader::read_question}};
         std::string_view const name = element.Name();
         if (paths.contains(name)) {
             (profile_.*paths.at(name)).push_back(attributes_of(element, {profile_row("path", Kind::path, true)}).text("path"));
@@ -140,6 +142,24 @@ private:
 
     void read_prepare(Element& element) {
         profile_.preparers.push_back(attributes_of(element, {profile_row("command", Kind::path, true)}).text("command"));
+    }
+
+    void read_words(Element& element) {
+        bool const is_name = std::string_view(element.Name()) == "names";
+        auto const given = attributes_of(
+            element, {profile_row("after", Kind::text, true),
+                      {.name = "protocol", .kind = Kind::choice, .description = {}, .required = is_name, .choices = {"http", "dns"}}});
+        (is_name ? profile_.names : profile_.back_ends).push_back({split_blanks(given.text("after")), given.text("protocol")});
+    }
+
+    void read_question(Element& element) {
+        auto const given = attributes_of(element, {renamed_row(find_agent("tcp")->attributes, "port", "port"), profile_row("protocol", Kind::text, true)});
+        if (given.given("protocol") && !parse_dialect(given.text("protocol"))) {
+            std::vector<std::string_view> names;
+            for (Protocol const& protocol : known_protocols()) names.push_back(protocol.name);
+            refuse(element, fmt::format("unknown protocol; use one of {}, if need be after proxy+ and tls+", fmt::join(names, ", ")));
+        }
+        profile_.questions.push_back({static_cast<int>(given.integer("port")), given.text("protocol")});
     }
 
     void read_start(Element& start) {

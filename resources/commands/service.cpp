@@ -9,6 +9,7 @@
 #include "clusterd/platform/os/unit_journal.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
+#include "resources/commands/unit_daemons.hpp"
 #include "resources/commands/unit_problems.hpp"
 
 #include <fmt/format.h>
@@ -386,14 +387,14 @@ private:
         }
         return logged.empty() ? logged : " (the unit logged: " + logged + ")";
     }
-    void ended_outside(UnitState const& state, unsigned which) {
+    void ended_outside(UnitState const& state, unsigned which, std::string const& how) {
         std::string const logged = last_words(state);
         std::lock_guard const lock(watch_mutex_);
         if (watched_ != which) return;
         watched_ = 0;
         // During maintenance the next start is reported at once. Otherwise the cluster would restart the unit if the maintenance ended before its next probe.
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
-        context_.changed(failed(how_it_ended(state) + logged));
+        context_.changed(failed(how + logged));
     }
     bool has_warnings() {
         std::lock_guard const lock(watch_mutex_);
@@ -407,6 +408,7 @@ private:
     }
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;
+        UnitDaemons daemons(wake_fd_);
         while (!stopping_) {
             if (!bus) {
                 auto made = SystemdManager::connect(boot_now() + std::chrono::seconds(2));
@@ -425,10 +427,12 @@ private:
             auto const state = bus->state(unit_);
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
-            if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which);
+            if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, how_it_ended(*state));
+            if (state)
+                if (std::string const gone = daemons.follow(*state, which); !gone.empty()) ended_outside(*state, which, fmt::format("the unit's daemon {} has exited", gone));
             if (state && state->runs() && which != 0 && has_warnings()) review_warnings(*bus, *state, which);
-            bus->deadline(has_warnings() ? boot_now() + unit_warning_pace : forever);
-            if (!state || !bus->wait_for_change(unit_, wake_fd_)) {
+            bus->deadline(std::min(daemons.next_look(), has_warnings() ? boot_now() + unit_warning_pace : forever));
+            if (!state || !bus->wait_for_change(unit_, daemons.wake_fd())) {
                 bus.reset();
                 rest();
             }

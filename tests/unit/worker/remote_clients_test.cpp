@@ -58,11 +58,10 @@ TEST_F(RemoteClients, AFirewallMayBeNarrowedToTheKnownClients) {
     EXPECT_TRUE(warns_of_firewall(false, true));
 }
 
-TEST_F(RemoteClients, APageMayHaveBeenEmptyOrRestrictedFromTheStart) {
-    EXPECT_FALSE(warns_of({.owner_status = 200, .page_size = 0, .outsider_status = 403}));
-    EXPECT_FALSE(warns_of({.owner_status = 200, .page_size = 9, .outsider_status = 200}));
-    EXPECT_TRUE(warns_of({.owner_status = 200, .page_size = 0, .outsider_status = 200}));
-    EXPECT_TRUE(warns_of({.owner_status = 200, .page_size = 9, .outsider_status = 403}));
+TEST_F(RemoteClients, APageMayHaveBeenEmptyFromTheStart) {
+    EXPECT_FALSE(warns_of({.owner_status = 200, .page_size = 0}));
+    EXPECT_FALSE(warns_of({.owner_status = 200, .page_size = 9}));
+    EXPECT_TRUE(warns_of({.owner_status = 200, .page_size = 0}));
 }
 
 // Every fifth heartbeat is missing at first.

@@ -3,6 +3,8 @@
 
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/agent/clients/asking.hpp"
+#include "clusterd/programs/agent/clients/back_ends.hpp"
 #include "clusterd/programs/agent/clients/knocker.hpp"
 #include "clusterd/programs/agent/clients/own_network.hpp"
 #include "clusterd/programs/agent/clients/remote_clients.hpp"
@@ -11,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <set>
 #include <stdexcept>
 
@@ -106,6 +109,46 @@ void prepare_knocks(Survey& survey, OwnAddresses const& own, std::string Port::*
     }
 }
 
+Service const* service_of(Inquiry const& inquiry, Question const& question) {
+    auto const found = std::ranges::find(inquiry.services, question.resource, &Service::resource);
+    return found == inquiry.services.end() ? nullptr : &*found;
+}
+
+// A question is planned before the round, so its server or its address may have left since.
+void inquire_as_owner(Inquiry& inquiry, OwnAddresses const& own) {
+    std::vector<Question*> questions;
+    for (Question& question : inquiry.questions) {
+        Service const* const service = service_of(inquiry, question);
+        auto const is_its = [&question](Listener const& each) { return each.port == question.port && each.udp == question.udp; };
+        if (question.asker != Asker::standby && service != nullptr && own.find(question.address) && std::ranges::any_of(service->listeners, is_its))
+            questions.push_back(&question);
+    }
+    ask_all(questions, boot_now() + time_for_requests, [&inquiry](Question& question) {
+        if (!question.is_identification) return ask(question);
+        auto const& hints = service_of(inquiry, question)->reading.hints;
+        auto const hint = std::ranges::find(hints, question.port, &PortHint::port);
+        identify(question, hint == hints.end() ? PortHint{} : *hint);
+    });
+}
+
+// The standby's own address adds nothing where the owner has just got a poor answer, or where the standby repeats a check.
+void inquire_as_standby(Survey& survey) {
+    auto& all = survey.inquiry->questions;
+    std::vector<Question*> questions;
+    for (Question& question : all) {
+        bool const is_pointless = std::ranges::any_of(survey.ports, [&question](Port const& port) {
+            return port.address == question.address && port.number == question.port && !port.udp && !question.udp &&
+                   (port.to_floating.response != Response::open || port.owner_status != 0);
+        });
+        bool const fails_anyway = std::ranges::any_of(all, [&question](Question const& own) {
+            return own.asker == Asker::owner && own.resource == question.resource && own.port == question.port && own.name == question.name &&
+                   own.answer.grade != Grade::not_asked && own.answer.grade < Grade::missing && (!own.udp || !own.name.empty());
+        });
+        if (question.asker == Asker::standby && !is_pointless && !fails_anyway) questions.push_back(&question);
+    }
+    ask_all(questions, boot_now() + time_for_requests);
+}
+
 void look_as_owner(Survey& survey, Knocker& knocker) {
     OwnAddresses const own(survey.network.floating);
     examine_network(survey.network, own);
@@ -113,10 +156,10 @@ void look_as_owner(Survey& survey, Knocker& knocker) {
     complete_ports(survey);
     std::erase_if(survey.ports, [&own](Port const& port) { return !port.address.empty() && !own.find(port.address); });
     Instant const end = boot_now() + time_for_requests;
-    for (Port& port : survey.ports) {
+    for (Port& port : survey.ports)
         if (boot_now() < end) request_as_owner(port);
-        if (boot_now() < end && survey.with_certificates) read_certificate(port);
-    }
+    if (auto& inquiry = survey.inquiry)
+        side_by_side({[&] { inquire_as_owner(*inquiry, own); }, [&] { approach_as_owner(inquiry->back_ends, survey.network); }});
     prepare_knocks(survey, own, &Port::owner_address, knocker);
 }
 
@@ -127,7 +170,9 @@ void visit_as_standby(Survey& survey, Knocker& knocker) {
     for (Port& port : survey.ports) {
         bool const may_answer = port.to_floating.response == (port.udp ? Response::none : Response::open);
         if (may_answer && boot_now() < end) request_as_standby(port);
+        if (port.standby_status == 401 || port.standby_status == 403) break;  // Many refusals would get this node banned.
     }
+    if (auto& inquiry = survey.inquiry) side_by_side({[&] { inquire_as_standby(survey); }, [&] { approach_as_standby(inquiry->back_ends); }});
 }
 
 // A damaged file is replaced, because the peer has the notes too, and most can be learned again.
@@ -143,6 +188,7 @@ void store_notes(Survey& survey) {
 }  // namespace
 
 void run_clients_job(JobChannel& channel) {
+    ::setenv("RES_OPTIONS", "timeout:2 attempts:1", 1);  // A name server that is down must not outlast the step.
     for (Knocker knocker;;) {
         auto survey = parse_survey(channel.receive());
         if (!survey) throw std::runtime_error(survey.error());
@@ -157,6 +203,7 @@ void run_clients_job(JobChannel& channel) {
                 knock_along(paths_of_owner, *survey, knocker);
                 count_arrivals(paths_of_standby, *survey, knocker);
                 rehearse_remote_clients(*survey, true, knocker);
+                if (survey->inquiry) compare_requests(survey->inquiry->back_ends);
                 break;
             case Step::count:
                 count_arrivals(paths_of_owner, *survey, knocker);

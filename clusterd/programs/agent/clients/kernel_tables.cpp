@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 #include <netlink/attr.h>
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 namespace clusterd::clients {
@@ -70,8 +71,7 @@ std::optional<Value> link_attribute(int link, int type) {
 }
 
 // Java, for one, listens on an IPv4 address through an IPv6 socket.
-IpAddress listening_address(KernelMessage<inet_diag_msg> socket) {
-    auto const& words = socket->id.idiag_src;
+IpAddress address_of_socket(KernelMessage<inet_diag_msg> socket, __be32 const* words) {
     bool const mapped = socket->idiag_family == AF_INET6 && words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
     IpAddress address{.v6 = socket->idiag_family == AF_INET6 && !mapped};
     std::memcpy(address.bytes.data(), &words[mapped ? 3 : 0], address.v6 ? 16 : 4);
@@ -94,12 +94,34 @@ std::vector<ListeningSocket> listening_sockets(bool udp) {
         request.idiag_states = 1U << (udp ? TCP_CLOSE : TCP_LISTEN);
         ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request,
                                   [&](KernelMessage<inet_diag_msg> socket) {
-                                      sockets.push_back({listening_address(socket), ntohs(socket->id.idiag_sport),
+                                      sockets.push_back({address_of_socket(socket, socket->id.idiag_src), ntohs(socket->id.idiag_sport),
                                                          socket.attribute<std::uint8_t>(INET_DIAG_SKV6ONLY).value_or(0) != 0,
-                                                         socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0)});
+                                                         socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0), socket->idiag_inode});
                                   });
     }
     return sockets;
+}
+
+// The kernel leaves out the clients' connections to low ports, of which there may be very many.
+std::vector<OpenedConnection> opened_connections(std::vector<ListeningSocket> const& listening, bool with_ended) {
+    constexpr std::size_t most_connections = 4096;
+    constexpr unsigned short lowest_source_port = 10000;
+    std::array<inet_diag_bc_op, 2> const filter{{{INET_DIAG_BC_S_GE, 8, 12}, {0, 0, lowest_source_port}}};
+    std::vector<OpenedConnection> connections;
+    auto const take = [&](KernelMessage<inet_diag_msg> socket) {
+        if (connections.size() < most_connections && std::ranges::count(listening, ntohs(socket->id.idiag_sport), &ListeningSocket::port) == 0)
+            connections.push_back({address_of_socket(socket, socket->id.idiag_dst), ntohs(socket->id.idiag_dport),
+                                   socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0)});
+    };
+    for (int const family : {AF_INET, AF_INET6}) {
+        inet_diag_req_v2 request{};
+        request.sdiag_family = static_cast<std::uint8_t>(family);
+        request.sdiag_protocol = IPPROTO_TCP;
+        request.idiag_states = 1U << TCP_ESTABLISHED | (with_ended ? 1U << TCP_TIME_WAIT : 0U);
+        ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request, take,
+                                  {{INET_DIAG_REQ_BYTECODE, {reinterpret_cast<char const*>(filter.data()), sizeof filter}}});
+    }
+    return connections;
 }
 
 std::optional<std::vector<KernelRoute>> kernel_routes() {

@@ -13,10 +13,19 @@ struct ListeningSocket {
     int port = 0;
     bool v6_only = false;
     std::uint64_t cgroup = 0;  // The inode of the cgroup's directory. It is 0 before Linux 5.8.
+    std::uint32_t inode = 0;
 
     bool accepts_on(IpAddress const& wanted) const;
 };
 std::vector<ListeningSocket> listening_sockets(bool udp);
+
+// A TCP connection that this machine has opened.
+struct OpenedConnection {
+    IpAddress address = {};  // The address and the port are those of the server.
+    int port = 0;
+    std::uint64_t cgroup = 0;  // It is 0 for a connection that has ended.
+};
+std::vector<OpenedConnection> opened_connections(std::vector<ListeningSocket> const& listening, bool with_ended);
 
 struct KernelRoute {
     IpPrefix to = {};

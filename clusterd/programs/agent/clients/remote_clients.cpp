@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/clients/remote_clients.hpp"
 
 #include "clusterd/programs/agent/clients/kernel_tables.hpp"
+#include "clusterd/programs/agent/clients/mentions.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <algorithm>
@@ -52,14 +53,6 @@ std::optional<Way> way_to(IpAddress const& client, ServingEnd const& end) {
     return way;
 }
 
-bool is_private_client(IpAddress const& address) {
-    unsigned const first = address.bytes[0];
-    unsigned const second = address.bytes[1];
-    if (address.v6) return first == 0xfd;
-    return first == 10 || (first == 172 && second / 16 == 1) || (first == 192 && second == 168) ||
-           (first == 100 && second / 64 == 1);
-}
-
 // Banning a public address is routine, so those clients are not told apart.
 void learn_clients(Network& network, ServingEnd const& end, IpAddress const& anyone) {
     std::vector<IpAddress> tried;
@@ -70,7 +63,7 @@ void learn_clients(Network& network, ServingEnd const& end, IpAddress const& any
             tried.size() > 4 * most_remote_clients)
             return;
         int const length = remote.v6 ? 64 : 24;
-        IpAddress const& client = is_private_client(remote) ? remote : anyone;
+        IpAddress const& client = is_private_address(remote) ? remote : anyone;
         auto const covers = [&](IpAddress const& other) { return other == client || in_subnet(remote, {other, length}); };
         if (std::ranges::any_of(tried, covers)) return;
         auto const way = way_to(remote, end);

@@ -1,4 +1,4 @@
-// The connections that the clients' view opens. Each is new, and takes at most two seconds.
+// The connections with which the clients' view repeats health checks. Each is new, and takes at most two seconds.
 #pragma once
 
 #include "clusterd/wire/client_survey.hpp"
@@ -7,7 +7,5 @@ namespace clusterd::clients {
 
 void request_as_owner(Port& port);
 void request_as_standby(Port& port);
-// Does nothing unless the port is known to speak TLS.
-void read_certificate(Port& port);
 
 }  // namespace clusterd::clients

@@ -5,7 +5,8 @@
 
 namespace clusterd::clients {
 
-// Adds the servers' ports that the configuration does not name, and notes for each port where the owner listens.
+// Adds the servers' ports that the configuration does not name, and notes for each port where the owner listens. It also gives
+// each service of the inquiry its listeners, its contacts and its reading.
 void complete_ports(Survey& survey);
 
 }  // namespace clusterd::clients

@@ -3,8 +3,11 @@
 
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/programs/worker/clients/back_end_watch.hpp"
+#include "clusterd/programs/worker/clients/inquirer.hpp"
 #include "clusterd/programs/worker/clients/survey_job.hpp"
 #include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/programs/worker/duties/scheduler.hpp"
 
 #include <algorithm>
 
@@ -16,7 +19,6 @@ constexpr Duration calm_pause = seconds(36);  // With the time for confirming it
 constexpr Duration usual_pause = seconds(20), calm_after = seconds(40);
 constexpr Duration short_pause = seconds(3);  // After a change, and while a problem is new.
 constexpr Duration problem_is_new_for = seconds(300), change_is_new_for = seconds(30);
-constexpr Duration certificate_pause = seconds(30);  // TLS costs more than all the rest of a round.
 constexpr Duration step_patience = seconds(25);
 
 std::set<std::string> groups_to_serve(DecisionPtr const& decision, NodeIndex self) {
@@ -43,10 +45,6 @@ bool is_healthy_here(Status const& status, Port const& port) {
            resource->report.health != Health::unknown;
 }
 
-bool is_about_certificate(Finding const& finding) {
-    return finding.cause == Cause::certificate_expired || finding.cause == Cause::certificate_expiring;
-}
-
 class ClientsDuty final : public Duty {
 public:
     ClientsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), job_(context_.jobs) {}
@@ -60,14 +58,13 @@ public:
         owned_ = std::move(owned);
         plan_.reset();
         changed_at_ = now();
-        certificates_due_ = long_ago;
         std::erase_if(summary_.ports, [this](PortSummary const& row) { return !had_peer_ || !owned_.contains(row.group); });
         suspicions_.drop_if([this](Finding const& finding) {
             bool const needs_peer = finding.cause == Cause::service_unreachable || finding.cause == Cause::standby_firewall;
             return (needs_peer && !had_peer_) || (!finding.group.empty() && !owned_.contains(finding.group));
         });
         post_.report(suspicions_.findings());
-        if (!in_round_) begin_within(seconds(1));
+        task_.run_within(seconds(1));
     }
 
     void peer_connected() override {
@@ -101,22 +98,20 @@ public:
 private:
     Instant now() const { return context_.loop.now().mono; }
 
-    void begin_within(Duration pause) {
-        due_ = std::min(due_, now() + pause);
-        timer_ = context_.loop.at(due_, [this] { begin_round(); });
-    }
-
     void begin_round() {
-        timer_.reset();
-        due_ = forever;
+        if (!config_) return task_.finish();
         if (!stored_ && !storing_) store();
         if (!plan_) plan_ = plan_survey(config_->spec, context_.self, owned_);
-        in_round_ = true;
         Survey survey = plan_->survey;
         add_remembered_ports(survey, notes_);
         survey.round = static_cast<std::uint8_t>(2 * ++rounds_ + at(context_.self));
         survey.with_control = with_control_;
-        survey.with_certificates = now() >= certificates_due_ || std::ranges::any_of(suspicions_.findings(), is_about_certificate);
+        if (task_.is_awaited()) {
+            inquirer_.hurry();
+            back_ends_.hurry();
+        }
+        inquirer_.plan(*survey.inquiry, notes_, post_.has_peer() ? config_->spec.nodes[at(other(context_.self))].name : "", now());
+        back_ends_.plan(*survey.inquiry, notes_, now());
         survey.network.drops = interfaces_;
         survey.network.clients = remembered_clients(notes_);
         survey.network.peer_macs = peer_macs_;
@@ -136,19 +131,29 @@ private:
 
     void performed(Result<Survey> survey) {
         if (!survey) return round_failed(survey.error());
-        if (survey->step == Step::look) omit_finishing_groups(*survey);
+        if (survey->step == Step::look) prepare_visit(*survey);
         bool const has_addresses = std::ranges::any_of(survey->ports, [](Port const& port) { return !port.address.empty(); });
-        if (survey->step == Step::look && has_addresses && post_.has_peer()) return perform(Step::visit, std::move(*survey));
+        bool const needs_standby = has_addresses || !looked_.back_ends.empty();
+        if (survey->step == Step::look && needs_standby && post_.has_peer()) return perform(Step::visit, std::move(*survey));
         if (survey->step == Step::visit) return perform(Step::knock, std::move(*survey));
         if (survey->step == Step::knock) return perform(Step::count, std::move(*survey));
         failures_ = 0;
+        inquirer_.count_refused_checks(survey->ports, now());
         // Without a plan, something has changed during the round. Without the stored notes, a fault could pass for the usual state.
         if (!plan_ || !stored_) return end_round(seconds(1));
         bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
         if (suspicions_.any_since(long_ago)) troubled_at_ = now();
-        if (is_starting || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
+        if (is_starting || inquirer_.is_learning() || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
         Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
         end_round(has_addresses ? pause : pause + short_pause);  // The peer's visit then comes first.
+    }
+
+    // The peer needs nothing of the services themselves.
+    void prepare_visit(Survey& survey) {
+        omit_finishing_groups(survey);
+        inquirer_.withhold_refused_checks(survey.ports, now());
+        looked_ = survey.inquiry.value_or(Inquiry{});
+        if (survey.inquiry) survey.inquiry->services.clear();
     }
 
     // While connections finish on the peer, its own packets to the group's addresses do not leave it.
@@ -173,10 +178,11 @@ private:
     }
 
     void end_round(Duration pause) {
-        in_round_ = false;
         pause_ = pause;
+        due_ = now() + pause;
+        task_.set_interval(pause);
+        task_.finish();
         end_idle_job();
-        begin_within(pause);
     }
 
     // Returns whether all of this node's groups could be judged.
@@ -186,16 +192,18 @@ private:
         bool const complete = std::erase_if(survey.ports, [&](Port const& port) { return !is_healthy_here(status, port); }) == 0 &&
                               std::ranges::count(status.groups, GroupState::online_pending, &GroupStatus::state) == 0 &&
                               omitted_ports_ == 0;
-        if (survey.with_certificates) {
-            certified_ = survey.ports;
-            if (complete) certificates_due_ = now() + certificate_pause;
-        }
+        Inquiry inquiry = survey.inquiry.value_or(looked_);
+        inquiry.services = std::exchange(looked_, {}).services;
+        bool const all_are_up = std::erase_if(inquiry.services, [&](Service const& service) {
+                                    return !is_healthy_here(status, {service.group, service.resource});
+                                }) == 0;
         with_control_ = std::ranges::any_of(survey.ports, needs_control);
         Verdicts verdicts{*plan_,        notes_,
                           context_.self, status.nodes[at(context_.self)].name,
                           peer.name,     peer.state == NodeState::up && !peer.paused && !peer.leaving};
         summary_.ports = judge_ports(verdicts, survey.ports);
-        judge_certificates(verdicts, certified_, context_.loop.now().wall_ms / 1000);
+        inquirer_.judge(verdicts, inquiry, now(), context_.loop.now().wall_ms / 1000);
+        back_ends_.judge(verdicts, inquiry, now());
         judge_network(verdicts, survey.network);
         bool const is_heard = peer.state != NodeState::down && peer.state != NodeState::unknown;
         interfaces_ = survey.network.drops;
@@ -204,7 +212,7 @@ private:
         post_.report(suspicions_.findings());
         if (std::exchange(macs_, survey.network.macs) != survey.network.macs) share();
         store_and_share();
-        return complete;
+        return complete && all_are_up;
     }
 
     void begin_visit(std::string const& survey, DutyReply const& reply) {
@@ -217,8 +225,9 @@ private:
         if (!visit_ || !job_.is_running()) return reply(Error{"the standby's test was interrupted"});
         job_.perform(survey, [this, reply](Result<std::string> result) {
             reply(std::move(result));
-            if (!in_round_ && due_ < now() + pause_ * 2 / 3) begin_round();
-            forget_visit();
+            if (task_.is_running() || due_ >= now() + pause_ * 2 / 3) return forget_visit();
+            task_.run_within(Duration{0});
+            visit_ = context_.loop.at(now() + seconds(1), [this] { forget_visit(); });
         });
     }
 
@@ -228,7 +237,7 @@ private:
     }
 
     void end_idle_job() {
-        if (!in_round_ && !visit_) job_.end("the test did not finish in time");
+        if (!task_.is_running() && !visit_) job_.end("the test did not finish in time");
     }
 
     Result<std::string> accept(std::string const& request) {
@@ -276,10 +285,11 @@ private:
     Instant changed_at_ = long_ago, troubled_at_ = long_ago;
 
     SurveyJob job_;
-    Loop::HandlePtr timer_, visit_;  // The latter exists during the peer's round.
-    Instant due_ = forever, certificates_due_ = long_ago;
+    ScheduledTask task_{context_.scheduler, {.is_check = true}, [this] { begin_round(); }};
+    Loop::HandlePtr visit_;  // It exists during the peer's round.
+    Instant due_ = forever;
     Duration pause_ = usual_pause;
-    bool in_round_ = false, with_control_ = false;
+    bool with_control_ = false;
     std::size_t rounds_ = 0, failures_ = 0;
     std::size_t omitted_ports_ = 0;  // In this round.
 
@@ -287,7 +297,9 @@ private:
     FlapCounter flaps_;
     std::vector<InterfaceDrops> interfaces_;
     Summary summary_;
-    std::vector<Port> certified_;  // Of the last round with certificates.
+    Inquirer inquirer_;
+    BackEndWatch back_ends_;
+    Inquiry looked_;  // What the step `look` of this round has found.
     std::vector<std::string> macs_, peer_macs_;
 
     Notes notes_;

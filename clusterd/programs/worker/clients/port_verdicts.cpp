@@ -1,11 +1,12 @@
 // The verdicts on the services' ports. See verdicts.hpp.
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/wire/usual_answers.hpp"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 namespace clusterd::clients {
 namespace {
@@ -204,26 +205,20 @@ void judge_page(Verdicts& verdicts, Port const& port) {
                             port_name(port)),
                 fmt::format("Check the site's files and the last deployment on {}.", verdicts.node))
             .finding.requests_fail = true;
-    if (port.outsider_status == 0 || port.owner_status >= 400) return;
-    bool const is_denied = port.outsider_status == 401 || port.outsider_status == 403;
-    if (notes.ever("public, " + page, port.outsider_status < 400) && notes.is_open("restricted, " + page, is_denied))
-        suspect(verdicts, "restricted, " + page, Cause::http_status_changed, port,
-                fmt::format(
-                    "{} on {} has begun to admit only certain addresses: one outside the nodes' subnet gets HTTP status {} ({}).",
-                    server_of(port), verdicts.node, port.outsider_status, port_name(port)),
-                "Check that the server's allow and deny rules admit all clients.")
-            .finding.requests_fail = true;
 }
 
 }  // namespace
 
 void add_remembered_ports(Survey& survey, Notes const& notes) {
     for (Server const& server : survey.servers)
-        for (std::string const& address : server.addresses)
-            for (int const number : {80, 443})
-                if (Port const port{server.group, server.resource, address, number};
-                    notes.get(key_of("server", port)) == server.resource)
-                    add_unless_known(survey.ports, port);
+        for (std::string const& address : server.addresses) {
+            std::string const prefix = fmt::format("speaks: {} {} ", server.resource, address);
+            for (Note const& note : notes.starting_with(prefix)) {
+                Port port{server.group, server.resource, address};
+                std::from_chars(note.key.data() + prefix.size(), note.key.data() + note.key.size(), port.number);
+                if (notes.get(key_of("server", port)) == server.resource) add_unless_known(survey.ports, port);
+            }
+        }
 }
 
 bool needs_control(Port const& port) {
@@ -238,6 +233,8 @@ std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const
         PortSummary& row =
             rows.emplace_back(PortSummary{port.group, port.resource, port.address, port.number, port.udp ? "udp" : "tcp",
                                           verdicts.node, "untested", "untested", port.owner_status});
+        std::string const dialect = verdicts.notes.get(dialect_key({port.resource, port.address, port.number, port.udp}));
+        if (!dialect.empty() && dialect != "none" && !dialect.ends_with("tcp")) row.question = dialect;
         if (!verdicts.peer_is_standby || port.to_floating.response == Response::not_sent) continue;
         row.from_standby = "private";
         if (!judge_reach(verdicts, port, ports)) continue;
@@ -247,24 +244,6 @@ std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const
         row.standby_firewall = judge_standby_firewall(verdicts, port);
     }
     return rows;
-}
-
-void judge_certificates(Verdicts& verdicts, std::vector<Port> const& ports, std::int64_t unix_time) {
-    constexpr std::int64_t two_weeks = std::int64_t{14} * 86400;
-    for (Port const& port : ports) {
-        // A short-lived certificate is usually renewed when a third of its life is left.
-        std::int64_t const notice = std::min(two_weeks, (port.valid_until - port.valid_from) / 5);
-        bool const expired = port.valid_until <= unix_time;
-        std::string const key =
-            fmt::format("certificate: {} {} {}", port.group, port.valid_until, expired ? "expired" : "expiring");
-        if (port.valid_until == 0 || !verdicts.notes.is_open(key, expired || port.valid_until - unix_time < notice)) continue;
-        suspect(
-            verdicts, key, expired ? Cause::certificate_expired : Cause::certificate_expiring, port,
-            fmt::format("{} on {} presents a certificate that {} on {:%Y-%m-%d at %H:%M} UTC ({}).", server_of(port), verdicts.node,
-                        expired ? "expired" : "expires", fmt::gmtime(static_cast<std::time_t>(port.valid_until)), place_of(port)),
-            "Renew the certificate, and reload the server.")
-            .patience = Duration{0};
-    }
 }
 
 }  // namespace clusterd::clients

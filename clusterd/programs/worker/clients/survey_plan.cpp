@@ -3,7 +3,9 @@
 
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
+#include "config/resource_types/udp_ports.hpp"
 #include "config/text/interfaces.hpp"
+#include "config/text/words.hpp"
 #include "config/types.hpp"
 
 #include <algorithm>
@@ -67,6 +69,19 @@ void plan_check(HealthSpec const& check, Port port, AddressList const& addresses
     if (check.type == "http") add_on_each({""}, port, ports);
 }
 
+Service service_of(GroupSpec const& group, ResourceSpec const& resource, AddressList const& addresses) {
+    Attributes const given(resource.attributes);
+    auto const command = split_words(given.text("command"));
+    Service service{group.name, resource.name, given.text("unit"), command && !command->empty() ? command->front() : "", addresses};
+    for (FilesSpec const& files : group.files)
+        if (files.reload.empty() || files.reload == resource.name) service.paths.push_back(files.path);
+    std::ranges::copy(udp_ports_of(resource), std::back_inserter(service.udp_ports));
+    for (HealthSpec const& check : resource.health)
+        if (auto const url = parse_url(Attributes(check.attributes).text("url")); url && !parse_address(url->host))
+            service.checked_names.push_back(url->host);
+    return service;
+}
+
 void plan_group(GroupSpec const& group, AddressList const& addresses, SurveyPlan& plan) {
     Survey& survey = plan.survey;
     for (GroupCheckSpec const& check : group.checks) plan_check(check.health, {group.name}, addresses, survey.ports);
@@ -77,8 +92,10 @@ void plan_group(GroupSpec const& group, AddressList const& addresses, SurveyPlan
         Port port{.group = group.name, .resource = resource.name, .number = port_of_type(resource), .claim = Claim::resource_type};
         if (port.number != 0) add_on_each(addresses, port, survey.ports);
         if (resource.traits.replicated) plan.replicated.insert(resource.name);
-        if (descriptor_of(resource).is_server && survey.servers.size() < most_ports)
+        if (descriptor_of(resource).is_server && survey.servers.size() < most_ports) {
             survey.servers.push_back({group.name, resource.name, given.text("unit"), addresses});
+            survey.inquiry->services.push_back(service_of(group, resource, addresses));
+        }
     }
 }
 
@@ -102,6 +119,7 @@ bool is_default_route(ResourceSpec const& resource) {
 
 SurveyPlan plan_survey(Spec const& spec, NodeIndex self, std::set<std::string> const& owned) {
     SurveyPlan plan;
+    plan.survey.inquiry.emplace();
     Network& network = plan.survey.network;
     for (LinkSpec const& link : spec.nodes[at(self)].links) network.links.push_back(link.address);
     for (LinkSpec const& link : spec.nodes[at(other(self))].links) network.peer_links.push_back(link.address);

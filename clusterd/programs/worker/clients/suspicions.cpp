@@ -1,13 +1,20 @@
 // See suspicions.hpp.
 #include "clusterd/programs/worker/clients/suspicions.hpp"
 
+#include "clusterd/wire/usual_answers.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace clusterd::clients {
 
 std::string Notes::get(std::string const& key) const {
-    auto const found = std::ranges::lower_bound(all_, key, {}, &Note::key);
-    return found != all_.end() && found->key == key ? found->value : std::string();
+    return noted(all_, key);
+}
+
+std::vector<Note> Notes::starting_with(std::string const& prefix) const {
+    auto const first = std::ranges::lower_bound(all_, prefix, {}, &Note::key);
+    return {first, std::find_if(first, all_.end(), [&prefix](Note const& note) { return !note.key.starts_with(prefix); })};
 }
 
 void Notes::set(std::string const& key, std::string const& value) {
@@ -37,6 +44,7 @@ void Suspicions::replace(std::vector<Suspicion> const& seen, Instant now) {
         auto const known = entries_.find(suspicion.key);
         Entry entry = known != entries_.end() ? known->second : Entry{.since = now};
         entry.suspicion = suspicion;
+        entry.place = next.size();
         entry.rounds = std::min(entry.rounds + 1, 3);
         entry.confirmed = suspicion.patience == Duration{0} || (entry.rounds == 3 && now - entry.since >= suspicion.patience);
         next.emplace(suspicion.key, std::move(entry));
@@ -49,9 +57,20 @@ void Suspicions::drop_if(std::function<bool(Finding const&)> const& is_obsolete)
 }
 
 std::vector<Finding> Suspicions::findings() const {
+    std::map<std::size_t, Suspicion const*> confirmed;
+    std::map<std::string, int> topics;
+    for (auto const& [key, entry] : entries_) {
+        if (!entry.confirmed || !entry.suspicion.is_shown) continue;
+        confirmed[entry.place] = &entry.suspicion;
+        if (!entry.suspicion.topic.empty()) ++topics[entry.suspicion.topic];
+    }
     std::vector<Finding> found;
-    for (auto const& [key, entry] : entries_)
-        if (entry.confirmed) found.push_back(entry.suspicion.finding);
+    for (auto const& [place, suspicion] : confirmed) {
+        int const count = suspicion->topic.empty() ? 1 : std::exchange(topics[suspicion->topic], 0);
+        if (count > 0) found.push_back(suspicion->finding);
+        if (count == 2) found.back().message += " There is 1 more such case.";
+        if (count > 2) found.back().message += " There are " + std::to_string(count - 1) + " more such cases.";
+    }
     return found;
 }
 

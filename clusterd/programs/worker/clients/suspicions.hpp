@@ -13,6 +13,7 @@ public:
     std::string get(std::string const& key) const;
     void set(std::string const& key, std::string const& value);
     void merge(std::vector<Note> const& others) { all_ = merged_notes(std::move(all_), others); }
+    std::vector<Note> starting_with(std::string const& prefix) const;
     std::vector<Note> const& all() const { return all_; }
 
     // Whether `is_true` holds now, or has held in an earlier call on either node.
@@ -29,6 +30,8 @@ struct Suspicion {
     Finding finding = {};
     Duration patience = std::chrono::seconds(10);  // It is reported when every round has seen it for this long.
     std::string accepted = "accepted";             // The note that accepting it writes. It is empty if it cannot be accepted.
+    std::string topic = {};  // Of several with the same topic, only the first is shown.
+    bool is_shown = true;
 };
 
 class Suspicions {
@@ -44,6 +47,7 @@ private:
     struct Entry {
         Suspicion suspicion = {};
         Instant since = {};
+        std::size_t place = 0;  // In its round.
         int rounds = 0;
         bool confirmed = false;
     };

@@ -19,11 +19,15 @@ struct Verdicts {
 
 // `ports` belong to resources that are healthy on this node.
 std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const& ports);
-void judge_certificates(Verdicts& verdicts, std::vector<Port> const& ports, std::int64_t unix_time);
-// Adds the web ports on which the servers have served clients before, so that a port that has vanished is missed.
+// Adds the TCP ports on which the servers have served clients before, so that a port that has vanished is missed.
 void add_remembered_ports(Survey& survey, Notes const& notes);
 // Whether a knock did not pass the standby's firewall, so that the next round should compare it with the owner's.
 bool needs_control(Port const& port);
+
+// `answered` has the last answer to each question that the service is still asked.
+void judge_answers(Verdicts& verdicts, Service const& service, std::vector<Question> const& answered);
+void judge_certificates(Verdicts& verdicts, Service const& service, std::vector<Question> const& answered, std::int64_t unix_time);
+void judge_udp_ports(Verdicts& verdicts, Service const& service);
 
 void judge_network(Verdicts& verdicts, Network const& network);
 std::vector<std::string> remembered_clients(Notes const& notes);
