@@ -9,10 +9,11 @@ bool alternative_matches(std::string_view pattern, std::string_view answer) {
     auto const same = [](char byte, char wanted) { return wanted == '?' || wanted == byte; };
     for (bool is_first = true;; is_first = false) {
         std::string_view const part = pattern.substr(0, pattern.find('%'));
-        auto const found = std::ranges::search(is_first ? answer.substr(0, part.size()) : answer, part, same);
-        if (found.size() != part.size()) return false;
+        std::string_view const room = is_first ? answer.substr(0, part.size()) : answer;
+        auto const skipped = static_cast<std::size_t>(std::search(room.begin(), room.end(), part.begin(), part.end(), same) - room.begin());
+        if (skipped + part.size() > room.size()) return false;
         if (part.size() == pattern.size()) return true;
-        answer.remove_prefix(static_cast<std::size_t>(found.end() - answer.begin()));
+        answer.remove_prefix(skipped + part.size());
         pattern.remove_prefix(part.size() + 1);
     }
 }

@@ -28,6 +28,7 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       clusterd/programs/agent/mirrors/drbd_file
+      clusterd/programs/agent/clients/answers clusterd/programs/agent/clients/mentions
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
       resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/common/tool_records resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")

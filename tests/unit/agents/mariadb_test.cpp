@@ -134,7 +134,7 @@ TEST_F(Mariadb, NeverGetsTheAddressBlockedAsATcpCheckDoes) {
     check_with_credentials();
     check_across_stalls();
     for (Instant const end = within(20'000); agent()->check(end).result == Health::ok && boot_now() < end;)
-        agent({}, "tcp")->check(end);
+        agent({{"send", "\\0"}}, "tcp")->check(end);
     expect({}, Health::degraded, "is blocked");
 }
 

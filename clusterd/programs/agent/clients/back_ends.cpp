@@ -1,6 +1,7 @@
 // See back_ends.hpp.
 #include "clusterd/programs/agent/clients/back_ends.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/net/half_open.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -108,7 +109,7 @@ void approach_one_as_standby(BackEnd& back_end) {
     Approach& approach = back_end.standby;
     auto addresses = addresses_of_back_end(back_end.mention.place.host, approach.lookup);
     if (back_end.owner.connection.grade != Grade::good) return;
-    std::ranges::stable_partition(addresses, [&](IpAddress const& each) { return format_address(each) == back_end.owner.address; });
+    std::stable_partition(addresses.begin(), addresses.end(), [&](IpAddress const& each) { return format_address(each) == back_end.owner.address; });
     reach_back_end(back_end.mention, addresses, approach);
     if (approach.connection.grade == Grade::good && back_end.mention.protocol == "http" &&
         is_private_address(*parse_address(approach.address)))

@@ -131,7 +131,7 @@ private:
         if (std::ranges::any_of(found, &Mention::has_own_port)) std::erase_if(found, [](Mention const& each) { return !each.has_own_port; });
         if (block_->protocol != "dns" && found.size() > 1) found.resize(1);
         for (Mention& mention : found) {
-            mention.is_declared = true;
+            mention.is_declared = std::ranges::count(words, "disabled") == 0;
             if (mention.protocol.empty()) mention.protocol = block_->protocol;
             if (mention.place.port == 0 && mention.protocol == "dns" && std::ranges::count(words, "port") == 0) mention.place.port = 53;
             add(mention);

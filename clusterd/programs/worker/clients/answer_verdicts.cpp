@@ -20,7 +20,7 @@ Suspicion& suspect_service(Verdicts& verdicts, std::string const& key, Cause cau
                     service.resource};
     finding.requests_fail = cause != Cause::certificate_expiring;
     return verdicts.found.emplace_back(
-        Suspicion{.key = key, .finding = std::move(finding), .topic = fmt::format("{} {}", service.resource, cause_info(cause).code)});
+        Suspicion{.key = key, .finding = std::move(finding), .topic = fmt::format("{} {}", service.resource, static_cast<int>(cause))});
 }
 
 void judge_answer(Verdicts& verdicts, Service const& service, Question const& question) {
@@ -61,10 +61,11 @@ void judge_merits(Verdicts& verdicts, Service const& service, Question const& qu
             .accepted = present + " ";
 }
 
-// A client that knows a site's name never sees the certificate for other names.
+// A client that knows a site's name never sees the certificate for other names. A refused name is asked too rarely to rely on it.
 bool is_unused_default(Question const& question, std::vector<Question> const& all) {
     return (question.name.empty() || question.name == sign_of_life) && std::ranges::any_of(all, [&question](Question const& other) {
-               return other.port == question.port && other.name != sign_of_life && !other.name.empty();
+               return other.port == question.port && other.name != sign_of_life && !other.name.empty() &&
+ other.answer.grade > Grade::refused;
            });
 }
 

@@ -119,7 +119,10 @@ void BackEndWatch::plan(Inquiry& inquiry, Notes const& notes, Instant now) {
             if (now < tried.lookup_due || inquiry.back_ends.size() >= most_questions) continue;
             if (mention.protocol == "http" && (now < tried.request_pace.due || !may_speak(mention, service.resource, notes)))
                 mention.protocol.clear();
-            if (mention.protocol == "dns" && now < tried.request_pace.due && tried.objection.empty()) continue;
+            if (mention.protocol == "dns" && now < tried.request_pace.due) {
+                if (tried.objection.empty()) continue;
+                mention.protocol.clear();
+            }
             bool const is_used = mention.is_declared || !notes.get(name_key("used", service.resource, mention.place)).empty();
             inquiry.back_ends.push_back({service.resource, mention, is_used});
         }

@@ -128,6 +128,7 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
 }
 
 void Inquirer::plan(Inquiry& inquiry, Notes const& notes, std::string const& peer, Instant now) {
+    has_peer_ = !peer.empty();
     std::erase_if(known_, [&inquiry](auto const& entry) { return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0; });
     for (Service& service : inquiry.services) {
         Known& known = known_[service.resource];
@@ -194,7 +195,7 @@ void Inquirer::judge_service(Verdicts& verdicts, Known& known, Instant now, std:
             is_learning_ = true;
         for (Question& question : questions_at(known, listener, verdicts.notes, verdicts.peer_is_standby ? verdicts.peer : "")) {
             auto const asked = known.asked.find(answer_key(question, verdicts.peer));
-            if (asked == known.asked.end() && is_steady) is_learning_ = true;
+            if (asked == known.asked.end() && is_steady && (has_peer_ || question.asker != Asker::standby)) is_learning_ = true;
             if (asked != known.asked.end() && asked->second.last.answer.grade != Grade::not_asked) answered.push_back(asked->second.last);
             wanted.push_back(std::move(question));
         }

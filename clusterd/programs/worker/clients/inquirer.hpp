@@ -49,7 +49,7 @@ private:
     std::map<std::string, Known> known_;  // By resource.
     std::map<Asker, RefusalBudget> budgets_;
     std::map<std::string, RefusedCheck> refused_checks_;
-    bool is_learning_ = false;
+    bool is_learning_ = false, has_peer_ = false;
 };
 
 }  // namespace clusterd::clients

@@ -21,13 +21,13 @@ struct Pace {
         if (poor_answers == 0) return;
         int const doubling = 1 << (poor_answers - 1);
         if (grade == Grade::refused && is_bannable)
-            due += std::min(seconds(150) * doubling, seconds(1800));
+            due = now + std::min(seconds(150) * doubling, seconds(1800));
         else if (is_worse)
-            due += seconds(poor_answers < 3 ? 0 : 10);
+            due = now + seconds(poor_answers < 3 ? 0 : 10);
         else if (grade == Grade::refused)
-            due += std::min(seconds(300) * doubling, seconds(3600));
+            due = now + std::min(seconds(300) * doubling, seconds(3600));
         else
-            due += std::min(seconds(10) * doubling, seconds(900));
+            due = now + std::min(seconds(10) * doubling, seconds(900));
     }
 };
 

@@ -1,0 +1,28 @@
+// Any bytes as a service's configuration and as its answer. No link-local address may come out as a back end.
+#include "clusterd/programs/agent/clients/answers.hpp"
+#include "clusterd/programs/agent/clients/mentions.hpp"
+#include "clusterd/wire/usual_answers.hpp"
+
+#include <cstdlib>
+
+extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
+    using namespace clusterd;
+    std::string_view const text(reinterpret_cast<char const*>(data), size);
+    Profile profile;
+    profile.names = {{{"zone", "ServerName"}, "dns"}};
+    profile.back_ends = {{{"server"}, "http"}, {{"forwarders"}, "dns"}};
+    clients::Reading reading;
+    clients::read_mentions(text, profile, reading);
+    for (clients::ServedName const& each : reading.names)
+        if (each.name.find_first_of(" \r\n") != std::string::npos) std::abort();
+    for (clients::Mention const& each : reading.mentions)
+        if (each.place.host.starts_with("fe80:") || (each.place.host.starts_with("169.254.") && parse_address(each.place.host))) std::abort();
+    std::string_view const answer = text.substr(0, clients::longest_answer);
+    for (Protocol const& protocol : known_protocols()) {
+        (void)answer_matches(protocol.complete, answer);
+        auto const graded = clients::grade_answer(protocol, {}, answer, size % 2 == 0);
+        if (clients::noted_answer(clients::answer_note(graded)).grade != graded.grade) std::abort();
+    }
+    (void)clients::protocol_of_greeting(answer);
+    return 0;
+}
