@@ -98,7 +98,7 @@ TEST(Advice, ATcpCheckOnMariadbsPortIsWarnedAbout) {
     auto const with_check = [](std::string const& attributes) {
         return group("<dummy name='d'><health address='192.0.2.9' " + attributes + "/></dummy>");
     };
-    expect_warning(with_check("type='tcp' port='3306'"), "Use <health type=\"mariadb\">");
+    expect_warning(with_check("type='tcp' port='3306' expect='Maria'"), "Use <health type=\"mariadb\">");
     expect_no_problem(with_check("type='tcp' port='3307'"));
     expect_no_problem(with_check("type='mariadb'"));
 }
