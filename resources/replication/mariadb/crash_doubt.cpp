@@ -66,6 +66,10 @@ void CrashDoubt::note_end() const {
     if (!directory_.has_file(pid_file_name) && directory_.flush()) (void)directory_.set_marker(running_marker, false);
 }
 
+void CrashDoubt::note_failed_replay() const {
+    (void)directory_.set_marker(doubt_marker, true);
+}
+
 bool CrashDoubt::needs_rebuild(CopyView const& cluster, bool server_runs) const {
     return (server_runs ? !doubt_.empty() : has_crashed()) && doubt_of_peer(cluster).empty() && has_fragile_tables(settings_);
 }
@@ -113,7 +117,7 @@ CrashDoubt::Verdict CrashDoubt::look(ServerStatus const& status, CopyView const&
     } else {
         comparison_.cancel();
     }
-    if (status.read_only && !doubt_.empty() && leaves_promotion_to_peer(cluster)) state.id = 0;
+    if (status.read_only && !state.foreign && !doubt_.empty() && leaves_promotion_to_peer(cluster)) state.id = 0;
     state.attributes[doubt_key] = doubt_.empty() ? no_doubt : doubt_;
     if (!compared_.empty() && compared_ == doubt_of_peer(cluster)) state.attributes[settled_doubt_key] = compared_;
     return verdict;

@@ -27,6 +27,8 @@ public:
     // Call these before each start of the server, and after its process has been seen to end.
     Result<Done> note_start();
     void note_end() const;
+    // A transaction that the replica could not finish may have changed fragile tables, and is applied again after the next start.
+    void note_failed_replay() const;
 
     // Whether the copy is rebuilt instead of following the peer.
     bool needs_rebuild(CopyView const& cluster, bool server_runs) const;

@@ -31,7 +31,7 @@ void Drift::describe(CopyState& state) {
     state.warning += std::string(state.warning.empty() ? "" : " ") +
                      "A client has set binlog_format = STATEMENT, and has run a statement that can give the replica other values. "
                      "Look for 'Unsafe statement' in " +
-                     log_with_unsafe_statement_ + ", and correct that client.";
+                     log_with_unsafe_statement_ + ", correct that client, and compare the copies.";
 }
 
 }  // namespace clusterd::mariadb

@@ -140,7 +140,7 @@ public:
         if (!obstacle) return Error{"cannot query the primary on " + settings_.replication.peer + ": " + obstacle.error()};
         run_.rebuild_cause = *obstacle;
         if (obstacle->empty() && doubt_.needs_rebuild(context_.copy_view(), true))
-            run_.rebuild_cause = "this copy has crashed, and has tables outside InnoDB";
+            run_.rebuild_cause = "a crash or a failed transaction may have damaged this copy's tables outside InnoDB";
         if (!run_.rebuild_cause.empty()) return Done{};
         if (run_.has_other_zone) drift_.note_other_time_zone();
         if (run_.has_other_zone && zone_.take_from(context_.copy_view())) {
@@ -627,7 +627,7 @@ private:
         auto const examined = examine();
         state.role = CopyRole::stopped;
         state.id = identity_.ends_with_process ? 0 : identity_.id;
-        doubt_.look_at_stopped(context_.copy_view(), state);
+        if (identity_.origin != Origin::foreign) doubt_.look_at_stopped(context_.copy_view(), state);
         state.needs_rebuild = boot_now() < offers_rebuild_until_ || identity_.is_half_rewound();
         if (may_rewind()) state.attributes[rewinds_at_start_key] = "1";
         state.message = examined || !problem_.empty() ? problem_ : examined.error();
@@ -699,6 +699,7 @@ private:
         if (!status.apply_error.empty()) {
             cause = fmt::format("the replica cannot apply a transaction ({}); see {}", status.apply_error, error_log());
             count_setback(status, cause);
+            doubt_.note_failed_replay();
         } else if (went_back || (!status.can_apply_backlog() && received > log_position(status.stored()).offset)) {
             cause = "replication was stopped by something other than clusterd, which discards the relay log";
         }
