@@ -82,6 +82,10 @@ std::string CrashDoubt::objection_to_rebuild(CopyView const& cluster) const {
         settings_.replication.peer);
 }
 
+void CrashDoubt::note_rebuild_began(CopyView const& cluster) {
+    copied_ = doubt_of_peer(cluster);
+}
+
 void CrashDoubt::note_following(CopyView const& cluster, Instant deadline) {
     next_attempt_ = long_ago;
     failure_.clear();

@@ -34,6 +34,9 @@ public:
     bool needs_rebuild(CopyView const& cluster, bool server_runs) const;
     // Why the copy must be preserved instead of being rebuilt, or an empty string.
     std::string objection_to_rebuild(CopyView const& cluster) const;
+    // A copy that was made from a primary in doubt needs no comparison. Call the second after the new copy's start.
+    void note_rebuild_began(CopyView const& cluster);
+    void note_rebuilt() { compared_ = copied_; }
     // Call this just before the replica begins to follow.
     void note_following(CopyView const& cluster, Instant deadline);
 
@@ -52,6 +55,7 @@ private:
     std::string doubt_;     // A name for the running server's doubt. It is empty if there is none.
     std::string compared_;  // The peer's doubt at the last comparison that found no difference.
     std::string comparing_;
+    std::string copied_;
     FragileTables before_following_;
     std::string failure_;
     Instant next_attempt_ = long_ago;

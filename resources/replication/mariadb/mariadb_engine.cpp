@@ -399,6 +399,7 @@ private:
             if (auto dropped = store({0, false, origin, identity_.sealed}); !dropped) return dropped;
         failed_starts_ = 0;
         (void)zone_.take_from(context_.copy_view());
+        doubt_.note_rebuild_began(context_.copy_view());
         bool const use_dump = failed_backups_ >= failures_before_dump;
         if (use_dump) failed_backups_ = 0;
         job_ = std::make_unique<DataJob>(use_dump ? DataJob::Kind::reload : DataJob::Kind::rebuild, settings_, context_);
@@ -492,6 +493,7 @@ private:
         if (*outcome) {
             setbacks_ = 0;
             outcome = launch();
+            if (was_rebuild) doubt_.note_rebuilt();
         }
         problem_ = *outcome ? "" : outcome->error();
         if (was_rebuild) rebuild_failure_ = problem_;
