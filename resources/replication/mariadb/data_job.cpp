@@ -1,6 +1,7 @@
 #include "resources/replication/mariadb/data_job.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
+#include "resources/replication/mariadb/both_servers.hpp"
 #include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/mariadb/fragile_tables.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
@@ -22,7 +23,7 @@ constexpr Duration job_poll_interval = std::chrono::milliseconds(50);
 constexpr Duration lock_renewal_interval = std::chrono::milliseconds(500);
 constexpr char const* largest_packet = "--max-allowed-packet=1G";
 
-// The rows of a MEMORY table do not survive the start of the new server, so the replica could not be equal.
+// A new replica catches up before it gets the rows of the MEMORY tables. A logged statement could read them in the meantime.
 Result<Done> refuse_memory_tables(Session& primary) {
     auto table = primary.first_row(
         "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name FROM information_schema.TABLES "
@@ -30,7 +31,8 @@ Result<Done> refuse_memory_tables(Session& primary) {
         boot_now() + table_search_timeout);
     if (!table) return table.failure();
     if (table->empty()) return Done{};
-    return Error{"the table " + (*table)["name"] + " uses the engine MEMORY, which a replica cannot keep; convert it to InnoDB"};
+    return Error{"the table " + (*table)["name"] +
+                 " uses the engine MEMORY; set binlog-format=\"row\", or convert the table to InnoDB"};
 }
 
 Result<std::string> gtids_at(Session& primary, Result<BinlogPlace> const& place) {
@@ -148,7 +150,7 @@ Result<Done> DataJob::copy_primary() {
     if (!login) return login.failure();
     Session primary(cancelled_);
     auto ready = primary.open(*login);
-    if (ready) ready = refuse_memory_tables(primary);
+    if (ready && !settings_.logs_rows) ready = refuse_memory_tables(primary);
     if (!ready) return ready;
     auto const offer = find_backup_offer(primary);
     if (!offer) return offer.failure();

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace clusterd::mariadb {
 namespace {
@@ -14,9 +15,6 @@ namespace {
 constexpr std::size_t insert_size = 1U << 20;
 constexpr char const* reading_settings =
     "SET time_zone = '+00:00', character_set_results = NULL, sql_big_selects = 1, net_write_timeout = 60";
-constexpr char const* loading_settings =
-    "SET NAMES utf8mb4; SET time_zone = '+00:00', sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks = 0, "
-    "check_constraint_checks = 0, autocommit = 1 /*M!101100 , system_versioning_insert_history = 1 */;\n";
 
 struct CopiedColumn {
     enum class Form : std::uint8_t { bytes, text, number, computed };
@@ -72,14 +70,14 @@ std::uint64_t digest_of_row(RawRow const& row) {
 
 // Returns the digest of the rows.
 Result<std::uint64_t> write_inserts(Session& primary, std::string const& query, Part const& table,
-                                    std::vector<CopiedColumn> const& columns, int file) {
+                                    std::vector<CopiedColumn> const& columns, ExactRows::Sink const& sink) {
     std::string names;
     for (CopiedColumn const& column : columns)
         if (column.form != CopiedColumn::Form::computed) names += (names.empty() ? "" : ",") + column.name;
     std::string const head = fmt::format("INSERT INTO {} ({}) VALUES (", table.sql_name(), names);
     std::string text;
     std::uint64_t digest = 0;
-    auto const flush = [&] { return text.empty() ? Done{} : os::write_all(file, std::exchange(text, {}) + ";\n"); };
+    auto const flush = [&] { return text.empty() ? Done{} : sink(std::exchange(text, {})); };
     auto done = primary.stream(query, [&](RawRow const& row) {
         digest += digest_of_row(row);
         text += text.empty() ? head : ",\n(";
@@ -99,23 +97,24 @@ Result<std::uint64_t> write_inserts(Session& primary, std::string const& query, 
 }  // namespace
 
 Result<Done> ExactRows::write(Session& primary, int file) {
-    auto done = primary.run({reading_settings}, forever);
-    if (done) done = os::write_all(file, loading_settings);
+    Sink const sink = [file](std::string const& statement) { return os::write_all(file, statement + ";\n"); };
+    auto done = sink(std::string("SET NAMES utf8mb4; ") + loading_settings);
     if (!done) return done;
     auto tables = primary.query(
         "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, TABLE_TYPE AS type FROM information_schema.TABLES "
         "WHERE BINARY TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'mysql', 'sys') AND "
         "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND IFNULL(ENGINE, '') NOT IN "
-        "('BLACKHOLE', 'CONNECT', 'FEDERATED', 'MRG_MyISAM', 'OQGRAPH', 'S3', 'SPHINX', 'SPIDER')",
+        "('BLACKHOLE', 'CONNECT', 'FEDERATED', 'MEMORY', 'MRG_MyISAM', 'OQGRAPH', 'S3', 'SPHINX', 'SPIDER')",
         forever);
     if (!tables) return tables.failure();
     for (Row& table : *tables)
-        if (done = write_table(primary, {table["db"], table["name"]}, table["type"] == "SYSTEM VERSIONED", file); !done) break;
+        if (done = write_table(primary, {table["db"], table["name"]}, table["type"] == "SYSTEM VERSIONED", sink); !done) break;
     return done;
 }
 
 // The end of a current row of a versioned table is the largest TIMESTAMP, which depends on the series. So it is not copied.
-Result<Done> ExactRows::write_table(Session& primary, Part const& table, bool versioned, int file) {
+Result<Done> ExactRows::write_table(Session& primary, Part const& table, bool versioned, Sink const& sink) {
+    if (auto set = primary.run({reading_settings}, forever); !set) return set;
     auto described = primary.query(
         fmt::format("SELECT COLUMN_NAME AS name, DATA_TYPE AS type, EXTRA AS extra, GENERATION_EXPRESSION AS generation FROM "
                     "information_schema.COLUMNS WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {} ORDER BY ORDINAL_POSITION",
@@ -135,7 +134,7 @@ Result<Done> ExactRows::write_table(Session& primary, Part const& table, bool ve
         std::string query = "SELECT ";
         for (CopiedColumn const& column : columns) query += column.expression + ", ";
         query += "1 FROM " + table.sql_name() + selection;
-        auto const digest = write_inserts(primary, query, table, columns, file);
+        auto const digest = write_inserts(primary, query, table, columns, sink);
         if (!digest) return digest.failure();
         written_.push_back({table, query, *digest});
         return Done{};

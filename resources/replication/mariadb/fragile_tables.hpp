@@ -12,9 +12,6 @@ using FragileTables = std::map<Part, Fragility>;
 
 Result<FragileTables> list_fragile_tables(Session& server, Instant deadline);
 
-// Makes writes to these tables wait until the session ends. It first waits for transactions that have changed one of them.
-Result<Done> lock_for_reading(Session& server, std::vector<Part> const& tables, int patience_seconds);
-
 // Runs on the node of a replica that follows, and returns the fragile tables that differ from the primary's. The tables in `also`
 // are compared even if they have been converted to InnoDB. Writes to a table wait only if it changes during a first attempt.
 Result<FragileTables> compare_fragile_tables(Settings const& settings, FragileTables also, std::atomic<bool> const& cancelled);

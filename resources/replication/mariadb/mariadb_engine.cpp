@@ -18,6 +18,7 @@
 #include "resources/replication/mariadb/live_options.hpp"
 #include "resources/replication/mariadb/local_events.hpp"
 #include "resources/replication/mariadb/long_replay.hpp"
+#include "resources/replication/mariadb/memory_tables.hpp"
 #include "resources/replication/mariadb/outside_watch.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
@@ -148,6 +149,7 @@ public:
             return Done{};
         }
         doubt_.note_following(context_.copy_view(), std::min(deadline, boot_now() + slow_check_interval));
+        if (auto noted = memory_.note_following(control_.session(), soon(deadline)); !noted) return noted;
         if (auto stored = store_id(identity_.id, true); !stored) return stored;
         return control_.start_replication(*login, tls_options_, status->stored(), soon(deadline));
     }
@@ -551,6 +553,7 @@ private:
         outside_.look(status, control_.session(), cluster, state, deadline);
         probe_.look(status, state);
         state.foreign = identity_.origin == Origin::foreign;
+        memory_.look(status, control_.session(), state, deadline);
         CrashDoubt::Verdict const verdict = doubt_.look(status, cluster, state);
         if (!verdict.rebuild.empty()) run_.rebuild_cause = verdict.rebuild;
         if (!verdict.preserve.empty() && preserve(verdict.preserve)) state.id = identity_.id;
@@ -789,6 +792,7 @@ private:
     LiveOptions live_{settings_};
     LocalEvents local_{settings_};
     CrashDoubt doubt_{settings_};
+    MemoryTables memory_{settings_};
     TimeZone zone_{settings_};
     Drift drift_{settings_};
     TableProbe probe_{settings_};

@@ -41,18 +41,39 @@ fs::path inaccessible_file_in(fs::path const& directory) {
     return {};
 }
 
-}  // namespace
+// The header of a definition has the engine's number, and that of the partitions' engine.
+bool defines_memory_table(fs::path const& file) {
+    constexpr std::size_t engine_at = 3;
+    constexpr std::size_t partition_engine_at = 61;
+    constexpr char memory_engine = 6;
+    if (file.extension() != ".frm" || fs::exists(fs::path(file).replace_extension(".ibd"))) return false;
+    UniqueFd const opened(open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    std::array<char, partition_engine_at + 1> header{};
+    return opened && read(opened.get(), header.data(), header.size()) > 0 && header[0] == '\xfe' &&
+           (header[engine_at] == memory_engine || header[partition_engine_at] == memory_engine);
+}
 
-bool has_fragile_tables(Settings const& settings) {
+// In doubt, the answer is yes.
+bool has_table_file(Settings const& settings, bool (*is_wanted)(fs::path const&)) {
     auto const found = as_user(settings.user, [&] {
         for (fs::path const& directory : database_directories(settings.data)) {
             if (directory.filename() == "mysql" || directory.filename() == "sys" || !user_may(directory, R_OK | X_OK)) continue;
             for (fs::directory_entry const& file : fs::directory_iterator(directory))
-                if (is_table_file(file, fragile_extensions)) return true;
+                if (is_wanted(file)) return true;
         }
         return false;
     });
     return !found || *found;
+}
+
+}  // namespace
+
+bool has_fragile_tables(Settings const& settings) {
+    return has_table_file(settings, [](fs::path const& file) { return is_table_file(file, fragile_extensions); });
+}
+
+bool has_memory_tables(Settings const& settings) {
+    return has_table_file(settings, defines_memory_table);
 }
 
 std::map<std::string, fs::path> inaccessible_table_files(Settings const& settings) {

@@ -189,3 +189,28 @@ def mariadb_replica_stays_usable(run):
             run.expect(cause in primary.ctl("status").stdout, "the cause is not named")
             replica.run(["sh", "-c", repair])
             pair.settle(primary.name)
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_memory_rows_are_copied(run):
+    """A MEMORY table that changes all the time is equal after a rebuild, a move and a crash of the replica."""
+    adapter = MariadbAdapter()
+    adapter.layout += ' binlog-format="row"'
+    with Pair(run, adapter, start=False) as pair:
+        primary, replica = start_without_writer(pair)
+        adapter.sql(primary, "USE shop; CREATE TABLE cache (id INT PRIMARY KEY, f FLOAT) ENGINE = MEMORY; "
+                             "INSERT INTO cache SELECT seq, 1234567.75 FROM seq_1_to_50;\nDELIMITER //\nCREATE PROCEDURE churn() "
+                             "WHILE (SELECT n FROM state) DO UPDATE cache SET f = f + 0.125; DO SLEEP(0.05); END WHILE//")
+        for fault in (lambda: begin_rebuild(pair, replica), lambda: cut_power(replica)):
+            adapter.sql(primary, "UPDATE shop.state SET n = 1")
+            primary.background("mariadb --no-defaults -e 'CALL shop.churn()'", "churn.log")
+            fault()
+            pair.wait("an outdated replica", lambda: not pair.copy(replica, primary)["current"])
+            pair.settle(primary.name)
+            adapter.sql(primary, "UPDATE shop.state SET n = 0")
+            pair.wait("the changes to end", lambda: not primary.processes("mariadb"))
+            expect_same(pair, "SELECT COUNT(*), SUM(f), @@slave_exec_mode FROM shop.cache")
+        move(pair)
+        expect_same(pair, "SELECT COUNT(*), SUM(f), @@slave_exec_mode FROM shop.cache")
+        run.expect(adapter.sql(primary, "SELECT COUNT(*) FROM shop.cache") == "50", "the rows are gone")
+        run.expect(not pair.counts["discards"], "a copy was preserved")

@@ -61,15 +61,17 @@ std::string use_warning(Status const& status, std::string const& resource, NodeI
 std::string overwrite_warning(Status const& status, std::string const& resource, NodeIndex node) {
     CopyState const& source = status.replicated.at(resource).copies[at(other(node))].state;
     std::string doubt;
-    if (source.unverified) doubt = ", which may have been built from a dump and may have ROUNDED VALUES";
+    if (source.unverified) doubt = ", which is unverified and may itself have WRONG VALUES";
     if (source.role != CopyRole::unknown && !source.has_data) doubt = ", whose copy is EMPTY";
     std::string const differences = ComparisonStatus::of(status.replicated.at(resource)).last.differences;
     std::string const known =
-        differences.empty() ? "" : "The copies differ in " + printable(differences) + ", and clusterd does not know which is right. ";
+        differences.empty() ? ""
+                            : "The copies differ in " + printable(differences) + ", and clusterd does not know which is right. ";
     return known + fmt::format(
-        "The copy of {0} on {1} will be overwritten with the data on {2}{3}. Everything that exists only on {1} will be lost "
-        "permanently.",
-        resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, doubt);
+                       "The copy of {0} on {1} will be overwritten with the data on {2}{3}. Everything that exists only on {1} "
+                       "will be lost "
+                       "permanently.",
+                       resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, doubt);
 }
 
 std::string rebuild_warning(Status const& status, std::string const& resource, NodeIndex node) {
