@@ -49,7 +49,7 @@ std::string zone_fingerprint() {
     for (int year = 2012; year <= 2036; year += 3)
         for (char const* const day : {"01-15", "03-20", "04-15", "07-15", "10-15", "10-31"})
             samples += fmt::format(", CONVERT_TZ('{}-{} 12:00:00', '+00:00', 'SYSTEM')", year, day);
-    return "SHA1(CONCAT(''" + samples + "))";
+    return "CRC32(CONCAT(''" + samples + "))";
 }
 
 TimeZone::TimeZone(Settings const& settings) : directory_(settings.data, settings.user), running_(recorded_zone()) {}
