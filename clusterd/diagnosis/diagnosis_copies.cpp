@@ -1,6 +1,7 @@
 // Diagnoses replicated resources.
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 
@@ -145,12 +146,16 @@ private:
             foreign ? fmt::format("If that copy is the right one: clusterctl copy use {} --node {}. Otherwise, save", resource_,
                                   name(node))
                     : "Save";
+        std::string const next =
+            difference_finding(found_.status, resource_)
+                ? "Decide which copy is right before you overwrite one."
+                : fmt::format("{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
+                              name(node), resource_, alternative);
         add_about_replica(
             Cause::copy_kept, node, fmt::format("the copy of {} on {} does not replicate", resource_, name(node)),
             fmt::format("The copy of {0} on {1} {2}, so clusterd preserves the copy. {0} has no replica and cannot fail over.",
                         resource_, name(node), cause),
-            fmt::format("{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
-                        name(node), resource_, alternative));
+            next);
     }
 
     std::string advice_for(NodeIndex node) const {

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -111,6 +112,7 @@ boost::json::object replication_json(Status const& status, std::string const& re
             {"primary", name_or_null(primary_of(replication))},
             {"last_primary", name_or_null(replication.last_primary)},
             {"copies", std::move(copies)},
+            {"comparison", comparison_json(replication)},
             {"summary", ReplicationText(status, resource, rfc3339).summary()}};
 }
 
@@ -124,6 +126,7 @@ ReplicationStatus read_replication(Status const& status, json_fields::Fields con
     in.each("copies", [&](json_fields::Fields const& copy) {
         replication.copies[at(copy_node_named(status, copy, "node"))] = read_copy_status(copy);
     });
+    read_comparison(in, replication);
     return replication;
 }
 

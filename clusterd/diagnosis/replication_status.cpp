@@ -2,6 +2,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/diagnosis/comparison_status.hpp"
 
 #include <fmt/format.h>
 
@@ -117,8 +118,9 @@ std::string ReplicationText::summary() const {
         std::string const uncopied = copy_property(copy(*primary).state.attributes, uncopied_key);
         std::string const lacks = uncopied.empty() ? "" : ", but lacks " + uncopied;
         return fmt::format(
-            "primary on {}; replica on {}: {}{}", primary_text, name(standby), condition_of(standby),
-            hinders ? ". No failover until the replica is current." : lacks + replay_text(copy(standby).state.attributes));
+            "primary on {}; replica on {}: {}{}{}{}", primary_text, name(standby), condition_of(standby),
+            hinders ? "" : lacks + replay_text(copy(standby).state.attributes), comparison_text(replication_),
+            hinders ? ". No failover until the replica is current." : "");
     }
     return fmt::format("no primary; copy on {}: {}; copy on {}: {}", name(NodeIndex::a), condition_of(NodeIndex::a),
                        name(NodeIndex::b), condition_of(NodeIndex::b));

@@ -217,6 +217,12 @@ class Pair:
         self.justify_refusal(copies, seen)
         return True
 
+    def is_stranded(self, node):
+        """Whether the node has lost the primary in the middle of a rebuild. Only the primary's return helps then."""
+        seen = self.replication(node)
+        own = next(each for each in seen["copies"] if each["node"] == node.name)
+        return not seen["primary"] and not own["current"] and (own.get("incomplete") or own["role"] == "stopped" and own["needs_rebuild"])
+
     def justify_refusal(self, copies, seen):
         for copy in copies:
             ended = self.adapter.copy_ends_with_process and not alive(self._servers.get(copy["node"]))

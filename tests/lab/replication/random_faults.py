@@ -41,6 +41,8 @@ class Fault:
         def outcome():
             with contextlib.suppress(LabError):
                 return self.pair.writer.first_ack(since)
+            if survivor and self.pair.is_stranded(survivor):
+                return "the survivor has no usable copy"
             return self.pair.refuses([survivor] if survivor else self.pair.nodes)
         return self.pair.wait("writes to be acknowledged while the fault lasts", outcome) is True
 

@@ -6,6 +6,7 @@ import pathlib
 import time
 
 from replication import unlike_nodes
+from replication.comparisons import await_comparison
 from replication.data_faults import DataFault
 from replication.pair import Pair, Violation
 from replication.random_faults import FAULTS, run_faults
@@ -151,11 +152,13 @@ class UntidyFault(DataFault):
             self.adapter.before_fault(primary, dice)
 
     def power_cut(self):
-        """A write that nobody flushes shows that the power cut loses the page cache."""
+        """The operator waits for the node instead of accepting a loss. An unflushed write shows that the page cache is lost."""
         victim, mark = self.victim, str(boot_ms())
         with contextlib.suppress(OSError):
             pathlib.Path(victim.data_disk.path("unflushed")).write_text(mark)
-        super().power_cut()
+        victim.power_cut()
+        self._hold(self.pair.other(victim))
+        victim.power_on()
         path = pathlib.Path(victim.data_disk.path("unflushed"))
         self.pair.counts["power_cuts_that_lost_the_cache"] += not path.exists() or path.read_text() != mark
         path.unlink(missing_ok=True)  # ext4 would flush a file that is overwritten.
@@ -186,5 +189,8 @@ def run_untidy_faults(run, by_hand):
             raise LabError(f"these statements never succeed: {adapter.unused_statements()}") from error
         compare_copies(pair)
         run_faults(pair, len(KINDS), KINDS, new_fault=lambda *arguments: UntidyFault(*arguments, by_hand))
+        if pair.replication(run.alpha).get("comparison", {}).get("every_ms"):
+            result = await_comparison(pair)
+            run.expect(not result["differences"], f"the copies are equal, but the timer has found: {result}")
         run.expect(pair.counts["power_cuts_that_lost_the_cache"] or not run.notes["faults"]["power_cut"],
                    "no power cut has lost an unflushed write")

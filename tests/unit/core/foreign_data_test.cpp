@@ -1,4 +1,5 @@
 // Data that clusterd did not write, and `clusterctl copy use|rebuild|verify`, in the simulator.
+#include "clusterd/core/model/copy_comparison.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
@@ -141,6 +142,37 @@ TEST(CopyCommands, AReplicaThatDiffersIsNotCurrentUntilItIsRebuilt) {
         EXPECT_TRUE(pair.becomes_synced());
         EXPECT_EQ(pair.cluster.memory.probes["a replica was rebuilt"], 1U);
     }
+}
+
+LastComparison last_comparison(ReplicatedPair& pair, NodeIndex node) {
+    return LastComparison::read(pair.cluster.machine(node).node->decision()->copies.at("store").properties);
+}
+
+TEST(CopyCommands, AScheduledComparisonOnlyReportsAndItsResultOutlastsAMove) {
+    SyncedPair pair;
+    pair.service.behaviour.copies_differ = true;
+    pair.cluster.command(alpha, Command{scheduled_comparison_prefix, Verb::verify, "store"});
+    pair.run(5 * second);
+    EXPECT_EQ(last_comparison(pair, beta).verdict, ComparisonState::Verdict::different);
+    EXPECT_TRUE(pair.is_in_sync());
+    EXPECT_EQ(pair.order(alpha, Verb::move, "db", "beta"), Outcome::done);
+    EXPECT_TRUE(pair.becomes_synced());
+    EXPECT_EQ(last_comparison(pair, alpha).verdict, ComparisonState::Verdict::different);
+    EXPECT_EQ(pair.order(alpha, Verb::rebuild, "store", "alpha"), Outcome::done);
+    EXPECT_EQ(last_comparison(pair, alpha).verdict, ComparisonState::Verdict::open);
+}
+
+TEST(CopyCommands, AComparisonThatGivesUpLeavesAKnownDifference) {
+    using Verdict = ComparisonState::Verdict;
+    LastComparison last;
+    last.take({"first", Verdict::different, "table t"}, 1);
+    last.take({"second", Verdict::failed, "busy"}, 2);
+    CopyProperties stored;
+    last.write(stored);
+    EXPECT_EQ(LastComparison::read(stored).differences, "table t");
+    last.take({"third", Verdict::equal, ""}, 3);
+    last.write(stored);
+    EXPECT_EQ(LastComparison::read(stored).differences, "");
 }
 
 TEST(CopyCommands, NewCommandsDoNotReachAnOlderNode) {
