@@ -26,7 +26,7 @@ def stop_repeating(pair, node):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_is_compared_regularly(run):
-    """The timer finds the slightest difference, changes nothing, and its result outlasts a move and a power cut."""
+    """The timer finds the slightest difference, changes nothing, and its result outlasts a move and a restart."""
     with Pair(run, MariadbAdapter(), write_interval_s=0.1) as pair:
         primary = pair.settle()
         pair.adapter.sql(primary, SAMPLES + "CREATE TABLE shop.words SELECT 'a' AS word; CREATE TABLE shop.times (at TIMESTAMP(6)); "

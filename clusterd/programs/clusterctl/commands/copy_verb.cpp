@@ -169,11 +169,13 @@ int verify_copies(Options const& options, Command const& command) {
     try {
         return give_or_stop(options, command);
     } catch (Stop& stop) {
-        if (stop.reason_code != reason_name(ReasonCode::copies_differ)) throw;
+        if (stop.code != exit_failed || stop.result.empty()) throw;
         auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
-        bool const is_known = status && status->replicated.contains(command.target);
-        if (auto const finding = is_known ? difference_finding(*status, command.target) : std::nullopt)
-            stop.message = printable(finding->line());
+        if (!status || !status->replicated.contains(command.target)) throw;
+        ComparisonStatus const comparison = ComparisonStatus::of(status->replicated.at(command.target));
+        auto const finding = difference_finding(*status, command.target);
+        if (finding && !comparison.running && comparison.last.verdict == ComparisonState::Verdict::different)
+            stop.message = "failed: " + printable(finding->line());
         throw;
     }
 }

@@ -19,7 +19,7 @@ constexpr int comparison_attempts_per_interval = 7;
 Duration time_until_comparison(LastComparison const& last, Duration interval, std::int64_t wall_ms) {
     if (last.verdict == ComparisonState::Verdict::open || last.ended_ms > wall_ms + to_ms(interval)) return {};
     if (last.verdict == ComparisonState::Verdict::failed) interval /= comparison_attempts_per_interval;
-    return interval - std::chrono::milliseconds(std::clamp<std::int64_t>(wall_ms - last.ended_ms, 0, to_ms(interval)));
+    return std::chrono::milliseconds(std::clamp<std::int64_t>(last.ended_ms + to_ms(interval) - wall_ms, 0, to_ms(interval)));
 }
 
 class ComparisonsDuty final : public Duty {
