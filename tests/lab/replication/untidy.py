@@ -86,7 +86,7 @@ class Untidy:
         return False
 
     def before_fault(self, primary, dice):
-        """Brings back what unblock_rebuild has removed."""
+        """Undoes what earlier faults have left behind."""
 
 
 class UntidyPair(Pair):

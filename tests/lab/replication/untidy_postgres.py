@@ -1,7 +1,7 @@
 """An untidy PostgreSQL cluster, its load, and a reader of its exact contents."""
 import contextlib
 
-from replication.postgres_adapter import DebianPostgresAdapter
+from replication.postgres_adapter import DebianPostgresAdapter, sql
 from replication.unlike_nodes import INSTALLATIONS
 from replication.untidy import Untidy
 from replication.writer import ADDRESSES
@@ -103,6 +103,9 @@ class UntidyPostgres(Untidy, DebianPostgresAdapter):
             connection.query("ROLLBACK")
             return False
         return True
+
+    def before_fault(self, primary, dice):
+        sql(primary, "TRUNCATE ballast")
 
     def await_replay(self, pair, primary, replica):
         """A commit flushes the log, which a sequence does not do by itself."""
