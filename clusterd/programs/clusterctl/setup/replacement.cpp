@@ -3,8 +3,6 @@
 
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/wire/api.hpp"
-#include "config/attributes.hpp"
-#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -20,21 +18,6 @@ constexpr char const* danger_of_old_key =
 std::string json_array_of_texts(std::vector<std::string> texts) {
     for (std::string& text : texts) text = json_text(text);
     return fmt::format("[{}]", fmt::join(texts, ","));
-}
-
-// `protect` installs what a group needs. It is proposed only where it has little else to do, because the state is already <data>.
-Texts commands_that_install(NodeReplacement const& done) {
-    auto const spec = parse_config(done.xml, "", Standing::counts).spec;
-    if (!spec || done.stored.replacement.missing_packages.empty()) return {};
-    Texts commands;
-    for (GroupSpec const& group : spec->groups) {
-        auto const service = std::ranges::find_if(group.resources, [](ResourceSpec const& each) {
-            return Attributes(each.attributes).text("unit").ends_with(".service");
-        });
-        if (service != group.resources.end() && std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0)
-            commands.push_back("protect " + service->attributes.at("unit") + " --no-test");
-    }
-    return commands;
 }
 
 void print_replacement_outcome(Session& session) {

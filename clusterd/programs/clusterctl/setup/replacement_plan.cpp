@@ -4,7 +4,9 @@
 #include "clusterd/programs/clusterctl/setup/replacement_rules.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/mirror_step.hpp"
+#include "config/attributes.hpp"
 #include "config/credential_files.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -128,6 +130,21 @@ RunningCluster plan_replacement(Session& session) {
     return cluster;
 }
 
+// `protect` installs what a group needs. It is proposed only where it has little else to do, because the state is already <data>.
+Texts commands_that_install(NodeReplacement const& done) {
+    auto const spec = parse_config(done.xml, "", Standing::counts).spec;
+    if (!spec || done.stored.replacement.missing_packages.empty()) return {};
+    Texts commands;
+    for (GroupSpec const& group : spec->groups) {
+        auto const service = std::ranges::find_if(group.resources, [](ResourceSpec const& each) {
+            return Attributes(each.attributes).text("unit").ends_with(".service");
+        });
+        if (service != group.resources.end() && std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0)
+            commands.push_back("protect " + service->attributes.at("unit") + " --no-test");
+    }
+    return commands;
+}
+
 void print_missing_software(Session const& session) {
     ReplacementChoices const& plan = session.replacement.stored.replacement;
     std::string const& name = session.replacement.stored.nodes.at(1);
@@ -147,7 +164,10 @@ void print_replacement_plan(Session& session) {
     session.list(changes_of(replacement_procedure(session.replacement)));
     for (std::string const& warning : session.plan.warnings) session.warn(warning);
     print_missing_software(session);
-    if (!stored.replacement.missing_packages.empty()) session.say("It is best to install the packages first.");
+    if (stored.replacement.missing_packages.empty()) return;
+    session.say(commands_that_install(session.replacement).empty()
+                    ? "It is best to install the packages first."
+                    : "Afterwards, 'clusterctl protect' installs those of a protected application. Install any others first.");
 }
 
 }  // namespace clusterd::tool::setup
