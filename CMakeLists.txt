@@ -134,6 +134,11 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-console clusterd/programs/console libexec/clusterd console)   # only `clusterctl console` starts it
   program(clusterd-login clusterd/programs/login libexec/clusterd ${PAM})   # only its socket unit starts it
   program(cluster-crm clusterd/programs/crm libexec/clusterd)   # stands in for Pacemaker's tools; only OCF agents call it
+  add_library(ganesha-grace MODULE clusterd/programs/ganesha/grace_checks.cpp)   # preloaded into nfs-ganesha; needs only libc
+  target_link_libraries(ganesha-grace PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
+  target_link_options(ganesha-grace PRIVATE -Wl,--as-needed)
+  set_target_properties(ganesha-grace PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+  install(TARGETS ganesha-grace LIBRARY DESTINATION libexec/clusterd)
   room(remote clusterd/programs/remote console)
   program(clusterd-remote clusterd/programs/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
   if(CMAKE_BUILD_TYPE STREQUAL Release)

@@ -1,6 +1,6 @@
 # The packages that CPack makes (build-deb and build-rpm).
 # The Debian package has everything that CMakeLists.txt installs except the component `source`, and the component `debian`.
-add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-sentinel clusterd-witness clusterd-remote clusterd-console clusterd-login)  # what build-deb must have built
+add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-sentinel clusterd-witness clusterd-remote clusterd-console clusterd-login ganesha-grace)  # what build-deb must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)

@@ -25,7 +25,7 @@ LAYERS = [
     ["resources", "clusterd/adapters/actions", "clusterd/adapters/applications", "clusterd/adapters/copies"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name
-     for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "witness", "worker")],
+     for name in ("agent", "clusterctl", "crm", "disk", "ganesha", "guard", "login", "remote", "sentinel", "witness", "worker")],
 ]
 LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
 EVERYWHERE = "clusterd/revision.hpp"

@@ -52,14 +52,26 @@ class Ganesha(Preparing):
     def test_settings_go_into_the_present_block_once(self):
         self.write(self.main, '%include "v4.conf"\n')
         self.write("etc/ganesha/v4.conf", 'NFSV4\n{ # {\n graceless=yes ; Server_Scope = "mine"; }\n')
-        self.assertEqual(self.settings(), ["nfs-locks", "nfs-lease", "nfs3-no-locks", "nfs-tcp"])
+        self.assertEqual(self.settings(), ["nfs-locks", "nfs-lease", "nfs-grace", "nfs3-no-locks", "nfs-tcp"])
         for _ in range(2):
-            self.prepare("apply", "nfs-locks", "nfs-lease", "nfs3-no-locks", "nfs-tcp")
+            self.prepare("apply", "nfs-locks", "nfs-lease", "nfs-grace", "nfs3-no-locks", "nfs-tcp")
         self.assertEqual(self.settings() + self.settings(address=""), [])
         self.assertEqual(self.read("etc/ganesha/v4.conf").split(),
                          'NFSV4 { Grace_Period = 20; Lease_Lifetime = 10; Server_Owner = "clusterd-10.0.0.5"; # { '
                          'graceless= false; Server_Scope = "mine"; }'.split())
         self.assertEqual([self.read(self.main).count(text) for text in ("NFSv4", "%dir", "Enable_NLM = false;")], [0, 1, 1])
+
+    def test_library_is_preloaded_only_with_its_setting(self):
+        self.write(self.main, "")
+        drop_in = "etc/systemd/system/nfs-ganesha.service.d/zz-clusterd-nfs.conf"
+        self.prepare("apply", "nfs-locks")
+        self.assertNotIn("LD_PRELOAD", self.read(drop_in))
+        (self.root / drop_in).unlink()
+        self.prepare("apply", "nfs-grace")
+        self.assertRegex(self.read(drop_in), r"^\[Service]\nEnvironment=LD_PRELOAD=\S+\n$")
+        self.prepare("apply", "nfs-locks", "nfs-grace")
+        self.assertEqual(self.read(drop_in).count("LD_PRELOAD"), 1)
+        self.assertEqual(self.settings(), ["nfs-lease", "nfs3-no-locks", "nfs-tcp"])
 
     def test_nfs3_locks_stay_if_a_client_has_some(self):
         self.write(self.main, "")

@@ -168,6 +168,10 @@ class Ganesha(NfsServer):
         text = self.kernel_client.shell(f"cd {self.mount('/srv/projects', 'vers=3,nolock')}; echo three >three; cat three")
         expect(text == "three\n", "a file through NFSv3", text)
 
+    def drill(self):
+        super().drill()
+        shell(self.alpha, "grep -q ganesha-grace.so /proc/$(systemctl show -P MainPID nfs-ganesha)/maps")
+
 
 class GaneshaOnBoth(Ganesha):
     """Each node runs a server of its own, with grace="yes" and the recovery records on the shared disk."""
