@@ -136,6 +136,8 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
     for (char const* program : {"smbd", "smbcontrol", "testparm", "smbstatus"})
         if (find_program(program).empty()) return fail(std::string(program) + " isn't installed", "install the package samba");
     SambaFacts const facts = current_samba_facts();
+    if (facts.testparm.exit_code < 0)
+        return lack("testparm did not finish, so Samba's configuration was not checked", "see testparm -s " + facts.configuration);
     if (facts.testparm.exit_code != 0)
         return fail("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
                     "see testparm -s " + facts.configuration);
