@@ -103,7 +103,8 @@ PathFacts* FoundPaths::add(std::string const& path, Clue clue) {
     std::string real = is_skipped(path) || is_on_network_filesystem(path) ? "" : real_path_of(path, is_trusted);
     if (real.empty()) real = path;
     if (zone_of(real) == Zone::machine || is_skipped(real)) return nullptr;
-    std::string const root = zone_of(real) == Zone::software ? software_root(real, clue) : root_of_path(real);
+    std::string const root =
+        narrowed_root(zone_of(real) == Zone::software ? software_root(real, clue) : root_of_path(real), real, protected_);
     if (root.empty() || file_name_of(root) == ".cache") return nullptr;
     if (zone_of(root) == Zone::cache && clue == Clue::written) clue = Clue::used;
     if (is_on_network_filesystem(real) && !is_on_network_filesystem(root)) return nullptr;

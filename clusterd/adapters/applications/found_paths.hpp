@@ -18,7 +18,8 @@ struct Ownership {
 class FoundPaths {
 public:
     // Trees at or below `skipped` are not examined, and paths there are no clue about the tree around them.
-    FoundPaths(std::map<std::string, PathFacts>& paths, Texts skipped) : paths_(paths), skipped_(std::move(skipped)) {}
+    FoundPaths(std::map<std::string, PathFacts>& paths, Texts skipped, Texts protected_places)
+        : paths_(paths), skipped_(std::move(skipped)), protected_(std::move(protected_places)) {}
 
     // Both return null if the path is missing or belongs to the machine.
     PathFacts* add_exactly(std::string const& path, Clue clue);
@@ -47,7 +48,7 @@ private:
     bool is_skipped(std::string const& path) const;
 
     std::map<std::string, PathFacts>& paths_;
-    Texts skipped_;
+    Texts skipped_, protected_;
     Names mentioned_, shared_packages_, commands_, read_;
     std::set<int> ports_;
     bool mentions_host_ = false;

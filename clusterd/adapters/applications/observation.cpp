@@ -49,7 +49,11 @@ std::int64_t start_time_of(Properties& properties) {
 class Observer {
 public:
     Observer(Scene const& scene, Wishes const& wishes, Spec const& spec, Texts skipped)
-        : scene_(scene), wishes_(wishes), spec_(spec), paths_(facts_.paths, std::move(skipped)), packages_(scene, paths_) {}
+        : scene_(scene),
+          wishes_(wishes),
+          spec_(spec),
+          paths_(facts_.paths, std::move(skipped), places_that_follow(spec)),
+          packages_(scene, paths_) {}
 
     // `reasons` says why a unit is there that the user has not named.
     void begin(Texts const& units, Properties const& reasons) {

@@ -175,6 +175,13 @@ std::string application_root(std::string const& path) {
     return {};
 }
 
+std::string narrowed_root(std::string const& root, std::string const& path, std::vector<std::string> const& protected_places) {
+    std::string narrowed;
+    for (std::string const& place : protected_places)
+        if (lies_within(path, place) && (narrowed.empty() || place.size() < narrowed.size())) narrowed = place;
+    return !root.empty() && narrowed.size() > root.size() ? narrowed : root;
+}
+
 bool is_scratch(std::string const& path) {
     std::string const name = path.substr(path.rfind('/') + 1);
     return std::ranges::any_of(scratch_folders,

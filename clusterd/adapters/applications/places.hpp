@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace clusterd::applications {
 
@@ -22,6 +23,10 @@ Zone zone_of(std::string const& path);
 // The part of the path that can belong to one application, such as /var/lib/shop for /var/lib/shop/db/orders. It is empty for a
 // directory that all share, such as /var/lib.
 std::string application_root(std::string const& path);
+
+// The outermost protected place that has the path, if that is below `root`, or else `root`. A share in /srv/files/office says
+// nothing about the rest of /srv/files.
+std::string narrowed_root(std::string const& root, std::string const& path, std::vector<std::string> const& protected_places);
 
 // Whether a file's name or folder marks it as a log, a cache or a temporary file.
 bool is_scratch(std::string const& path);

@@ -49,7 +49,8 @@ def join(office):
     office.install(PACKAGES["domain"], "winbind")
     office.type(JOIN)
     controller.register("files", SERVICE)
-    office.clusterctl("protect", "smbd", "--yes")
+    plan = office.clusterctl("protect", "smbd", "--yes")
+    office.check("The plan for winbind finds nothing at risk", lambda: expect("At risk" not in plan, "no risk", plan))
     office.type(f"install -d -g '{WORKGROUP}\\team' -m 2770 {TOP}/team")
     office.clusterctl("add", "share", f"{TOP}/team", "--protocol", "smb", "--address", SERVICE, "--set",
                       f"valid-users=@{WORKGROUP}\\team", "--yes")

@@ -14,6 +14,13 @@ TEST(Places, ASharedDirectoryBelongsToNoApplication) {
     for (char const* const path : {"/", "/var/lib", "/usr/bin", "/home", "/etc"}) EXPECT_EQ(application_root(path), "") << path;
 }
 
+TEST(Places, AProtectedDirectoryIsNoClueAboutTheTreeAroundIt) {
+    std::vector<std::string> const places{"/srv/files/office/scans", "/srv/files/office", "/var"};
+    EXPECT_EQ(narrowed_root("/srv/files", "/srv/files/office/scans/a", places), "/srv/files/office");
+    EXPECT_EQ(narrowed_root("/srv/files", "/srv/files/office2/a", places), "/srv/files");
+    EXPECT_EQ(narrowed_root("/var/lib/shop", "/var/lib/shop/a", places), "/var/lib/shop");
+}
+
 TEST(Places, AConfigurationNamesPathsOutsideItsComments) {
     EXPECT_THAT(paths_in("# /srv/old\nmail = mbox:/var/mail/%u\nfile \"/srv/a/\";\nroot /\n"),
                 testing::ElementsAre("/srv/a", "/var/mail"));
