@@ -44,6 +44,8 @@ private:
             all_ms += phase.ms;
             if (!phase.name.starts_with("prepare on ")) move_ms += std::max<std::int64_t>(phase.ms, 0);
         }
+        // Resources start side by side, so their phases can add up to more than the time that has passed.
+        move_ms = std::clamp<std::int64_t>(now.wall_ms - record.start_wall_ms - (all_ms - move_ms), 0, move_ms);
         Measurement& current = measurements_[record.group];
         if (record.start_wall_ms == current.start_wall_ms ||
             now.wall_ms - record.start_wall_ms - all_ms > oldest_measured_arrival_ms)
