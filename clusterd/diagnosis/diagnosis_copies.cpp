@@ -1,4 +1,6 @@
 // Diagnoses replicated resources.
+#include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/diagnosis/comparison_status.hpp"
@@ -40,7 +42,7 @@ public:
         if (asks) return true;
         auto const refusal = text_.refusal();
         if (refusal) add(Cause::no_current_copy, resource_ + " has no copy that may be promoted", refusal->cause, refusal->next);
-        return refusal || (!primary && text_.is_wanted() && report_obstacles());
+        return refusal || (!primary && text_.is_wanted() && (report_obstacles() || report_backlog()));
     }
 
 private:
@@ -70,6 +72,24 @@ private:
             any = true;
         }
         return any;
+    }
+
+    bool applies_backlog(NodeIndex node) const {
+        return replication_.copies[at(node)].state.attributes.contains(copy_applying_key);
+    }
+
+    bool report_backlog() {
+        NodeIndex const node = applies_backlog(NodeIndex::a) ? NodeIndex::a : NodeIndex::b;
+        if (!applies_backlog(node) || !replication_.copies[at(node)].current) return false;
+        std::string const way_back =
+            fmt::format("Or, with {0} running, go back to it and lose nothing: clusterctl move {1} --to {0}", name(other(node)),
+                        replication_.group);
+        add(Cause::resource_waiting, fmt::format("{} is applying its backlog on {}", resource_, name(node)),
+            fmt::format("{} is promoted on {} when it has applied the log that it received. Its state: {}.", resource_, name(node),
+                        text_.condition_of(node)),
+            replication_.copies[at(other(node))].current ? "Wait. " + way_back : "Wait.")
+            .node = name(node);
+        return true;
     }
 
     bool blocks_commits(NodeIndex replica) const {
@@ -102,13 +122,14 @@ private:
             report(Cause::restart_pending, fmt::format("{} needs a restart", resource_),
                    fmt::format("A restart of {} on {} is pending for: {}.", resource_, name(node), pending),
                    "To restart one server at a time: clusterctl restart --rolling " + resource_);
-        if (state.unverified && replication_.copies[0].current && replication_.copies[1].current)
+        for (OutsideWarning const& warning : outside_warnings_of(state))
+            report(Cause::outside_replica, fmt::format("an outside replica of {} needs attention", resource_),
+                   fmt::format("{} on {}: {}", resource_, name(node), warning.message), warning.next);
+        bool const is_reported = node == NodeIndex::b && replication_.copies[0].state.unverified;
+        if (state.unverified && !is_reported && replication_.copies[0].current && replication_.copies[1].current)
             report(Cause::copy_unverified, fmt::format("the copies of {} may differ", resource_),
-                   fmt::format("The copy of {} on {} may have been built from a logical dump, which can change values.", resource_,
-                               name(node)),
-                   fmt::format(
-                       "Move the group to the node that had the data first. Then compare the copies: clusterctl copy verify {}",
-                       resource_));
+                   fmt::format("The copies of {} may differ, and have not been compared yet.", resource_),
+                   "Compare them: clusterctl copy verify " + resource_);
     }
 
     void report_foreign_server(NodeIndex node) {
@@ -142,6 +163,10 @@ private:
         bool const foreign = replication_.copies[at(node)].state.foreign;
         std::string const cause = foreign ? "has data that clusterd did not write"
                                           : fmt::format("may have data that the copy on {} lacks", name(other(node)));
+        std::string const dispute = copy_property(replication_.copies[at(node)].state.attributes, "disputed");
+        std::string const reason =
+            dispute.empty() ? fmt::format("The copy of {} on {} {}, so clusterd preserves the copy.", resource_, name(node), cause)
+                            : fmt::format("clusterd preserves the copy of {} on {}. {}", resource_, name(node), dispute);
         std::string const alternative =
             foreign ? fmt::format("If that copy is the right one: clusterctl copy use {} --node {}. Otherwise, save", resource_,
                                   name(node))
@@ -149,13 +174,11 @@ private:
         std::string const next =
             difference_finding(found_.status, resource_)
                 ? "Decide which copy is right before you overwrite one."
-                : fmt::format("{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
-                              name(node), resource_, alternative);
-        add_about_replica(
-            Cause::copy_kept, node, fmt::format("the copy of {} on {} does not replicate", resource_, name(node)),
-            fmt::format("The copy of {0} on {1} {2}, so clusterd preserves the copy. {0} has no replica and cannot fail over.",
-                        resource_, name(node), cause),
-            next);
+                : fmt::format(
+                      "{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
+                      name(node), resource_, alternative);
+        add_about_replica(Cause::copy_kept, node, fmt::format("the copy of {} on {} does not replicate", resource_, name(node)),
+                          fmt::format("{} {} has no replica and cannot fail over.", reason, resource_), next);
     }
 
     std::string advice_for(NodeIndex node) const {
@@ -167,6 +190,7 @@ private:
                                resource_, name(node));
         if (state.streaming || state.role != CopyRole::replica || replication_.by_agent)
             return fmt::format("If the replica makes no progress, see 'clusterctl why {}'.{}", resource_, link_advice());
+        if (applies_backlog(node)) return "The replica first applies the log that it has already received.";
         if (state.needs_rebuild) return "clusterd tries to rebuild the copy, unless the group is in maintenance.";
         return fmt::format("The replica is not receiving the log. If that lasts, check that {} can reach the primary's port.{}",
                            name(node), link_advice());

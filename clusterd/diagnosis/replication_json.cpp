@@ -1,9 +1,12 @@
 #include "clusterd/diagnosis/replication_json.hpp"
 
+#include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/diagnosis/comparison_status.hpp"
+#include "clusterd/diagnosis/outside_replicas.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -31,6 +34,13 @@ constexpr auto copy_text_members = std::to_array<std::pair<char const*, char con
     {"restart_pending", restart_pending_key},
     {"restart_first", restart_first_key},
     {"uncopied", uncopied_key},
+    {"unreadable", unreadable_key},
+    {"disputed", "disputed"},
+});
+constexpr auto copy_flag_members = std::to_array<std::pair<char const*, char const*>>({
+    {"incomplete", copy_incomplete_key},
+    {"applying", copy_applying_key},
+    {"replay_open_ended", replay_open_ended_key},
 });
 constexpr auto copy_number_members = std::to_array<std::pair<char const*, char const*>>({
     {"replay_bytes", replay_bytes_key},
@@ -46,7 +56,6 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
                             {"kept", copy.kept},
                             {"undecided", copy.undecided},
                             {"chosen", copy.chosen},
-                            {"incomplete", is_incomplete(copy.state)},
                             {"warning", copy.state.warning},
                             {"outdated_since", copy.outdated_since_ms == 0 ? value() : value(rfc3339(copy.outdated_since_ms))},
                             {"lag_bytes", copy.lag_bytes < 0 ? value() : value(copy.lag_bytes)},
@@ -57,6 +66,8 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
         out[name] = copy.state.attributes.contains(key) ? value(copy_number(copy.state.attributes, key)) : value();
     for (auto const& [name, key] : copy_text_members)
         out[name] = json_fields::text_or_null(copy_property(copy.state.attributes, key));
+    for (auto const& [name, key] : copy_flag_members) out[name] = copy.state.attributes.contains(key);
+    add_outside_replicas_json(copy.state, out);
     return out;
 }
 
@@ -85,7 +96,9 @@ CopyStatus read_copy_status(json_fields::Fields const& in) {
         if (in.has(name)) copy.state.attributes[key] = in.text(name);
     for (auto const& [name, key] : copy_number_members)
         if (in.has(name)) copy.state.attributes[key] = std::to_string(in.count(name));
-    if (in.has("incomplete") && in.flag("incomplete")) copy.state.attributes[copy_incomplete_key] = "1";
+    for (auto const& [name, key] : copy_flag_members)
+        if (in.has(name) && in.flag(name)) copy.state.attributes[key] = "1";
+    read_outside_replicas(in, copy.state);
     copy.current = in.flag("current");
     copy.kept = in.flag("kept");
     copy.undecided = in.has("undecided") && in.flag("undecided");

@@ -1,4 +1,7 @@
 #include "clusterd/diagnosis/replication_status.hpp"
+#include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_outside.hpp"
+#include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
@@ -37,8 +40,16 @@ std::string replay_text(CopyProperties const& replica) {
     std::string const size = lag_text(static_cast<std::int64_t>(copy_number(replica, replay_bytes_key)), false);
     std::uint64_t const lag = copy_number(replica, replay_lag_ms_key) / 1000;
     std::uint64_t const cost = copy_number(replica, replay_ms_key) / 1000;
-    return fmt::format("; replay lags by {}, which adds {} s to a failover", lag == 0 ? size : fmt::format("{} s ({})", lag, size),
-                       cost == 0 ? "less than 1" : fmt::format("about {}", cost));
+    bool const is_open = replica.contains(replay_open_ended_key);
+    std::string effect = is_open ? "delays a failover for an unknown time" : "adds less than 1 s to a failover";
+    if (cost != 0) effect = fmt::format("adds {} {} s to a failover", is_open ? "at least" : "about", cost);
+    return fmt::format("; replay lags by {}, which {}", lag == 0 ? size : fmt::format("{} s ({})", lag, size), effect);
+}
+
+std::string outside_activity(OutsideReplica const& replica, bool transactions) {
+    std::string const lag = replica.lag < 0 ? "" : ", " + lag_text(replica.lag, transactions) + " behind";
+    if (replica.state == OutsideReplica::State::streaming) return "streaming" + lag;
+    return (replica.state == OutsideReplica::State::connected ? "connected" : "not connected") + lag;
 }
 
 }  // namespace
@@ -116,14 +127,30 @@ std::string ReplicationText::summary() const {
         std::string const& problem = copy(*primary).state.message;
         std::string const primary_text = name(*primary) + (problem.empty() ? "" : " (" + problem + ")");
         std::string const uncopied = copy_property(copy(*primary).state.attributes, uncopied_key);
-        std::string const lacks = uncopied.empty() ? "" : ", but lacks " + uncopied;
-        return fmt::format(
-            "primary on {}; replica on {}: {}{}{}{}", primary_text, name(standby), condition_of(standby),
-            hinders ? "" : lacks + replay_text(copy(standby).state.attributes), comparison_text(replication_),
-            hinders ? ". No failover until the replica is current." : "");
+        std::string lacks = uncopied.empty() ? "" : ", but lacks " + uncopied;
+        if (copy(standby).state.attributes.contains(unreadable_key)) lacks = ", but not ready, because it cannot read all its data";
+        return fmt::format("primary on {}; replica on {}: {}{}{}{}", primary_text, name(standby), condition_of(standby),
+                           hinders ? "" : lacks + replay_text(copy(standby).state.attributes), comparison_text(replication_),
+                           hinders ? ". No failover until the replica is current." : "");
     }
-    return fmt::format("no primary; copy on {}: {}; copy on {}: {}", name(NodeIndex::a), condition_of(NodeIndex::a),
-                       name(NodeIndex::b), condition_of(NodeIndex::b));
+    auto const copy_text = [this](NodeIndex node) {
+        return fmt::format("copy on {}: {}{}", name(node), condition_of(node), replay_text(copy(node).state.attributes));
+    };
+    return fmt::format("no primary; {}; {}", copy_text(NodeIndex::a), copy_text(NodeIndex::b));
+}
+
+std::vector<std::string> ReplicationText::outside_lines() const {
+    std::vector<std::string> lines;
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        OutsideReplicas const found = outside_replicas_of(copy(node).state);
+        for (OutsideReplica const& each : found.listed) {
+            bool const adds_address = each.name.find(each.address) == std::string::npos;
+            lines.push_back(fmt::format("outside replica {}{} of {}: {}", each.name, adds_address ? " (" + each.address + ")" : "",
+                                        name(node), outside_activity(each, counts_transactions(status_, resource_))));
+        }
+        if (found.unlisted != 0) lines.push_back(fmt::format("further outside replicas of {}: {}", name(node), found.unlisted));
+    }
+    return lines;
 }
 
 std::string ReplicationText::loss_on(NodeIndex node) const {

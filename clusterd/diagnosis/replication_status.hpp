@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace clusterd {
 
@@ -30,6 +31,8 @@ public:
 
     // An example is "primary on alpha; replica on beta: current, sync, 0 B behind".
     std::string summary() const;
+    // One line for each replica outside the pair, such as "outside replica dr (10.9.0.4) of alpha: streaming, 0 B behind".
+    std::vector<std::string> outside_lines() const;
     // An example is "outdated since 14:02:11, rebuilding (copied 40 %)".
     std::string condition_of(NodeIndex node) const;
     // A sentence that says what is lost if the copy on `node` is promoted although the copy is not current.

@@ -40,8 +40,8 @@ inline constexpr std::size_t most_outside_warnings = 3;  // Further ones are dro
 namespace outside_format {
 
 inline constexpr char const* list_key = "~outside";  // The number of replicas, and then four lines for each.
-inline constexpr std::size_t longest_name = 64;
-inline constexpr std::size_t longest_sentences = 500;
+inline constexpr std::size_t longest_outside_name = 64;
+inline constexpr std::size_t longest_outside_sentences = 500;
 
 inline std::string warning_key(std::size_t index) {
     return "~outside-warning" + std::to_string(index);
@@ -76,7 +76,7 @@ inline void report_outside_replicas(CopyState& state, std::vector<OutsideReplica
     std::string text = std::to_string(replicas.size() + unlisted) + '\n';
     for (std::size_t index = 0; index < std::min(replicas.size(), most_outside_replicas); ++index) {
         OutsideReplica const& each = replicas[index];
-        text += line(each.name, longest_name) + line(each.address, longest_name);
+        text += line(each.name, longest_outside_name) + line(each.address, longest_outside_name);
         text += std::to_string(static_cast<int>(each.state)) + '\n' + std::to_string(each.lag) + '\n';
     }
     state.attributes[list_key] = text;
@@ -85,7 +85,7 @@ inline void report_outside_replicas(CopyState& state, std::vector<OutsideReplica
 // The status shows it with the cause `outside_replica`.
 inline void add_outside_warning(CopyState& state, OutsideWarning const& warning) {
     using namespace outside_format;
-    std::string const text = line(warning.message, longest_sentences) + line(warning.next, longest_sentences);
+    std::string const text = line(warning.message, longest_outside_sentences) + line(warning.next, longest_outside_sentences);
     for (std::size_t index = 0; index < most_outside_warnings; ++index)
         if (state.attributes.try_emplace(warning_key(index), text).second) return;
 }

@@ -1,5 +1,6 @@
 // What clusterctl shows of replicated resources and clones, and what `clusterctl copy` asks before it gives a command.
 #include "clusterd/core/model/causes.hpp"
+#include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "tests/unit/api/fake_daemon.hpp"
@@ -194,6 +195,18 @@ TEST_F(ReplicatedDatabase, RisksOfAServerAreFindings) {
     outdate(beta);
     alpha.state.commits_blocked = true;
     EXPECT_EQ(root_cause(), "commits-blocked");
+}
+
+TEST_F(ReplicatedDatabase, OutsideReplicasAreShown) {
+    std::vector<OutsideReplica> replicas(8, {.name = "weekly\n", .address = "", .state = OutsideReplica::State::disconnected});
+    replicas[0] = {.name = "offsite", .address = "10.9.0.4", .state = OutsideReplica::State::streaming, .lag = 512};
+    report_outside_replicas(alpha.state, replicas);
+    EXPECT_THAT(clusterctl({"status"}).out, AllOf(HasSubstr("outside replica offsite (10.9.0.4) of alpha: streaming, 512 B behind"),
+                                                  HasSubstr("outside replica weekly? of alpha: not connected"),
+                                                  HasSubstr("further outside replicas of alpha: 2")));
+    add_outside_warning(alpha.state, {"It is ahead.", "Rewind it."});
+    EXPECT_EQ(root_cause(), "outside-replica");
+    EXPECT_THAT(clusterctl({"status"}).out, AllOf(HasSubstr("pg on alpha: It is ahead."), HasSubstr("Rewind it.")));
 }
 
 TEST_F(ReplicatedDatabase, FailedCloneIsShown) {

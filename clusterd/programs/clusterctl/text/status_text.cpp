@@ -188,6 +188,8 @@ std::string replicas_and_clones_text(Status const& s, Paint const& paint, std::i
             if (text.empty()) continue;
             int const indent = columns_of(r.name) + columns_of(r.type) + 4;
             out += fmt::format("{}  {}  {}\n", paint(Tone::strong, printable(r.name)), paint(Tone::faint, printable(r.type)), wrapped(text, paint.width, indent));
+            for (std::string const& line : s.replicated.contains(r.name) ? ReplicationText(s, r.name, rfc3339).outside_lines() : std::vector<std::string>{})
+                out += std::string(static_cast<std::size_t>(indent), ' ') + wrapped(printable(line), paint.width, indent) + "\n";
         }
     for (auto const& g : s.groups)
         if (g.finishing)

@@ -1,5 +1,7 @@
 // See server_duties.hpp.
 #include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -56,6 +58,8 @@ public:
         reload_program(found, reply);
     }
 
+    void follow() override { report_unreadable(); }
+
     void see(Event const& event) override {
         auto const* const seen = std::get_if<event::CopyObserved>(&event);
         if (seen == nullptr) return;
@@ -85,6 +89,8 @@ private:
         CopyRole role = CopyRole::unknown;
         bool takes_orders = false;
         std::string restart_wanted;
+        std::string unreadable;
+        std::string unreadable_next;
         std::vector<DutyReply> awaiting_stop;
         Loop::HandlePtr order;
     };
@@ -93,11 +99,32 @@ private:
         Server& server = servers_[resource];
         server.role = state.role;
         server.takes_orders = state.takes_orders;
+        server.unreadable_next = copy_property(state.attributes, unreadable_next_key);
+        std::string const unreadable = copy_property(state.attributes, unreadable_key);
+        if (std::exchange(server.unreadable, unreadable) != unreadable) report_unreadable();
         std::string const wanted = copy_property(state.attributes, restart_wanted_key);
         if (std::exchange(server.restart_wanted, wanted) != wanted && !wanted.empty()) order_restart(resource);
         if (state.role == CopyRole::replica) return;
         for (DutyReply const& reply : std::exchange(server.awaiting_stop, {}))
             reply(state.role == CopyRole::primary ? Result<std::string>(Error{"the replica was promoted"}) : std::string("{}"));
+    }
+
+    void report_unreadable() {
+        std::vector<Finding> findings;
+        Spec const& spec = context_.node.spec();
+        for (auto const& [name, server] : servers_) {
+            Found const found = server.unreadable.empty() ? Found{} : find_by_name(spec, name);
+            if (found.resource == nullptr) continue;
+            findings.push_back({.cause = Cause::standby_not_ready,
+                                .message = fmt::format("The replica of {} on {} is not ready to take over: {}.", name,
+                                                       spec.nodes[at(context_.self)].name, server.unreadable),
+                                .next = server.unreadable_next,
+                                .group = found.group->name,
+                                .resource = name,
+                                .hinders = context_.self,
+                                .definite = true});
+        }
+        post_.report(std::move(findings));
     }
 
     void order_restart(std::string const& resource) {
