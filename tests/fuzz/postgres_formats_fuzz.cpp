@@ -1,4 +1,5 @@
 // Any bytes as one of PostgreSQL's small files, or as the output of its programs.
+#include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/platform/databases/postgres_own_settings.hpp"
 #include "resources/replication/postgres/formats.hpp"
 #include "resources/replication/settings_exchange.hpp"
@@ -26,5 +27,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     std::string const admitted = with_access_lines(text, "role", {"10.0.0.1"});
     if (with_access_lines(admitted, "role", {"10.0.0.1"}) != admitted) std::abort();
     if (failure_in(text).find('\n') != std::string::npos) std::abort();
+    if (login_error_in(text).text.find('\n') != std::string::npos) std::abort();
+    clusterd::CopyState state;
+    state.attributes[clusterd::outside_format::list_key] = text;
+    if (clusterd::outside_replicas_of(state).listed.size() > clusterd::most_outside_replicas) std::abort();
     return 0;
 }

@@ -8,7 +8,7 @@
 namespace clusterd::postgres {
 namespace {
 
-constexpr Duration checkup_interval = std::chrono::seconds(2);
+constexpr Duration checkup_interval = std::chrono::seconds(5);
 constexpr std::uint64_t newest_tested_version = 18;
 
 // A hostssl line without TLS is listed as an error, but does not prevent a start.

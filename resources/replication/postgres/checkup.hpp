@@ -12,7 +12,7 @@ public:
     Checkup(Installation const& installation, LocalServer& server, DriverContext const& context)
         : installation_(installation), server_(server), context_(context) {}
 
-    // Returns the value of CopyState::warning, which is renewed every two seconds. It fails if the postmaster does not respond.
+    // Returns the value of CopyState::warning, which is renewed every five seconds. It fails if the postmaster does not respond.
     Result<std::string> run(Instant deadline);
 
 private:

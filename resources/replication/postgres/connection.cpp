@@ -18,13 +18,13 @@ constexpr char const* session_options =
 }  // namespace
 
 Result<Done> open_session(PostgresSession& session, PostgresSession::Parameters parameters, Account const* local_user,
-                          Instant deadline) {
+                          Instant deadline, bool verbose) {
     if (auto const& library = load_libpq(); !library) return library.failure();
     parameters["options"].insert(0, session_options);
     parameters.emplace("dbname", "postgres");
     std::optional<ActingAs> acting;
     if (local_user != nullptr) acting.emplace(*local_user);
-    auto const started = session.start(std::move(parameters), {.error_line = failure_in});
+    auto const started = session.start(std::move(parameters), {.error_line = failure_in, .verbose = verbose});
     acting.reset();
     return started ? session.log_in(deadline) : started;
 }

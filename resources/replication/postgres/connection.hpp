@@ -6,9 +6,10 @@
 
 namespace clusterd::postgres {
 
-// With `local_user`, the server sees that user at the other end of its Unix socket.
+// With `local_user`, the server sees that user at the other end of its Unix socket. With `verbose`, the session's failure can be
+// read with login_error_in().
 Result<Done> open_session(PostgresSession& session, PostgresSession::Parameters parameters, Account const* local_user,
-                          Instant deadline);
+                          Instant deadline, bool verbose = false);
 
 // Sleeps for a few milliseconds between two polls. It returns false if the deadline has passed.
 bool pause_before(Instant deadline);

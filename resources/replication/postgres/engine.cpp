@@ -8,16 +8,20 @@
 #include "resources/replication/postgres/archive_handover.hpp"
 #include "resources/replication/postgres/checkup.hpp"
 #include "resources/replication/postgres/configuration.hpp"
+#include "resources/replication/postgres/database_watch.hpp"
 #include "resources/replication/postgres/digest.hpp"
 #include "resources/replication/postgres/follower.hpp"
 #include "resources/replication/postgres/launch.hpp"
-#include "resources/replication/postgres/logical_slots.hpp"
+#include "resources/replication/postgres/outside_watch.hpp"
 #include "resources/replication/postgres/primary.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 #include "resources/replication/postgres/rebuild.hpp"
 #include "resources/replication/postgres/server_children.hpp"
 #include "resources/replication/postgres/shutdown.hpp"
+#include "resources/replication/postgres/slot_copies.hpp"
 #include "resources/replication/postgres/stalled_start.hpp"
+#include "resources/replication/postgres/unlogged_tables.hpp"
+#include "resources/replication/postgres/user_data.hpp"
 #include "resources/replication/replay_meter.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
@@ -28,7 +32,6 @@ namespace {
 
 // The size of a shutdown checkpoint record. A replica that has this much of it has all of it, also across a page boundary.
 constexpr Lsn shutdown_record_size = 114;
-constexpr Duration data_check_interval = std::chrono::seconds(1);
 constexpr Duration launch_timeout = std::chrono::seconds(30);
 // The core does not start a copy that needs a rebuild, so a stopped copy asks for one only this long. After that it can be started
 // again, in case it turns out to be the only copy left.
@@ -83,7 +86,7 @@ public:
         } else if (auto const described = describe_running(status->pid, state, deadline); !described) {
             return described.failure();
         }
-        state.has_data = has_data(state.role, deadline);
+        user_data_.look(DriverOrders::read(cluster_view().properties).adopted, state, deadline);
         describe_work(status->pid, state);
         return state;
     }
@@ -185,6 +188,12 @@ public:
     ForeignServer foreign_server() override {
         if (!locate() || installation_.data.lock_file().single_user || installation_.data.is_incomplete()) return {};
         return {installation_.data.running_server(), SIGINT};
+    }
+
+    // The gate has cut off its receivers, and the shutdown would wait for them until wal_sender_timeout.
+    Result<Done> before_foreign_stop(Instant /*deadline*/) override {
+        if (int const pid = foreign_server().pid; pid != 0) end_other_senders(installation_, pid);
+        return Done{};
     }
 
     Result<std::string> after_foreign_server() override { return std::string("Its commits are still in the copy on this node"); }
@@ -321,6 +330,7 @@ private:
     }
 
     void note_exit() {
+        (void)reveal_init_forks(installation_);
         if (std::exchange(seen_running_, false) || launched_) provenance_.note(Seal::Phase::stopped);
     }
 
@@ -334,6 +344,7 @@ private:
         if (done) done = provenance_.check_replaceable();
         if (done) done = replaces ? provenance_.before_replacement() : provenance_.before_rewind();
         if (!done) return done;
+        discard_unlogged_tables(installation_);
         failed_starts_ = 0;
         start_failure_.clear();
         task_.emplace(installation_, context_, rewinds ? Rebuild::Task::rewind : Rebuild::Task::base_backup,
@@ -356,6 +367,8 @@ private:
         stopping_since_ = forever;
         configuration_.reset();
         slots_.reset();
+        outside_.reset();
+        databases_.reset();
         replay_ = {};
         follower_.reset();
         launched_ = false;
@@ -372,8 +385,6 @@ private:
         launched_ = true;
         seen_running_ = false;
         stopped_on_request_ = false;
-        has_data_ = false;
-        next_data_check_ = long_ago;
         return Done{};
     }
 
@@ -438,11 +449,12 @@ private:
             state.message = view.error() + ". pg_hba.conf must admit this user with the method peer";
             return Done{};
         }
-        if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
-            task_.emplace(installation_, context_, Rebuild::Task::clean_up);
         if (!std::exchange(seen_running_, true)) provenance_.note(Seal::Phase::running);
         auto const warning = checkup_.run(deadline);
-        if (!warning) return warning.failure();
+        // On a busy machine, the first connections and the seal can use up the time. Such a server is starting, and does not hang.
+        if (!warning) return answered_ || !launched_ ? warning.failure() : Result<Done>(Done{});
+        if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
+            task_.emplace(installation_, context_, Rebuild::Task::clean_up);
         state.warning = *warning;
         failed_starts_ = 0;
         state.role = view->primary ? CopyRole::primary : CopyRole::replica;
@@ -463,6 +475,9 @@ private:
     void describe_upkeep(ServerView const& view, CopyState& state, Instant deadline) {
         configuration_.add_pending_restart(state, deadline);
         slots_.look(view, state, deadline);
+        CopyView const cluster = cluster_view();
+        outside_.look(view, cluster, state, deadline);
+        databases_.look(view, cluster, state, deadline);
         // An idle replay waits for the rest of an incomplete record.
         if (!view.primary)
             replay_.observe(boot_now(), view.end.lsn, view.replay_idle ? view.end.lsn : view.replayed, state.attributes);
@@ -482,18 +497,6 @@ private:
         }
     }
 
-    bool has_data(CopyRole role, Instant deadline) {
-        bool const answers = role == CopyRole::primary || role == CopyRole::replica;
-        bool const same_role = std::exchange(data_checked_as_, role) == role;
-        if (!answers) return !installation_.data.is_empty();
-        if (same_role && (has_data_ || boot_now() < next_data_check_)) return has_data_;
-        next_data_check_ = boot_now() + data_check_interval;
-        auto const objects = server_.has_user_objects(deadline);
-        if (!objects) data_checked_as_ = CopyRole::unknown;
-        has_data_ = !objects || *objects;
-        return has_data_;
-    }
-
     ResourceSpec const resource_;
     DriverContext const context_;
     ServerProcess process_;
@@ -505,7 +508,10 @@ private:
     Provenance provenance_{installation_};
     Checkup checkup_{installation_, server_, context_};
     Configuration configuration_{installation_, server_, context_};
-    LogicalSlots slots_{installation_, server_, context_};
+    SlotCopies slots_{installation_, server_, context_};
+    OutsideWatch outside_{installation_, server_};
+    DatabaseWatch databases_{installation_, server_};
+    UserDataWatch user_data_{installation_, server_};
     ReplayMeter replay_;
     std::optional<Rebuild> task_;
     StalledStart stalled_start_;
@@ -532,10 +538,6 @@ private:
     std::string start_failure_;
     std::string rebuild_failure_;
     Instant rebuild_wanted_until_ = long_ago;
-
-    bool has_data_ = false;
-    CopyRole data_checked_as_ = CopyRole::unknown;
-    Instant next_data_check_ = long_ago;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "resources/replication/postgres/follower.hpp"
 
 #include "resources/replication/postgres/primary.hpp"
+#include "resources/replication/postgres/unlogged_tables.hpp"
 
 #include <sys/stat.h>
 #include <csignal>
@@ -59,6 +60,7 @@ Result<Done> Follower::act_on(Survey const& survey, ServerView const& view, Inst
     std::string const name = survey.log.end.replica_name();
     Result<Done> done = installation_.store_password();
     if (!done || name == source_) return done;
+    discard_unlogged_tables(installation_);
     done = installation_.data.set_promotions(survey.log.end.promotions);
     if (done) done = drop_old_slots(server_, deadline);
     if (done) done = server_.set("primary_slot_name", name, deadline);

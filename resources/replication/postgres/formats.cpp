@@ -281,4 +281,23 @@ std::string failure_in(std::string_view output) {
     return marked.empty() ? printable_line(output.substr(0, output.find('\n'))) : marked;
 }
 
+// The lines are "...FATAL:  22023: text", "DETAIL:  text" and others. A translation changes the words before the colons.
+ServerError login_error_in(std::string_view message) {
+    constexpr std::string_view separator = ":  ";
+    constexpr std::size_t sqlstate_length = 5;
+    ServerError error;
+    for (std::string_view const line : lines_in(message)) {
+        if (line.find(separator) == std::string_view::npos) continue;
+        std::string_view const rest = line.substr(line.find(separator) + separator.size());
+        bool const has_state =
+            rest.find_first_not_of("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == sqlstate_length && rest[sqlstate_length] == ':';
+        if (error.sqlstate.empty() && has_state)
+            error = {std::string(rest.substr(0, sqlstate_length)), printable_line(rest.substr(sqlstate_length + 1))};
+        else if (!error.sqlstate.empty() && line.starts_with("DETAIL"))
+            error.text = printable_line(error.text + ". " + std::string(rest));
+    }
+    if (error.text.ends_with('.')) error.text.pop_back();
+    return error;
+}
+
 }  // namespace clusterd::postgres

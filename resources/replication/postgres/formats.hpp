@@ -107,4 +107,11 @@ std::string marked_error_in(std::string_view output);
 // The same, but otherwise the first line.
 std::string failure_in(std::string_view output);
 
+// What libpq's verbose message says about a login that the server has refused. Both are empty after any other failure.
+struct ServerError {
+    std::string sqlstate;
+    std::string text;  // The message and its detail, without a final period.
+};
+ServerError login_error_in(std::string_view message);
+
 }  // namespace clusterd::postgres

@@ -2,8 +2,9 @@
 
 #include "clusterd/platform/os/files.hpp"
 #include "resources/replication/postgres/layout.hpp"
-#include "resources/replication/postgres/logical_slots.hpp"
 #include "resources/replication/postgres/provenance.hpp"
+#include "resources/replication/postgres/slot_copies.hpp"
+#include "resources/replication/postgres/unlogged_tables.hpp"
 
 #include <fmt/format.h>
 
@@ -149,6 +150,7 @@ Result<std::size_t> launch_server(Installation const& found, Tools& tools, Serve
     if (!raised) return raised.failure();
     if (auto const checked = check_no_recovery_target(found, tools, deadline); !checked) return checked.failure();
     if (auto const prepared = prepare_files(found, tools, deadline); !prepared) return prepared.failure();
+    if (auto const saved = save_unlogged_tables(found, *control); !saved) return saved.failure();
     auto const start_name = Provenance(found).before_start();
     if (!start_name) return start_name.failure();
 

@@ -1,6 +1,7 @@
 #include "resources/replication/postgres/local_server.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/postgres/launch.hpp"
 
 #include <fmt/format.h>
 
@@ -19,11 +20,13 @@ constexpr char const* replica_query = R"(
 
 // Any replication client can choose its name. The peer's replica is the one that holds the slot and logged in with clusterd's role.
 constexpr std::string_view primary_query = R"(
-    WITH named AS (SELECT r.pid, r.state, r.flush_lsn, r.usename = '{1}' AND s.slot_name IS NOT DISTINCT FROM '{0}' AS is_peer
+    WITH named AS (SELECT r.pid, r.state, r.flush_lsn, r.client_addr,
+                          r.usename = '{1}' AND s.slot_name IS NOT DISTINCT FROM '{0}' AS is_peer
                    FROM pg_stat_replication r LEFT JOIN pg_replication_slots s ON s.active_pid = r.pid
-                   WHERE lower(r.application_name) = '{0}' AND r.state IN ('catchup', 'streaming'))
+                   WHERE lower(r.application_name) IN ('{0}', '{2}') AND r.state IN ('catchup', 'streaming'))
     SELECT (SELECT max(flush_lsn) FROM named WHERE is_peer AND state = 'streaming'),
-           (SELECT count(pg_terminate_backend(pid)) FROM named WHERE NOT is_peer))";
+           (SELECT count(pg_terminate_backend(pid)) FROM named WHERE NOT is_peer),
+           (SELECT min(coalesce(host(client_addr), 'this node')) FROM named WHERE NOT is_peer))";
 
 // Objects that were created in single-user mode have the low numbers of system objects, so names are checked too.
 constexpr std::string_view user_objects_query = R"(
@@ -44,7 +47,7 @@ constexpr std::uint64_t first_version_with_transaction_timeout = 17;
 }  // namespace
 
 Result<Done> log_in_locally(PostgresSession& connection, Installation const& installation, PostgresSession::Parameters parameters,
-                            Instant deadline) {
+                            Instant deadline, bool verbose) {
     Account const& owner = installation.data.owner();
     std::string const sockets = installation.data.lock_file().socket_directory;
     if (sockets.empty()) return Error{"cannot find the server's Unix socket. Set unix_socket_directories"};
@@ -54,7 +57,7 @@ Result<Done> log_in_locally(PostgresSession& connection, Installation const& ins
     // The same version has login triggers, and one that fails would lock clusterd out.
     if (installation.version() >= first_version_with_transaction_timeout)
         parameters["options"] += " -c transaction_timeout=0 -c event_triggers=off";
-    auto const opened = open_session(connection, std::move(parameters), &owner, deadline);
+    auto const opened = open_session(connection, std::move(parameters), &owner, deadline, verbose);
     if (opened) return Done{};
     return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
 }
@@ -120,8 +123,10 @@ Result<ServerView> LocalServer::view(Instant deadline) {
 
 Result<Done> LocalServer::add_primary_view(ServerView& view, Instant deadline) {
     replication_.close();
-    auto const row = control_.query(fmt::format(primary_query, view.end.replica_name(), replication_role), deadline);
+    auto const row =
+        control_.query(fmt::format(primary_query, view.end.replica_name(), replication_role, absent_standby), deadline);
     if (!row) return row.failure();
+    view.impostor = row->text(2);
     if (!row->text(0).empty() && row->text(1) == "0") view.acknowledged = lsn_in(row->text(0));
     return Done{};
 }

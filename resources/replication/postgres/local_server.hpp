@@ -19,11 +19,12 @@ struct ServerView {
     bool replay_paused = false;
 
     std::optional<Lsn> acknowledged;
+    std::string impostor;  // The address of another receiver with the replica's name, which has just been disconnected.
 };
 
 // Logs in as the superuser through the Unix socket.
 Result<Done> log_in_locally(PostgresSession& connection, Installation const& installation, PostgresSession::Parameters parameters,
-                            Instant deadline);
+                            Instant deadline, bool verbose = false);
 
 class LocalServer {
 public:

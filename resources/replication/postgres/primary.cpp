@@ -5,6 +5,7 @@
 #include "resources/replication/postgres/commit_waiting.hpp"
 #include "resources/replication/postgres/launch.hpp"
 #include "resources/replication/postgres/server_children.hpp"
+#include "resources/replication/postgres/unlogged_tables.hpp"
 
 #include <fmt/format.h>
 
@@ -80,7 +81,7 @@ Result<Done> Primary::begin_timeline(ServerView const& view, bool waiting, Insta
     next.promotions[next.timeline] = draw_copy_id();
     if (auto const named = installation_.data.set_promotions(next.promotions); !named) return named.failure();
     if (auto const slot = server_.query(fmt::format(slot_statements, next.replica_name()), deadline); !slot) return slot.failure();
-    if (waiting == !view.synchronous_standby.empty()) return Done{};
+    if (view.synchronous_standby == (waiting ? absent_standby : "")) return Done{};
     return server_.set("synchronous_standby_names", waiting ? absent_standby : "", deadline);
 }
 
@@ -113,9 +114,11 @@ Result<Done> Primary::promote(bool waiting, Instant deadline) {
     if (!before->primary) {
         Result<Done> done = drop_old_slots(server_, deadline);
         if (done) done = begin_timeline(*before, waiting, deadline);
+        if (done) done = restore_unlogged_tables(installation_, server_, deadline);
         if (done) done = await_promotion(deadline);
         if (!done) return done;
     }
+    if (auto const finished = finish_unlogged_tables(installation_, server_, deadline); !finished) return finished.failure();
     auto const after = server_.view(deadline);
     if (!after) return after.failure();
     if (!after->end.promotions.contains(after->end.timeline)) {

@@ -1,21 +1,14 @@
 #include "resources/replication/postgres/slot_round.hpp"
 
-#include "clusterd/platform/os/clock.hpp"
-#include "resources/replication/postgres/local_server.hpp"
-#include "resources/replication/postgres/survey.hpp"
+#include "resources/replication/postgres/slot_transfer.hpp"
 
 #include <fmt/format.h>
-#include <sodium.h>
 
-#include <algorithm>
 #include <sstream>
 
 namespace clusterd::postgres {
 namespace {
 
-constexpr Duration slot_request_timeout = std::chrono::seconds(5);
-constexpr Duration slot_work_timeout = std::chrono::minutes(30);
-constexpr std::size_t fetched_piece = 4U << 20U;
 constexpr std::uint64_t first_version_with_standby_slots = 16;
 
 struct LogicalSlot {
@@ -36,20 +29,19 @@ std::string slot_list_column() {
         slot_is_valid);
 }
 
-// The names become parts of paths and statements.
 LogicalSlotMap slots_in(std::string const& column) {
     LogicalSlotMap slots;
     std::istringstream words(column);
     std::string name;
     for (LogicalSlot s; words >> name >> s.database >> s.kind >> s.confirmed >> s.valid >> s.failover >> s.synchronized;)
-        if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) slots[name] = s;
+        if (is_slot_name(name)) slots[name] = s;
     return slots;
 }
 
-class SlotCopier {
+class SlotCopier : SlotTransfer {
 public:
     SlotCopier(Installation const& installation, std::atomic<bool> const& cancelled)
-        : installation_(installation), cancelled_(cancelled) {}
+        : SlotTransfer(installation, cancelled), installation_(installation) {}
 
     Result<SlotRound> run() {
         auto const primary = ask_primary(
@@ -71,22 +63,6 @@ public:
     }
 
 private:
-    Result<PostgresRow> ask_primary(std::string const& statement) const {
-        auto row = run_on_peer(installation_, statement, boot_now() + slot_request_timeout);
-        if (cancelled_) return Error{"the replica has stopped following"};
-        return row;
-    }
-
-    Result<PostgresRow> ask(PostgresSession& session, std::string const& statement) const {
-        if (cancelled_) return Error{"the replica has stopped following"};
-        return session.query(statement, boot_now() + slot_work_timeout, [this] { return cancelled_.load(); });
-    }
-
-    Result<Done> open(PostgresSession& session, std::string const& database) const {
-        return log_in_locally(session, installation_, {{"dbname", database}, {"application_name", "clusterd-slots"}},
-                              boot_now() + slot_request_timeout);
-    }
-
     Result<Done> read_replica() {
         if (auto const opened = open(replica_, "postgres"); !opened) return opened.failure();
         auto const row = ask(replica_, fmt::format("SELECT {}, current_setting('hot_standby_feedback')::bool, "
@@ -148,66 +124,25 @@ private:
         return Done{};
     }
 
-    // A missing file is empty.
-    Result<std::string> fetch(std::string const& path) const {
-        std::string bytes;
-        for (std::size_t size = fetched_piece; size == fetched_piece;) {
-            auto const row = ask_primary(fmt::format("SELECT encode(pg_read_binary_file({}, {}, {}, true), 'hex')",
-                                                     sql_literal(path), bytes.size(), fetched_piece));
-            if (!row) return row.failure();
-            std::string const digits = row->text(0);
-            size = digits.size() / 2;
-            bytes.resize(bytes.size() + size);
-            auto* const piece = reinterpret_cast<unsigned char*>(bytes.data() + (bytes.size() - size));
-            if (sodium_hex2bin(piece, size, digits.data(), digits.size(), nullptr, nullptr, nullptr) != 0)
-                return Error{"the primary sent " + path + " in an unknown format"};
-        }
-        return bytes;
-    }
-
-    // The slot of a subscriber that lags can begin before the replica's oldest segment.
-    Result<Done> fetch_log(Lsn from, Lsn replayed, std::uint64_t segment_size) const {
-        std::vector<std::string> const own = installation_.data.list("pg_wal");
-        for (Lsn position = from - from % segment_size; position + segment_size <= replayed; position += segment_size) {
-            auto const is_meant = [&](std::string const& file) { return segment_contains(file, segment_size, position); };
-            if (std::ranges::any_of(own, is_meant)) continue;
-            std::string const number = fmt::format("{:08X}{:08X}", position >> 32U, (position & 0xffffffffU) / segment_size);
-            auto const row = ask_primary(fmt::format(
-                R"(SELECT max(left(f, 8) COLLATE "C") FROM pg_ls_dir('pg_wal', false, false) f WHERE substr(f, 9) = '{}')",
-                number));
-            if (!row) return row.failure();
-            std::string const name = fmt::format("{:08X}{}", number_in(row->text(0), 16), number);
-            auto const bytes = fetch("pg_wal/" + name);
-            if (!bytes) return bytes.failure();
-            if (bytes->size() != segment_size) return Error{"the primary has removed the WAL segment " + name};
-            Result<Done> done = installation_.data.write("pg_wal/archive_status/" + name + ".done", "");
-            if (done) done = installation_.data.write("pg_wal/" + name, *bytes);
-            if (!done) return done;
-        }
-        return Done{};
-    }
-
     // The server does not start with a slot for which it has no room or the wrong wal_level. A promotion needs one more slot.
     Result<Done> copy(std::string const& name) {
         auto const state = fetch("pg_replslot/" + name + "/state");
         if (!state) return state.failure();
         auto const row = ask(replica_, R"(
             SELECT current_setting('wal_level') = 'logical', current_setting('max_replication_slots')::int - count(*),
-                   pg_last_wal_replay_lsn(), pg_size_bytes(current_setting('wal_segment_size')) FROM pg_replication_slots)");
+                   pg_last_wal_replay_lsn() FROM pg_replication_slots)");
         if (!row) return row.failure();
         if (!row->is_true(0)) return Error{"the replica needs wal_level = logical, and a restart"};
         if (number_in(row->text(1)) < copied_ + 2) return Error{"the replica needs a higher max_replication_slots"};
         Lsn const begin = slot_position(*state);
         Lsn const replayed = lsn_in(row->text(2));
-        if (begin == 0 || number_in(row->text(3)) == 0) return Error{"the slot's file has an unknown format"};
+        if (begin == 0) return Error{"the slot's file has an unknown format"};
         if (begin > replayed) return Error{"the replica has not replayed the log up to the slot"};
         // Without this snapshot, the decoding would skip transactions until it has built a new one.
         std::string const snapshot_file = fmt::format("pg_logical/snapshots/{:X}-{:X}.snap", begin >> 32U, begin & 0xffffffffU);
         auto const snapshot = fetch(snapshot_file);
         if (!snapshot) return snapshot.failure();
-        // The shutdown then has little to write, and removes no further WAL.
-        if (auto const flushed = ask(replica_, "CHECKPOINT"); !flushed) return flushed.failure();
-        if (auto const fetched = fetch_log(begin, replayed, number_in(row->text(3))); !fetched) return fetched.failure();
+        if (auto const fetched = fetch_log(replica_, begin); !fetched) return fetched.failure();
         if (!snapshot->empty()) round_.files[snapshot_file] = *snapshot;
         round_.files["pg_replslot/" + name + "/state"] = *state;
         ++copied_;
@@ -215,7 +150,6 @@ private:
     }
 
     Installation const& installation_;
-    std::atomic<bool> const& cancelled_;
     PostgresSession replica_;
     LogicalSlotMap present_;
     bool gives_feedback_ = false;

@@ -1,8 +1,9 @@
-#include "resources/replication/postgres/logical_slots.hpp"
+#include "resources/replication/postgres/slot_copies.hpp"
 
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/postgres/physical_slots.hpp"
 
 #include <fmt/format.h>
 
@@ -16,6 +17,11 @@ namespace {
 
 constexpr char const* slot_positions_key = "slot-positions";  // The primary's digest, which changes when a slot does.
 constexpr char const* slots_ready_key = "slots-ready";        // SlotRound::ready.
+// The same two digests for the physical slots, on the primary and the replica. Only older versions omit it.
+constexpr char const* physical_slots_key = "physical-slots";
+constexpr char const* no_slots = "-";
+constexpr Duration physical_look_interval = std::chrono::seconds(2);
+constexpr Duration patience_with_receivers = std::chrono::seconds(15);
 constexpr Duration slot_round_pause = std::chrono::seconds(1);
 constexpr Duration idle_slot_round_pause = std::chrono::seconds(30);
 constexpr Duration longest_join_delay = std::chrono::seconds(5);
@@ -45,16 +51,21 @@ bool has_logical_slots(DataDirectory const& data) {
     });
 }
 
-void LogicalSlots::look(ServerView const& view, CopyState& state, Instant deadline) {
+void SlotCopies::look(ServerView const& view, CopyState& state, Instant deadline) {
     due_files_.clear();
     if (view.primary || !view.streaming) reset();
-    if (view.primary) return look_at_primary(view, state, deadline);
+    if (view.primary) {
+        look_at_primary(view, state, deadline);
+        return look_at_physical_slots(state, deadline);
+    }
+    next_physical_look_ = long_ago;
+    state.attributes[physical_slots_key] = no_slots;
     recorded_names_.clear();
     hold_subscribers_behind("", deadline);
     if (view.streaming) look_at_replica(state);
 }
 
-void LogicalSlots::reset() {
+void SlotCopies::reset() {
     cancelled_ = true;
     last_.reset();
     failing_since_ = forever;
@@ -62,7 +73,7 @@ void LogicalSlots::reset() {
 }
 
 // A failover slot then sends nothing that a failover could lose. An administrator's own value stays.
-void LogicalSlots::hold_subscribers_behind(std::string const& slot, Instant deadline) {
+void SlotCopies::hold_subscribers_behind(std::string const& slot, Instant deadline) {
     if (awaited_slot_ == slot) return;
     if (installation_.version() >= first_version_with_failover_slots) {
         auto const row = server_.query("SHOW synchronized_standby_slots", deadline);
@@ -76,7 +87,7 @@ void LogicalSlots::hold_subscribers_behind(std::string const& slot, Instant dead
     awaited_slot_ = slot;
 }
 
-void LogicalSlots::look_at_primary(ServerView const& view, CopyState& state, Instant deadline) {
+void SlotCopies::look_at_primary(ServerView const& view, CopyState& state, Instant deadline) {
     if (!has_logical_slots(installation_.data)) return hold_subscribers_behind("", deadline);
     hold_subscribers_behind(view.synchronous_standby == view.end.replica_name() ? view.synchronous_standby : "", deadline);
     auto const row = server_.query(
@@ -91,53 +102,93 @@ void LogicalSlots::look_at_primary(ServerView const& view, CopyState& state, Ins
         state.attributes[uncopied_key] = "a logical replication slot";
 }
 
-void LogicalSlots::advance_rounds(std::string const& positions) {
+// The digest of the positions changes once for each segment, because the server keeps whole segments.
+void SlotCopies::look_at_physical_slots(CopyState& state, Instant deadline) {
+    auto const is_users = [](std::string const& name) { return !name.starts_with("clusterd_"); };
+    bool const may_move = context_.copy_view && context_.copy_view().properties.contains(server_request_key);
+    if (may_move || boot_now() >= next_physical_look_) {
+        next_physical_look_ = boot_now() + physical_look_interval;
+        auto const row = std::ranges::none_of(installation_.data.list("pg_replslot"), is_users)
+                             ? Result<PostgresRow>(PostgresRow{})
+                             : server_.query(fmt::format("SELECT string_agg(slot_name, ' ' ORDER BY slot_name), {}, "
+                                                         "sum(hashtext(concat(slot_name, pg_walfile_name(restart_lsn)))){}{}",
+                                                         digest_of_slots, users_physical_slots, slot_is_not_lost),
+                                             deadline);
+        if (row) physical_slots_ = *row;
+        if (row && !row->text(0).empty()) (void)installation_.work.write(primary_physical_slots_file, row->text(0) + " ");
+    }
+    std::string const names = physical_slots_.text(0);
+    state.attributes[physical_slots_key] = names.empty() ? no_slots : physical_slots_.text(2);
+    auto const replica = names.empty() ? std::nullopt : peer();
+    std::string const ready = replica && replica->following ? copy_property(replica->attributes, physical_slots_key) : "";
+    if (!ready.empty() && ready != physical_slots_.text(1))
+        state.attributes.try_emplace(uncopied_key, "a physical replication slot");
+}
+
+void SlotCopies::advance_rounds(CopyProperties const& primary) {
+    std::string const positions = copy_property(primary, slot_positions_key) + " " + copy_property(primary, physical_slots_key);
     Instant const now = boot_now();
     if (round_.valid()) {
         if (round_.wait_for(Duration::zero()) != std::future_status::ready) return;
-        SlotRound finished = round_.get();
+        Rounds finished = round_.get();
         if (cancelled_) return;
-        failing_since_ = finished.problem.empty() ? forever : std::min(failing_since_, now);
-        if (finished.problem.empty()) fruitless_restarts_ = 0;
+        failing_since_ = finished.have_problem() ? std::min(failing_since_, now) : forever;
+        if (!finished.have_problem()) fruitless_restarts_ = 0;
         last_ = std::move(finished);
         return;
     }
-    bool const is_settled = last_ && (!last_->files.empty() || (last_->problem.empty() && positions == last_positions_));
+    bool const is_settled = last_ && (last_->have_files() || (!last_->have_problem() && positions == last_positions_));
     if (last_ && now < last_began_ + (is_settled ? idle_slot_round_pause : slot_round_pause)) return;
     last_began_ = now;
     last_positions_ = positions;
     cancelled_ = false;
-    if (positions.empty() && !has_logical_slots(installation_.data)) {
-        last_ = SlotRound{};
+    bool const logical = primary.contains(slot_positions_key) || has_logical_slots(installation_.data);
+    bool const physical =
+        copy_property(primary, physical_slots_key) != no_slots || !installation_.work.read(primary_physical_slots_file).empty();
+    if (!logical && !physical) {
+        last_ = Rounds{};
         failing_since_ = forever;
         return;
     }
-    round_ = std::async(std::launch::async, [this, found = installation_] { return run_slot_round(found, cancelled_); });
+    bool const is_overdue = failing_since_ != forever && now - failing_since_ >= patience_with_receivers;
+    round_ = std::async(std::launch::async, [this, found = installation_, logical, physical, is_overdue] {
+        Rounds rounds;
+        if (logical) rounds.logical = run_slot_round(found, cancelled_);
+        auto const pending = static_cast<std::size_t>(
+            std::ranges::count_if(rounds.logical.files, [](auto const& file) { return file.first.starts_with("pg_replslot/"); }));
+        if (physical) rounds.physical = run_physical_round(found, cancelled_, is_overdue, pending);
+        return rounds;
+    });
 }
 
-void LogicalSlots::look_at_replica(CopyState& state) {
+void SlotCopies::look_at_replica(CopyState& state) {
     auto const primary = peer();
-    if (primary) advance_rounds(copy_property(primary->attributes, slot_positions_key));
+    if (primary) advance_rounds(primary->attributes);
     // A replica that joins becomes current after the restart for its slots, and not just before it.
-    if (!primary || (last_ && last_->files.empty())) joining_until_ = long_ago;
+    if (!primary || (last_ && !last_->have_files())) joining_until_ = long_ago;
     if (boot_now() < joining_until_) state.streaming = false;
     if (!last_) return;
-    if (!last_->files.empty()) ask_for_restart(state);
-    if (!last_->ready.empty()) state.attributes[slots_ready_key] = last_->ready;
-    if (failing_since_ != forever && boot_now() - failing_since_ >= slot_warning_delay)
-        state.warning += fmt::format("{}A move or failover would lose a logical replication slot: {}.",
-                                     state.warning.empty() ? "" : " ", last_->problem);
+    if (last_->have_files()) ask_for_restart(state);
+    if (!last_->logical.ready.empty()) state.attributes[slots_ready_key] = last_->logical.ready;
+    if (!last_->physical.ready.empty()) state.attributes[physical_slots_key] = last_->physical.ready;
+    if (failing_since_ == forever || boot_now() - failing_since_ < slot_warning_delay) return;
+    for (auto const& [kind, problem] :
+         {std::pair{"logical", last_->logical.problem}, std::pair{"physical", last_->physical.problem}})
+        if (!problem.empty())
+            state.warning += fmt::format("{}A move or failover would lose a {} replication slot: {}.",
+                                         state.warning.empty() ? "" : " ", kind, problem);
 }
 
-void LogicalSlots::ask_for_restart(CopyState& state) {
+void SlotCopies::ask_for_restart(CopyState& state) {
     if (fruitless_restarts_ >= most_prompt_restarts && boot_now() < last_restart_ + fruitless_restart_pause) return;
-    due_files_ = last_->files;
+    due_files_ = last_->logical.files;
+    due_files_.insert(last_->physical.files.begin(), last_->physical.files.end());
     due_until_ = boot_now() + std::chrono::minutes(1);
     state.attributes[restart_wanted_key] = std::to_string(last_began_.ns);
 }
 
 // The snapshots come first. After a failure, the next round finds the slot missing.
-void LogicalSlots::install() {
+void SlotCopies::install() {
     awaited_slot_.reset();
     // After a longer stop, the directory may hold other data.
     if (due_files_.empty() || boot_now() > due_until_) return due_files_.clear();
@@ -152,7 +203,7 @@ void LogicalSlots::install() {
 }
 
 // A subscriber may have received the old primary's last, unconfirmed commits. It would skip new commits at the same positions.
-void LogicalSlots::after_promotion(Instant deadline) {
+void SlotCopies::after_promotion(Instant deadline) {
     if (has_logical_slots(installation_.data)) (void)server_.query("SELECT pg_switch_wal()", deadline);
 }
 
