@@ -24,7 +24,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/quorum/etcd/messages clusterd/adapters/store/record clusterd/platform/net/dns_answer
-      resources/replication/redis/info resources/replication/redis/records resources/replication/redis/file_formats
+      resources/replication/redis/info resources/replication/redis/replica_losses resources/replication/redis/records resources/replication/redis/file_formats
       resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       clusterd/programs/agent/mirrors/drbd_file

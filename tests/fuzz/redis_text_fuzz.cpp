@@ -4,6 +4,7 @@
 #include "resources/replication/redis/file_formats.hpp"
 #include "resources/replication/redis/info.hpp"
 #include "resources/replication/redis/records.hpp"
+#include "resources/replication/redis/replica_losses.hpp"
 #include "resources/replication/redis/reply_reader.hpp"
 #include "resources/replication/redis/setting_lines.hpp"
 
@@ -36,6 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const files = redis::decode_files_record(text); files && redis::decode_files_record(encode(*files)) != files)
         std::abort();
     (void)info.acknowledged_by("10.0.0.2", 6379);
+    (void)redis::ReplicationLimits::of(text, text, text);
     (void)info.can_continue_from(info.position());
     if (auto const stop = redis::decode_clean_stop(text); stop && redis::decode_clean_stop(encode(*stop)) != stop) std::abort();
     if (auto const run = redis::decode_run_record(text); run && redis::decode_run_record(encode(*run)) != run) std::abort();

@@ -81,15 +81,20 @@ bool Info::aof_has_failed() const {
     return number("aof_enabled") != 0 && (text("aof_last_write_status") != "ok" || text("aof_last_bgrewrite_status") != "ok");
 }
 
+std::vector<ListedReplica> Info::replicas() const {
+    std::vector<ListedReplica> all;
+    for (int index = 0; fields_.contains("slave" + std::to_string(index)); ++index) {
+        std::string const line = text("slave" + std::to_string(index));
+        all.push_back({value_in(line, "ip"), value_in(line, "port"), value_in(line, "state") == "online",
+                       number_or_zero(value_in(line, "offset")), number_or_zero(value_in(line, "lag"))});
+    }
+    return all;
+}
+
 std::optional<std::uint64_t> Info::acknowledged_by(std::string const& address, int port) const {
     std::optional<std::uint64_t> offset;
-    // A connection from before the replica's restart may still be listed. The newest connection comes last.
-    for (int index = 0; fields_.contains("slave" + std::to_string(index)); ++index) {
-        std::string const replica = text("slave" + std::to_string(index));
-        if (value_in(replica, "ip") != address || value_in(replica, "port") != std::to_string(port)) continue;
-        offset.reset();
-        if (value_in(replica, "state") == "online") offset = number_or_zero(value_in(replica, "offset"));
-    }
+    for (ListedReplica const& each : replicas())
+        if (each.is_at(address, port)) offset = each.online ? std::optional(each.offset) : std::nullopt;
     return offset;
 }
 

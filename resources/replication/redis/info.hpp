@@ -8,8 +8,22 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace clusterd::redis {
+
+// A replica, as its primary lists it.
+struct ListedReplica {
+    std::string address;  // The replica announces both.
+    std::string port;
+    bool online = false;
+    std::uint64_t offset = 0;
+    std::uint64_t silent_seconds = 0;
+
+    [[nodiscard]] bool is_at(std::string const& wanted, int wanted_port) const {
+        return address == wanted && port == std::to_string(wanted_port);
+    }
+};
 
 class Info {
 public:
@@ -38,6 +52,8 @@ public:
     [[nodiscard]] bool aof_has_failed() const;
     [[nodiscard]] bool snapshot_has_failed() const { return text("rdb_last_bgsave_status") == "err"; }
 
+    // A connection from before a replica's restart may still be listed. The newest connection comes last.
+    [[nodiscard]] std::vector<ListedReplica> replicas() const;
     // The offset that the replica with this announced address and port has confirmed. It is absent unless that replica is online.
     [[nodiscard]] std::optional<std::uint64_t> acknowledged_by(std::string const& address, int port) const;
     // Whether this primary can continue from a replica's position with a partial resynchronisation.

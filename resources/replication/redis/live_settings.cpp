@@ -170,6 +170,8 @@ Result<Done> LiveSettings::mirror_users(Instant deadline) {
 }
 
 Result<Done> LiveSettings::reload(Instant deadline) {
+    if (auto const probe = server_.ask_once({"CONFIG", "GET", "port"}, deadline); probe && probe->error)
+        return Error{"Redis refuses the command CONFIG. Remove its 'rename-command' or ACL rule, and restart the resource"};
     carry_rewrite(deadline);
     files_stamp_.clear();
     auto applied = apply(deadline);

@@ -8,6 +8,7 @@
 #include "resources/replication/redis/last_save.hpp"
 #include "resources/replication/redis/preflight.hpp"
 #include "resources/replication/redis/replica_link.hpp"
+#include "resources/replication/redis/replica_report.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <csignal>
@@ -118,7 +119,7 @@ public:
         return {pid, SIGTERM};
     }
 
-    // With `save ""`, Redis would exit without saving.
+    // With `save ""`, Redis would exit without saving. It would also wait for its replicas, which the gate has cut off.
     Result<Done> before_foreign_stop(Instant deadline) override {
         Settings settings = instance_.settings;
         settings.is_foreign = true;
@@ -126,7 +127,7 @@ public:
         Client server(settings, "127.0.0.1", net::sealed_port_mark);
         auto const info = server.info(deadline);
         bool const is_that_server = info && info->number("process_id") == static_cast<std::uint64_t>(pid);
-        if (is_that_server && server.run({"CONFIG", "SET", "shutdown-on-sigterm", "save"}, deadline)) return Done{};
+        if (is_that_server && server.run({"CONFIG", "SET", "shutdown-on-sigterm", "save now"}, deadline)) return Done{};
         // A server on data that clusterd manages must be stopped in any case. The file also outlives a removed resource.
         if (pid != production_server_ && file_stamp(instance_.directory, configuration_file)) return Done{};
         auto const own = instance_.read_configuration();
@@ -220,6 +221,7 @@ private:
             return looked.failure();
         }
         state.id = instance_.identity.id();
+        replicas_.look(*info, view_ ? view_().peer : std::nullopt, state, deadline);
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
         if (!info->is_loading()) instance_.live.look(state, deadline);
@@ -236,6 +238,7 @@ private:
     std::function<CopyView()> const view_;
     int production_server_ = 0;  // A foreign server that ran before the first choice of a copy.
     Checkup checkup_{instance_.settings, instance_.client};
+    ReplicaReport replicas_{instance_.settings, instance_.client};
     std::optional<CopyState> last_seen_;
 };
 
