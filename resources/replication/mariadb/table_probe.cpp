@@ -1,5 +1,6 @@
 #include "resources/replication/mariadb/table_probe.hpp"
 
+#include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/mariadb/table_files.hpp"
 
@@ -102,8 +103,13 @@ void TableProbe::look(ServerStatus const& status, CopyState& state) {
             return ProbeRound(settings, cancelled).run(first);
         });
     if (last_.problem.empty()) return;
-    state.attributes["unreadable"] = last_.problem;
-    // Without a primary, an operator must be able to choose this copy.
+    state.attributes[unreadable_key] = last_.problem;
+    state.attributes[unreadable_next_key] = fmt::format(
+        "Correct the file's owner, or install the missing plugin or key. If the table is damaged: "
+        "clusterctl copy rebuild {} --node {}",
+        settings_.resource, settings_.replication.node);
+    // After a failover, the good copy could be rebuilt from this one. But without a primary, an operator must be able to choose
+    // this copy.
     if (status.connected) state.id = 0;
 }
 

@@ -13,7 +13,8 @@ from tools import alive, end_process
 
 ROWS = "SELECT COUNT(*) FROM shop.plain"
 ODD_TABLES = """SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO';
-CREATE TABLE odd (id SERIAL, f FLOAT, e ENUM('2', '1'), twice DOUBLE AS (2 * f) STORED, t TIMESTAMP NULL, c VARCHAR(3) CHARSET latin1);
+CREATE TABLE odd (id SERIAL, f FLOAT, e ENUM('2', '1'), twice DOUBLE AS (2 * f) STORED, t TIMESTAMP NULL,
+  c VARCHAR(3) CHARSET latin1);
 INSERT INTO odd (id, f, e, t, c) VALUES (0, 3.4028234e38, 'none', FROM_UNIXTIME(1603585800), 0x81FF), (7, 1e-40, '1', 0, '');
 CREATE TABLE aria ENGINE Aria SELECT * FROM odd; CREATE TABLE csv (f FLOAT NOT NULL, t TIMESTAMP NOT NULL) ENGINE CSV;
 INSERT INTO csv VALUES (1.5, NOW()); CREATE TABLE computed (n INT AS (1));  INSERT INTO computed VALUES ();

@@ -57,16 +57,18 @@ def mariadb_outside_replica_continues(run):
         alpha.run(["install", "-m", "644", "/dev/stdin", "/etc/mysql/mariadb.conf.d/95-log.cnf"], input=OWN_LOG)
         alpha.background("/usr/sbin/mariadbd --user=mysql", "mariadb.log")
         pair.wait("the standalone server", lambda: sql(alpha, "SELECT 1"))
-        sql(alpha, "GRANT REPLICATION SLAVE ON *.* TO offsite IDENTIFIED BY 'x'; CREATE DATABASE shop; CREATE TABLE shop.rows (n INT)")
-        outside(f"CHANGE MASTER TO MASTER_HOST = '{config.SERVICE_NET}.{alpha.host}', MASTER_USER = 'offsite', MASTER_PASSWORD = 'x', "
-                "MASTER_CONNECT_RETRY = 1, MASTER_SSL = 0, MASTER_USE_GTID = no, MASTER_LOG_FILE = 'mysql-bin.000001', "
-                "MASTER_LOG_POS = 4; START SLAVE")
+        sql(alpha, "GRANT REPLICATION SLAVE ON *.* TO offsite IDENTIFIED BY 'x'; "
+                   "CREATE DATABASE shop; CREATE TABLE shop.rows (n INT)")
+        outside(f"CHANGE MASTER TO MASTER_HOST = '{config.SERVICE_NET}.{alpha.host}', MASTER_USER = 'offsite', "
+                "MASTER_PASSWORD = 'x', MASTER_CONNECT_RETRY = 1, MASTER_SSL = 0, MASTER_USE_GTID = no, "
+                "MASTER_LOG_FILE = 'mysql-bin.000001', MASTER_LOG_POS = 4; START SLAVE")
         expect_rows(alpha)
         outside("STOP SLAVE")
         write(alpha)
         for node in pair.nodes:
             node.start(wait=False)
-        pair.wait("the reports", lambda: "did not start" in pair.copy(alpha)["progress"] and pair.copy(run.beta, alpha)["role"] == "replica")
+        pair.wait("alpha's report", lambda: "did not start" in pair.copy(alpha)["progress"])
+        pair.wait("beta's report", lambda: pair.copy(run.beta, alpha)["role"] == "replica")
         copy_command(alpha, "use")
         pair.settle("alpha")
         outside("START SLAVE")
@@ -79,7 +81,8 @@ def mariadb_outside_replica_continues(run):
         expect_rows(alpha)
         run.beta.power_on()
         pair.settle("alpha")
-        pair.wait("the replica in the status", lambda: [each["state"] for each in pair.copy(alpha)["outside_replicas"]] == ["streaming"])
+        pair.wait("the replica in the status",
+                  lambda: [each["state"] for each in pair.copy(alpha)["outside_replicas"]] == ["streaming"])
         run.expect(not has_finding(alpha, "outside-replica"), "an asynchronous replica is warned of")
         outside("STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled = ON; START SLAVE")
         await_finding(pair, alpha, "outside-replica")

@@ -142,7 +142,7 @@ def mariadb_report_delays_no_failover(run):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_serves_while_replica_catches_up(run):
-    """A move waits for the backlog while commits continue with a delay. The user's own delay returns, even under a new agent host."""
+    """A move waits for the backlog while commits continue with a delay. The user's delay returns, also under a new agent host."""
     brake = "SELECT @@binlog_commit_wait_count > 0, @@binlog_commit_wait_usec"
     with Pair(run, MariadbAdapter()) as pair:
         for replaces_host in (False, True):
