@@ -17,14 +17,15 @@ BOOST_DESCRIBE_STRUCT(TrialTask, (), (order, only_if_changed, with_copies, basel
 BOOST_DESCRIBE_STRUCT(TrialAttempt, (), (status, reach, start_ms, is_explained, is_rejected, has_hung))
 BOOST_DESCRIBE_STRUCT(LookedUpName, (), (name, v6, found))
 BOOST_DESCRIBE_STRUCT(TrialResult, (),
-                      (postponed, attempts, names, name_servers, files, written, has_changed, is_disturbed, newest_change_ms))
+                      (postponed, attempts, names, name_servers, files, written, has_changed, has_new_questions, is_disturbed,
+                       newest_change_ms))
 BOOST_DESCRIBE_STRUCT(GroupRecord, (),
                       (group, started_ms, ran_ms, ran_as, tried_as, is_running, is_compared, has_changed, baselines, names))
 BOOST_DESCRIBE_STRUCT(GroupRecords, (), (since_ms, groups))
 BOOST_DESCRIBE_STRUCT(GroupRun, (), (group, ran_ms, is_unchanged))
 BOOST_DESCRIBE_STRUCT(StandbyReport, (), (groups, postponed, runs, since_ms))
 BOOST_DESCRIBE_STRUCT(TrialInput, (), (path, kind, stamp))
-BOOST_DESCRIBE_STRUCT(TrialInputs, (), (machine, inputs))
+BOOST_DESCRIBE_STRUCT(TrialInputs, (), (machine, questions, inputs))
 
 template <class Document>
 std::string trial_document_json(Document const& document) {

@@ -49,7 +49,8 @@ struct TrialResult {
     std::vector<std::string> name_servers = {};
     std::vector<std::string> files = {};  // Those that the sandbox has read. They do not leave the job, and neither do the next.
     std::vector<std::string> written = {};
-    bool has_changed = false;           // Since the previous trial.
+    bool has_changed = false;  // Since the previous trial.
+    bool has_new_questions = false;
     bool is_disturbed = false;          // Something changed during the trial.
     std::int64_t newest_change_ms = 0;  // Of the files that the start depends on.
 };
@@ -101,6 +102,7 @@ struct TrialInput {
 };
 struct TrialInputs {
     std::string machine = {};  // A stamp of what is not a file.
+    std::string questions = {};
     std::vector<TrialInput> inputs = {};
 };
 

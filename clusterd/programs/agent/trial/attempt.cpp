@@ -5,6 +5,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/programs/agent/clients/trial_questions.hpp"
 #include "clusterd/programs/agent/starts/site_clues.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
@@ -33,6 +34,7 @@ namespace {
 
 constexpr Duration least_time_alive = std::chrono::seconds(1);
 constexpr Duration least_start_patience = std::chrono::seconds(20);
+constexpr Duration answer_patience = std::chrono::seconds(6);
 constexpr Duration check_patience = std::chrono::seconds(10);  // For known servers, and at least for all others.
 constexpr Duration excused_check_patience = std::chrono::seconds(2);
 
@@ -71,6 +73,7 @@ struct Surroundings {
     SandboxGuard& guard;
     std::unique_ptr<SystemdManager> systemd;
     std::vector<std::string> const& hidden;
+    TrialPlan const& plan;
 };
 
 // What the candidate needs, and what does not run in the sandbox.
@@ -112,14 +115,18 @@ private:
     TrialStatus start_and_check() {
         if (auto const failure = unit_.empty() ? start_process() : start_unit()) return after_failed_start(*failure);
         std::this_thread::sleep_for(least_time_alive);
-        TrialStatus result =
+        TrialStatus const result =
             missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
+        std::optional<TrialStatus> flaw;
         for (HealthSpec const& check : resource_.health)
-            if (result.outcome != trial_outcome::failed) result = run_check(check).value_or(result);
+            if (!flaw || flaw->outcome != trial_outcome::failed)
+                if (auto found = run_check(check)) flaw = std::move(found);
+        std::int64_t const start_ms = to_ms(boot_now() - began_);
+        if (!flaw) flaw = ask_questions();
         if (std::string const how = how_it_ended(); !how.empty()) return after_failed_start(start_failure(how));
         made_.reach = TrialReach::started;
-        made_.start_ms = to_ms(boot_now() - began_);
-        return result;
+        made_.start_ms = start_ms;
+        return flaw.value_or(result);
     }
 
     // The server's own test can tell a mistake in the configuration from a lack of the sandbox.
@@ -244,22 +251,29 @@ private:
         return clues.empty() ? message : message + "; " + clues.back();
     }
 
-    // A check that accepts any status passes even if the site's files are missing. They may be on a mount that the sandbox hides.
-    std::optional<TrialStatus> compare_with_owner(HealthSpec const& check, CheckOutcome const& outcome) const {
-        int const usual = Attributes(check.attributes).number("usual-status", outcome.http_status);
-        bool const is_empty = outcome.http_status == 200 && check.attributes.contains("usual-content") && outcome.empty_page;
-        if (!is_empty && (outcome.http_status / 100 != 4 || usual >= 400)) return std::nullopt;
+    // A health check may pass although a site or a zone is missing. Its files may be on a mount that the sandbox hides.
+    std::string excuse_for_worse_answer(clients::WorseAnswer const& worse, std::uint64_t refused_before) {
+        if (worse.may_need_back_end) return excuse_for_answer(symptoms(worse.text), true, refused_before);
         auto const mount = std::ranges::find_if(around_.hidden, [](std::string const& path) {
             return !is_within_any(path, {"/run", "/dev", "/boot", "/efi", "/etc", "/snap", "/tmp", "/var/lib"});
         });
-        std::string const symptom =
-            is_empty ? "it responds with an empty page, which usually has content"
-                     : fmt::format("it responds with HTTP status {} instead of the usual {}", outcome.http_status, usual);
-        return judge(with_clues(symptom) + "; check the site's files and their permissions",
-                     lacks_storage_                  ? missing_
-                     : mount == around_.hidden.end() ? ""
-                                                     : *mount,
-                     trial_outcome::started);
+        made_.is_explained = lacks_storage_;
+        if (lacks_storage_) return missing_;
+        return mount == around_.hidden.end() ? "" : *mount;
+    }
+
+    // Returns nothing if the answers are as good as the owner's. A server may still be loading its sites or zones.
+    std::optional<TrialStatus> ask_questions() {
+        for (Instant const began = boot_now();; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+            std::uint64_t const refused = refused_attempts();
+            auto const worse =
+                clients::worse_answers(around_.plan.notes, around_.plan.group, resource_.name, boot_now() + answer_patience);
+            if (worse.empty()) return std::nullopt;
+            auto const worst = std::ranges::min_element(worse, {}, &clients::WorseAnswer::may_need_back_end);
+            std::string const excuse = excuse_for_worse_answer(*worst, refused);
+            if (boot_now() - began > (made_.is_explained ? Duration{0} : answer_patience) || !how_it_ended().empty())
+                return judge(with_clues(worst->text), excuse, trial_outcome::started);
+        }
     }
 
     // A back end on the machine itself, such as PHP or a database, may leave no other trace than the server's error.
@@ -282,7 +296,7 @@ private:
             std::uint64_t const unrouted = unrouted_attempts();
             std::uint64_t const refused = refused_attempts();
             CheckOutcome const outcome = agent->check(boot_now() + std::max<Duration>(check.timeout, std::chrono::seconds(2)));
-            if (outcome.result == Health::ok || outcome.result == Health::degraded) return compare_with_owner(check, outcome);
+            if (outcome.result == Health::ok || outcome.result == Health::degraded) return std::nullopt;
             always_left_sandbox = always_left_sandbox && unrouted_attempts() > unrouted;
             Symptoms seen = symptoms(outcome.message);
             seen.check_left_sandbox = always_left_sandbox;
@@ -339,7 +353,7 @@ TrialResult attempt_starts(TrialPlan const& plan, std::vector<TrialBaseline> con
                            std::vector<std::string> const& hidden) {
     auto systemd = plan.sandbox.with_systemd ? await_systemd() : nullptr;
     static SandboxGuard guard;
-    Surroundings around{guard, std::move(systemd), hidden};
+    Surroundings around{guard, std::move(systemd), hidden, plan};
     // The machine's own programs keep most of root's watches.
     FileRecorder recorder(std::min<std::size_t>(number_after(file_text("/proc/sys/fs/inotify/max_user_watches"), "") / 4, 9000));
     TrialResult result;

@@ -57,6 +57,7 @@ Inputs::Inputs(GroupSpec const& group, std::string const& state_dir, int inotify
     auto const stored = parse_trial_document<TrialInputs>(text ? *text : "");
     if (!stored) return;
     machine_ = stored->machine;
+    questions_ = stored->questions;
     for (TrialInput const& input : stored->inputs) inputs_[input.path] = input;
 }
 
@@ -74,7 +75,7 @@ bool Inputs::have_changed() {
 }
 
 void Inputs::store(bool with_stamps) const {
-    TrialInputs stored{.machine = with_stamps ? machine_ : ""};
+    TrialInputs stored{.machine = with_stamps ? machine_ : "", .questions = questions_};
     for (auto const& [path, input] : inputs_) stored.inputs.push_back(input);
     ::mkdir(std::filesystem::path(file_).parent_path().c_str(), 0700);
     (void)os::replace_file(file_, trial_document_json(stored));

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 namespace clusterd::trial {
 
@@ -16,6 +17,8 @@ public:
 
     // Stamps the paths again, and returns whether they differ from the previous stamps, or from the stored ones.
     bool have_changed();
+    // Returns whether the stamp of the questions differs from the stored one.
+    bool take_questions(std::string const& stamp) { return std::exchange(questions_, stamp) != stamp; }
     // The wall-clock time of the newest change that the last call of have_changed() saw.
     std::int64_t newest_change_ms() const { return newest_change_ms_; }
 
@@ -37,7 +40,7 @@ private:
     GroupSpec const& group_;
     std::string const file_;
     int const inotify_fd_;
-    std::string machine_;
+    std::string machine_, questions_;
     std::map<std::string, TrialInput> inputs_;  // By path.
     std::int64_t newest_change_ms_ = 0;
 };

@@ -5,7 +5,9 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/os/package_locks.hpp"
+#include "clusterd/programs/agent/clients/trial_questions.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
+#include "clusterd/programs/agent/trial/input_stamp.hpp"
 #include "clusterd/programs/agent/trial/inputs.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 #include "config/parse.hpp"
@@ -71,6 +73,15 @@ std::uint32_t stamp_of_copies(trial::TrialPlan const& plan) {
     return stamp;
 }
 
+std::vector<clients::Note> watched_notes(GroupSpec const& group, std::string const& state_dir) {
+    if (!group.client_check) return {};
+    std::string const path = state_dir + clients::notes_file_name;
+    trial::stamp_and_watch({path}, job_shared_descriptor);
+    auto const text = os::read_file(path, 8U << 20U);
+    auto stored = clients::parse_survey(text ? *text : "");
+    return stored ? std::move(stored->notes) : std::vector<clients::Note>();
+}
+
 TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
     if (package_manager_is_at_work()) return {.postponed = true};
     ParseResult const parsed = parse_config(task.order.xml, "cluster.xml", Standing::counts);
@@ -79,15 +90,19 @@ TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
         return trial_not_run(task.order, "cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
     trial::Inputs inputs(*group, task.order.state_dir, job_shared_descriptor);
     bool const has_changed = inputs.have_changed();
-    if (task.only_if_changed && !has_changed) return {};
+    std::vector<clients::Note> notes = watched_notes(*group, task.order.state_dir);
+    bool const has_new_questions = inputs.take_questions(clients::questions_stamp(notes, group->name));
+    if (task.only_if_changed && !has_changed && !has_new_questions) return {};
     inputs.add_expected();
     inputs.have_changed();
-    trial::TrialPlan const plan = trial::plan_trial(*parsed.spec, *group, task.order, task.with_copies);
+    trial::TrialPlan plan = trial::plan_trial(*parsed.spec, *group, task.order, task.with_copies);
+    plan.notes = std::move(notes);
     std::uint32_t const copies = stamp_of_copies(plan);
     TrialResult result = try_in_sandbox(plan, task, cancel_fd);
     if (package_manager_is_at_work()) return {.postponed = true, .has_changed = has_changed};
     bool const is_outdated = inputs.have_changed();
     result.has_changed = has_changed || is_outdated;
+    result.has_new_questions = has_new_questions;
     result.is_disturbed = is_outdated || copies != stamp_of_copies(plan);
     inputs.add_observed(result);
     inputs.have_changed();

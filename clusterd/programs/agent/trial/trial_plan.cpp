@@ -3,10 +3,8 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
-#include "clusterd/wire/client_survey.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/data.hpp"
@@ -85,24 +83,6 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
     return candidate;
 }
 
-// Gives each http check the attributes `usual-status` and `usual-content`, as far as the clients' view has noted them on the owner.
-void add_usual_statuses(ResourceSpec& resource, TrialOrder const& order) {
-    auto const text = os::read_file(order.state_dir + clients::notes_file_name, 8U << 20U);
-    auto const stored = clients::parse_survey(text ? *text : "");
-    if (!stored) return;
-    for (HealthSpec& check : resource.health) {
-        std::vector<clients::CheckAttribute> attributes;
-        for (auto const& [name, value] : check.attributes) attributes.push_back({name, value});
-        std::string const page = clients::usual_status_key(order.group, attributes);
-        auto const noted = [&](std::string const& prefix) {
-            auto const note = std::ranges::find(stored->notes, prefix + page, &clients::Note::key);
-            return note == stored->notes.end() ? std::string() : note->value;
-        };
-        if (!noted("").empty()) check.attributes["usual-status"] = noted("");
-        if (!noted("content, ").empty() && noted("empty, ").empty()) check.attributes["usual-content"] = "yes";
-    }
-}
-
 // A node that takes over from a lost peer has the addresses of all groups.
 void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::string const& node) {
     Attributes const given(resource.attributes);
@@ -120,7 +100,7 @@ void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::str
 }  // namespace
 
 TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const& order, bool with_copies) {
-    TrialPlan plan;
+    TrialPlan plan{.group = group.name};
     for (GroupSpec const& each : spec.groups)
         for (ResourceSpec const& resource : each.resources) add_to_sandbox(plan.sandbox, resource, order.node);
     for (ResourceSpec const& resource : group.resources) {
@@ -132,7 +112,6 @@ TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const&
         }
         if (std::ranges::find(order.resources, resource.name) == order.resources.end()) continue;
         plan.candidates.push_back(candidate_for(group, resource, order.node));
-        if (group.client_check) add_usual_statuses(plan.candidates.back().resource, order);
         if (descriptor_of(resource).names_unit) plan.sandbox.with_systemd = true;
     }
     std::ranges::stable_sort(plan.candidates, {}, [](Candidate const& candidate) { return candidate.needs.size(); });

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/programs/agent/trial/sandbox.hpp"
+#include "clusterd/wire/client_survey.hpp"
 #include "clusterd/wire/trial.hpp"
 #include "config/profiles/profile.hpp"
 
@@ -22,10 +23,12 @@ struct Candidate {
 };
 
 struct TrialPlan {
-    SandboxPlan sandbox;
-    std::vector<Candidate> candidates;          // Each comes after those that it needs.
-    std::map<std::string, std::string> copies;  // The paths of the <data> that have a copy on this node, by resource.
-    std::set<std::string> storage;              // The group's resources that hold files.
+    std::string group;
+    std::vector<clients::Note> notes = {};  // They have the questions that the owner answers.
+    SandboxPlan sandbox = {};
+    std::vector<Candidate> candidates = {};          // Each comes after those that it needs.
+    std::map<std::string, std::string> copies = {};  // The paths of the <data> that have a copy on this node, by resource.
+    std::set<std::string> storage = {};              // The group's resources that hold files.
 };
 
 TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const& order, bool with_copies = false);

@@ -50,13 +50,14 @@ std::int64_t diagnosed_since(Status const& s, Diagnosis const& diagnosis, std::i
     return heard >= 0 && (root == Cause::peer_down || root == Cause::split) ? now_ms - heard : 0;
 }
 
-// One fault of a standby can fail its inspection, its trial and a real start. The most direct report is enough for the screen.
+// One fault can fail an inspection or a request, a trial and a real start. The most direct report is enough for the screen.
 bool is_symptom(Status const& s, Finding const& finding) {
     if (finding.cause != Cause::trial_failed && finding.cause != Cause::start_failed) return false;
     auto const own = std::ranges::find(s.typed_warnings, finding.message, &Finding::message);
     if (own == s.typed_warnings.end() || own->resource.empty()) return false;
     return std::ranges::any_of(s.typed_warnings, [&](Finding const& other) {
-        bool const is_direct = other.cause == Cause::standby_not_ready ? other.definite : other.cause == Cause::trial_failed && finding.cause == Cause::start_failed;
+        bool const is_measured = other.cause == Cause::answer_changed || other.cause == Cause::http_status_changed || other.cause == Cause::certificate_expired || other.cause == Cause::back_end_unreachable;
+        bool const is_direct = (other.cause == Cause::standby_not_ready && other.definite) || (finding.cause == Cause::trial_failed ? is_measured : other.cause == Cause::trial_failed);
         return is_direct && other.resource == own->resource;
     });
 }

@@ -62,7 +62,9 @@ std::vector<TrialVerdict> judge_trial(TrialResult const& result, TrialCircumstan
         }
         TrialBaseline unknown;
         TrialBaseline& baseline = circumstances.is_complete ? baseline_in(record, attempt.status.resource) : unknown;
-        if (circumstances.has_just_run && (baseline.is_failing || baseline.reach == TrialReach::nothing)) {
+        bool const is_first = baseline.is_failing || baseline.reach == TrialReach::nothing;
+        bool const is_only_asked_more = result.has_new_questions && attempt.reach == TrialReach::started && !baseline.is_failing;
+        if ((circumstances.has_just_run && is_first) || (circumstances.is_unchanged && is_only_asked_more)) {
             baseline.reach = attempt.reach;
             baseline.is_limit = attempt.status.outcome == trial_outcome::failed && !attempt.is_rejected;
         }

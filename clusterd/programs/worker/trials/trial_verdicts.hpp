@@ -14,6 +14,7 @@ struct TrialVerdict {
 struct TrialCircumstances {
     std::string node = {};
     bool has_just_run = false;  // The group ran here moments ago, and nothing has changed since it started.
+    bool is_unchanged = false;  // The same, but at any time.
     bool is_complete = true;    // The trial had the same data as usual.
 };
 

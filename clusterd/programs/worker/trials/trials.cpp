@@ -41,7 +41,8 @@ struct TriedGroup {
     // A real start can fail for a reason that the sandbox hides, so a pass disproves that failure only after a change.
     bool changed = false;
     int failures = 0;
-    bool is_current = true;  // The last trial could be run, so no failure was carried over from an earlier one.
+    bool was_patient = false;  // Since it began to fail, a trial has been given the whole timeout.
+    bool is_current = true;    // The last trial could be run, so no failure was carried over from an earlier one.
     std::vector<TrialVerdict> verdicts = {};
 };
 
@@ -133,7 +134,7 @@ private:
         if (stored) return std::move(*stored);
         review_.run_within(std::chrono::seconds(5));
         is_unsaved_ = true;
-        return {.since_ms = context_.node.decision() ? wall_ms() : 0};
+        return {.since_ms = context_.node.status(context_.loop.now()).facts.has_state ? wall_ms() : 0};
     }
 
     void review_runs() {
@@ -199,6 +200,7 @@ private:
 
     void suspect_changes() {
         for (auto& [name, state] : groups_) state.is_suspect = true;
+        if (is_patient_) interrupt();
         schedule();
     }
 
@@ -261,6 +263,10 @@ private:
                  .with_copies = state.with_copies,
                  .baselines = records_.of(name).baselines};
         state.is_suspect = false;
+        // A start that has become slow only seems to hang.
+        is_patient_ = state.failures > 0 && state.request == TrialRequest::none && !task_.only_if_changed && !state.was_patient;
+        state.was_patient = state.failures > 0 && (state.was_patient || is_patient_);
+        for (TrialBaseline& baseline : task_.baselines) baseline.start_ms = is_patient_ ? 0 : baseline.start_ms;
         if (!task_.only_if_changed) state.due = forever;
         if (task_.order.resources.empty()) {
             state.request = TrialRequest::none;
@@ -295,20 +301,21 @@ private:
         schedule();
     }
 
-    // Returns whether this is the first look after a run, and has found nothing newer than its start.
-    bool compare_with_run(GroupRecord& record, TrialResult const& result) const {
+    // The first look after a run has no stamps from before it, so it goes by the times of the files.
+    TrialCircumstances compare_with_run(GroupRecord& record, TrialResult const& result) const {
         bool const is_first = !std::exchange(record.is_compared, true);
         if (is_first)
             record.has_changed = result.newest_change_ms == 0 || result.newest_change_ms > record.started_ms;
         else
             record.has_changed = record.has_changed || result.has_changed;
-        return is_first && !record.has_changed && record.ran_as == record.tried_as && wall_ms() - record.ran_ms < just_run_ms;
+        bool const is_same = !record.has_changed && record.ran_as == record.tried_as;
+        return {task_.order.node, is_same && is_first && wall_ms() - record.ran_ms < just_run_ms, is_same, task_.with_copies};
     }
 
     void take_trial(TriedGroup& state, TrialResult const& result) {
         GroupRecord& record = records_.of(task_.order.group);
         bool const was_compared = record.is_compared;
-        TrialCircumstances const circumstances{task_.order.node, compare_with_run(record, result), task_.with_copies};
+        TrialCircumstances const circumstances = compare_with_run(record, result);
         GroupRecord judged = record;
         std::vector<TrialVerdict> verdicts = judge_trial(result, circumstances, judged);
         state.changed = state.changed || (result.has_changed && (was_compared || record.has_changed));
@@ -424,6 +431,7 @@ private:
     Instant not_before_ = now();
     Instant credit_used_until_ = now();
     TrialTask task_;  // Of job_, without the XML.
+    bool is_patient_ = false;
     std::unique_ptr<Job> job_;
 };
 
