@@ -4,7 +4,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/starts/start_ledger.hpp"
-#include "clusterd/programs/worker/starts/state_file.hpp"
+#include "clusterd/programs/worker/starts/stored_document.hpp"
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration start_review_pace = std::chrono::milliseconds(500);
 
-FailedStarts failed_starts_in(StateFile const& file) {
+FailedStarts failed_starts_in(StoredDocument const& file) {
     auto const stored = parse_start_check<FailedStarts>(file.load());
     return stored ? *stored : FailedStarts{};
 }
@@ -96,8 +96,8 @@ private:
 
     DutyContext context_;
     DutyPost& post_;
-    StateFile file_{context_.loop, context_.options.state_dir + "/failed-starts.json",
-                    [this] { return start_check_json(ledger_.failed()); }};
+    StoredDocument file_{context_.loop, context_.options.state_dir + "/failed-starts.json",
+                         [this] { return start_check_json(ledger_.failed()); }};
     StartLedger ledger_{failed_starts_in(file_)};
     ConfigPtr config_;
     bool unsaved_ = false;

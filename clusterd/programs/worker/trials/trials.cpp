@@ -7,7 +7,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
-#include "clusterd/programs/worker/starts/state_file.hpp"
+#include "clusterd/programs/worker/starts/stored_document.hpp"
 #include "clusterd/programs/worker/trials/name_watch.hpp"
 #include "clusterd/programs/worker/trials/run_records.hpp"
 #include "clusterd/programs/worker/trials/trial_verdicts.hpp"
@@ -418,8 +418,8 @@ private:
     ConfigPtr config_;
     ScheduledTask trying_{context_.scheduler, {.is_heavy = true}, [this] { begin(); }};
     ScheduledTask review_{context_.scheduler, {.interval = std::chrono::hours(1)}, [this] { keep_records(); }};
-    StateFile file_{context_.loop, context_.options.state_dir + "/runs.json",
-                    [this] { return trial_document_json(records_.document()); }};
+    StoredDocument file_{context_.loop, context_.options.state_dir + "/runs.json",
+                         [this] { return trial_document_json(records_.document()); }};
     bool is_unsaved_ = false;
     RunRecords records_{load_records()};
     MachineChanges::Subscription changes_{context_.standby.changes(), {.events = true}, [this] { suspect_changes(); }};

@@ -8,9 +8,9 @@
 
 namespace clusterd {
 
-class StateFile {
+class StoredDocument {
 public:
-    StateFile(Loop& loop, std::string path, std::function<std::string()> text)
+    StoredDocument(Loop& loop, std::string path, std::function<std::string()> text)
         : loop_(loop), path_(std::move(path)), text_(std::move(text)) {}
 
     // It blocks, so call it before the loop runs. A file that cannot be read counts as empty.
