@@ -67,7 +67,7 @@ Answer noted_answer(std::string_view note) {
 }
 
 int rank_of(Grade grade) {
-    constexpr std::array ranks{-1, 0, 0, 0, 1, 2, 2, 3, 4};
+    constexpr std::array ranks{-1, 0, 0, 0, 0, 1, 1, 2, 3};
     return ranks.at(static_cast<std::size_t>(grade));
 }
 

@@ -9,5 +9,5 @@
   <files path="/etc/mailname"/>
   <unprotected path="/home/*/Maildir"/>
   <advice storage="copy" text="With copied data, a failover can lose the mail that was accepted in the last seconds, and its senders will not send it again. Only '--storage mirror' prevents that."/>
-  <back-end after="relayhost"/>
+  <back-end after="relayhost" protocol="smtp"/>
 </application>

@@ -146,9 +146,11 @@ private:
 
     void read_words(Element& element) {
         bool const is_name = std::string_view(element.Name()) == "names";
+        std::vector<std::string_view> protocols{"http", "dns"};
+        if (!is_name) protocols.emplace_back("smtp");
         auto const given = attributes_of(
             element, {profile_row("after", Kind::text, true),
-                      {.name = "protocol", .kind = Kind::choice, .description = {}, .required = is_name, .choices = {"http", "dns"}}});
+                      {.name = "protocol", .kind = Kind::choice, .description = {}, .required = is_name, .choices = protocols}});
         (is_name ? profile_.names : profile_.back_ends).push_back({split_blanks(given.text("after")), given.text("protocol")});
     }
 

@@ -34,6 +34,7 @@ TEST(ServiceTexts, AProfileNamesTheDirectives) {
 TEST(ServiceTexts, BackEndsNeedNoProfileAndShowNoSecret) {
     EXPECT_EQ(found_in_configuration("", "DB_HOST=db.test\nDB_PORT=5433\nurl = postgres://me:p@ss@pg.test/shop\npassword = abc:123\n"),
               "db.test:5433 pg.test:5432 ");
+    EXPECT_EQ(found_in_configuration("", "connect(('db.test', 7000), self.timeout, 5)"), "db.test:7000 ");
 }
 
 TEST(ServiceTexts, MetadataAddressesAreNoBackEnds) {

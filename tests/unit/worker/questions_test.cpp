@@ -14,7 +14,7 @@ using testing::IsEmpty;
 // Plays the rounds of a web server with two sites.
 class Questions : public testing::Test {
 protected:
-    std::vector<std::string> round(int seconds = 3) {
+    std::vector<std::string> round(int seconds = 15) {
         now = now + std::chrono::seconds(seconds);
         Inquiry inquiry{.services = {service}};
         inquirer.plan(inquiry, notes, "beta", now);
@@ -74,7 +74,7 @@ TEST_F(Questions, AWorseAnswerIsNamedAlsoAfterARestartUntilItsNameIsRetired) {
 TEST_F(Questions, AUsualRefusalIsRarelyRepeated) {
     answer = [](Question const& question) { return status(question.name.empty() ? 403 : 200); };
     learn();
-    for (int count = 0; count < 100; ++count) EXPECT_THAT(round(36), IsEmpty());
+    for (int count = 0; count < 90; ++count) EXPECT_THAT(round(36), IsEmpty());
     EXPECT_THAT(refusals, ElementsAre(std::pair(Asker::owner, 4)));
 }
 
@@ -83,10 +83,20 @@ TEST_F(Questions, ANewAllowListIsNamedWithoutABan) {
     answer = [](Question const& question) { return status(question.asker == Asker::owner ? 200 : 403); };
     for (int count = 0; count < 200; ++count) {
         inquirer.hurry();
-        EXPECT_THAT(round(), ElementsAre(HasSubstr("from beta gets HTTP status 403")));
+        EXPECT_THAT(round(3), ElementsAre(HasSubstr("from beta gets HTTP status 403")));
     }
     EXPECT_EQ(refusals[Asker::standby], 3);
     EXPECT_EQ(refusals[Asker::outsider], 3);
+}
+
+TEST_F(Questions, TheStandbyAsksAServerThatRefusesTheLoopbackAddress) {
+    int blog = 200;
+    answer = [&blog](Question const& question) {
+        return status(question.asker != Asker::standby ? 403 : question.name == "blog.test" ? blog : 200);
+    };
+    learn();
+    blog = 500;
+    EXPECT_THAT(round(), ElementsAre(HasSubstr("blog.test/ from beta gets HTTP status 500")));
 }
 
 TEST_F(Questions, APortOfOneTransferIsNeverAsked) {

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "config/profiles/protocols.hpp"
 
 #include <algorithm>
 #include <array>
@@ -84,7 +85,7 @@ private:
             read_names(words);
             read_hints(words);
         }
-        if (!read_declared(line, words) && !words.empty()) read_others(words);
+        if (!read_declared(line, words) && !words.empty()) read_others(line, words);
     }
 
     static bool has_word(ProfileWords const& rule, std::string_view word) {
@@ -133,7 +134,8 @@ private:
         for (Mention& mention : found) {
             mention.is_declared = std::ranges::count(words, "disabled") == 0;
             if (mention.protocol.empty()) mention.protocol = block_->protocol;
-            if (mention.place.port == 0 && mention.protocol == "dns" && std::ranges::count(words, "port") == 0) mention.place.port = 53;
+            if (mention.place.port == 0 && !mention.protocol.empty() && mention.protocol != "http" && std::ranges::count(words, "port") == 0)
+                mention.place.port = find_protocol(mention.protocol)->ports.front();
             add(mention);
         }
         in_block_ = (in_block_ || line.find('{') != std::string::npos) && line.find('}') == std::string::npos;
@@ -141,15 +143,26 @@ private:
         return true;
     }
 
-    void read_others(LineWords const& words) {
+    // A password may look like HOST:PORT, and must not reach a name server.
+    static bool may_hold_a_secret(std::string const& setting) {
+        constexpr std::array words{"pass", "secret", "auth", "token", "key", "user"};
+        return std::ranges::any_of(words, [&setting](char const* each) { return setting.find(each) != std::string::npos; });
+    }
+
+    // As in `connect(("db.example", 5432))`.
+    static bool is_quoted_in(std::string const& line, std::string const& word) {
+        return line.find('"' + word + '"') != std::string::npos || line.find('\'' + word + '\'') != std::string::npos;
+    }
+
+    void read_others(std::string const& line, LineWords const& words) {
         std::string_view key;
-        for (std::string const& word : words) {
-            // A password may look like HOST:PORT, and must not reach a name server.
-            constexpr std::array secrets{"pass", "secret", "auth", "token", "key", "user"};
-            bool const is_url = word.find("://") != std::string::npos;
-            if (!is_url && std::ranges::any_of(secrets, [&](char const* each) { return words[0].find(each) != std::string::npos; })) continue;
-            auto const mention = mention_in(word);
-            if (mention && (mention->place.port != 0 || key.ends_with("host"))) add(*mention);
+        for (std::size_t index = 0; index < words.size(); ++index) {
+            std::string const& word = words[index];
+            if (word.find("://") == std::string::npos && may_hold_a_secret(words[0])) continue;
+            auto mention = mention_in(word);
+            if (mention && mention->place.port == 0 && index + 1 < words.size() && is_qualified(*mention) && is_quoted_in(line, word))
+                mention->place.port = port_in(words[index + 1]);
+            if (mention && (mention->place.port != 0 || key.ends_with("host") || key.ends_with("server"))) add(*mention);
             if (key.ends_with("port") && port_in(word) != 0) give_port(port_in(word));
             if (word != ":") key = trim_end(word, ":");
         }

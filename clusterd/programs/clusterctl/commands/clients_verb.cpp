@@ -40,15 +40,16 @@ std::string client_ports_text(clients::Summary const& summary) {
         return "No port has been tested. A group is tested while it is online with an IP address, unless it is in maintenance or "
                "has client-check=\"no\".\n";
     Table table;
-    table.add({{"GROUP"}, {"ADDRESS"}, {"PORT"}, {"OWNER"}, {"HTTP"}, {"FROM STANDBY"}, {"STANDBY'S FIREWALL"}, {"ASKED IN"}});
+    table.add({{"GROUP"}, {"ADDRESS"}, {"PORT"}, {"ASKED IN"}, {"OWNER"}, {"HTTP"}, {"FROM STANDBY"}, {"STANDBY'S FIREWALL"}});
     for (clients::PortSummary const& row : summary.ports)
         table.add({{row.group},
                    {row.address},
                    {fmt::format("{}/{}", row.port, row.protocol)},
+                   {row.question.value_or("-")},
                    {row.owner},
                    {row.http_status == 0 ? "-" : std::to_string(row.http_status)},
                    {row.from_standby},
-                   {row.standby_firewall}, {row.question.value_or("-")}});
+                   {row.standby_firewall}});
     return table.text(stdout_paint());
 }
 

@@ -35,11 +35,16 @@ void judge_answer(Verdicts& verdicts, Service const& service, Question const& qu
                                                                  : "";
     std::string_view before = usual.text;
     if (is_status && answer.grade != Grade::empty && usual.grade != Grade::empty) before.remove_prefix(before.rfind(' ') + 1);
-    suspect_service(verdicts, key, is_status ? Cause::http_status_changed : Cause::answer_changed, service,
-                    fmt::format("{}{} gets {} instead of {}", request_text(question), from, answer.text, before),
-                    is_restricted ? "Check that the server's access rules admit all clients."
-                                  : fmt::format("Read the service's log on {}.", verdicts.node))
-        .accepted = answer_note(answer);
+    bool const is_silent = answer.grade == Grade::silent;
+    Suspicion& found = suspect_service(
+        verdicts, key, is_status ? Cause::http_status_changed : Cause::answer_changed, service,
+        fmt::format("{}{} gets {} {}", request_text(question), from, answer.text, is_silent ? "within 4 s" : fmt::format("instead of {}", before)),
+        is_restricted ? "Check that the server's access rules admit all clients." : fmt::format("Read the service's log on {}.", verdicts.node));
+    found.accepted = answer_note(answer);
+    if (!is_silent) return;
+    // Each of these rounds has waited for the answer already.
+    found.rounds = 2;
+    found.patience = std::chrono::seconds(6);
 }
 
 // The nodes may trust different authorities, so each has its own merit "verified".

@@ -58,6 +58,29 @@ void forget_other_questions(Notes& notes, std::string const& resource, std::vect
     }
 }
 
+// One name that the owner gets is enough, because only the address differs. Recursion has access rules of its own.
+// A server that refuses the loopback address gets all its questions from the standby, once it has answered the first.
+std::vector<Question> questions_from_afar(std::vector<Question> const& own, Notes const& notes, std::string const& peer) {
+    auto const as = [](Asker asker, Question question) {
+        question.asker = asker;
+        return question;
+    };
+    auto const best = std::ranges::find_if(own, [&notes](Question const& each) { return usual_answer(notes, each).grade >= Grade::missing; });
+    std::vector<Question> all;
+    if (best == own.end()) {
+        if (peer.empty() || usual_answer(notes, own.front()).grade == Grade::not_asked) return all;
+        bool const is_served = usual_answer(notes, as(Asker::standby, own.front()), peer).grade >= Grade::missing;
+        for (Question const& each : own)
+            if (all.size() < (is_served ? most_sites_per_round : 1)) all.push_back(as(Asker::standby, each));
+        return all;
+    }
+    if (best->dialect.ends_with("http") && best->address.find(':') == std::string::npos) all.push_back(as(Asker::outsider, *best));
+    for (Question const& each : own)
+        if (!peer.empty() && (&each == &*best || (each.name == "." && usual_answer(notes, each).grade == Grade::good)))
+            all.push_back(as(Asker::standby, each));
+    return all;
+}
+
 bool is_refusal_status(int status) {
     return status == 401 || status == 403;
 }
@@ -68,7 +91,6 @@ std::string check_key(Port const& port) {
 
 }  // namespace
 
-// The owner asks for each name. The others ask for one that the owner gets, because only their address differs.
 std::vector<Question> Inquirer::questions_at(Known const& known, Listener const& listener, Notes const& notes, std::string const& peer) {
     Question question = question_for(known.service, listener);
     question.dialect = notes.get(dialect_key(question));
@@ -76,23 +98,19 @@ std::vector<Question> Inquirer::questions_at(Known const& known, Listener const&
     if (!dialect || dialect->protocol->name == "none") return {};
     Protocol const& protocol = *dialect->protocol;
     std::vector<Question> all;
-    std::optional<Question> best;
     bool all_rest = true;
     for (std::string& name : names_to_ask(known.service, question, protocol, notes)) {
         question.name = std::move(name);
         all.push_back(question);
         Grade const usual = usual_answer(notes, question).grade;
         all_rest = all_rest && usual != Grade::not_asked && usual <= Grade::refused;
-        if (!best && (usual >= Grade::missing || (!protocol.has_names && listener.udp))) best = question;
     }
+    if (protocol.tells_clients_apart && !dialect->proxy) std::ranges::move(questions_from_afar(all, notes, peer), std::back_inserter(all));
     if (all_rest && !listener.udp && !protocol.greets && protocol.name != "tcp") {
         question.name = sign_of_life;
         question.dialect = Dialect{find_protocol("tcp"), dialect->proxy, dialect->tls}.text();
         all.push_back(question);
     }
-    if (!best || !protocol.tells_clients_apart || dialect->proxy) return all;
-    if (!peer.empty()) all.emplace_back(*best).asker = Asker::standby;
-    if (protocol.name == "http" && listener.address.find(':') == std::string::npos) all.emplace_back(*best).asker = Asker::outsider;
     return all;
 }
 
@@ -114,11 +132,16 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
         return;
     }
     std::vector<std::pair<Instant, Question>> due;
+    bool owner_gets_worse = false;
     for (Question const& question : questions_at(known, listener, notes, peer)) {
         auto const [entry, is_new] = known.asked.try_emplace(answer_key(question, peer));
         Asked& asked = entry->second;
         if (is_new && usual_answer(notes, question, peer).grade == Grade::refused) asked.pace.follow(Grade::refused, false, true, now);
-        if (now < asked.pace.due || (question.asker != Asker::owner && budgets_[question.asker].is_spent(now))) continue;
+        if (question.asker == Asker::owner)
+            owner_gets_worse = owner_gets_worse || asked.is_worse;
+        else if (owner_gets_worse || budgets_[question.asker].is_spent(now))
+            continue;
+        if (now < asked.pace.due) continue;
         due.emplace_back(asked.is_worse || question.asker != Asker::owner ? long_ago : asked.pace.asked, question);
     }
     std::ranges::stable_sort(due, {}, &std::pair<Instant, Question>::first);
@@ -138,11 +161,11 @@ void Inquirer::plan(Inquiry& inquiry, Notes const& notes, std::string const& pee
 }
 
 // A port that a server opens for a single transfer must not get a question.
-void Inquirer::take_service(Service const& service, Instant now) {
+void Inquirer::take_service(Service const& service, Notes const& notes, Instant now) {
     Known& known = known_[service.resource];
     known.steady.clear();
     for (Listener const& listener : service.listeners) {
-        if (std::ranges::count(known.service.listeners, listener) > 0)
+        if (std::ranges::count(known.service.listeners, listener) > 0 || !notes.get(dialect_key(question_for(service, listener))).empty())
             known.steady.push_back(listener);
         else if (known.service.reading.stamp != service.reading.stamp || known.service.listeners.empty())
             is_learning_ = true;
@@ -216,14 +239,12 @@ void Inquirer::judge(Verdicts& verdicts, Inquiry const& inquiry, Instant now, st
         else
             take_answer(verdicts, question, now);
     }
-    for (Service const& service : inquiry.services) take_service(service, now);
+    for (Service const& service : inquiry.services) take_service(service, verdicts.notes, now);
     for (auto& [resource, known] : known_) {
         if (is_healthy(resource)) {
             judge_service(verdicts, known, now, unix_time);
             continue;
         }
-        known.steady.clear();
-        known.service.listeners.clear();
         for (auto& [key, asked] : known.asked) asked.last = {};
     }
 }
@@ -257,7 +278,7 @@ void Inquirer::count_refused_checks(std::vector<Port> const& ports, Instant now)
         }
         RefusedCheck& check = refused_checks_[check_key(port)];
         check.status = port.standby_status;
-        check.pace.follow(Grade::refused, false, true, now);
+        check.pace.follow(Grade::refused, true, true, now);
         budgets_[Asker::standby].spend(now);
     }
 }

@@ -29,7 +29,7 @@ private:
     };
     struct Known {
         Service service = {};
-        std::vector<Listener> steady = {};  // These were there in two rounds.
+        std::vector<Listener> steady = {};  // These were there in two rounds, or have been identified.
         std::map<std::string, Asked> asked = {};
         std::map<std::string, Pace> identified = {};
     };
@@ -41,7 +41,7 @@ private:
     static std::vector<Question> questions_at(Known const& known, Listener const& listener, Notes const& notes, std::string const& peer);
     static bool wants_identifying(Known const& known, Question const& port, Notes const& notes, Instant now);
     void plan_port(Known& known, Listener const& listener, Inquiry& inquiry, Notes const& notes, std::string const& peer, Instant now);
-    void take_service(Service const& service, Instant now);
+    void take_service(Service const& service, Notes const& notes, Instant now);
     void take_dialect(Notes& notes, Question const& question, Instant now);
     void take_answer(Verdicts& verdicts, Question const& question, Instant now);
     void judge_service(Verdicts& verdicts, Known& known, Instant now, std::int64_t unix_time);

@@ -16,12 +16,13 @@ struct Pace {
     // `is_worse` compares the answer with the usual one. `is_bannable` is for an asker other than the loopback address.
     void follow(Grade grade, bool is_worse, bool is_bannable, Instant now) {
         using std::chrono::seconds;
-        asked = due = now;
+        asked = now;
         poor_answers = is_worse || grade <= Grade::refused ? std::min(poor_answers + 1, 12) : 0;
-        if (poor_answers == 0) return;
-        int const doubling = 1 << (poor_answers - 1);
-        if (grade == Grade::refused && is_bannable)
-            due = now + std::min(seconds(150) * doubling, seconds(1800));
+        int const doubling = 1 << std::max(poor_answers - 1, 0);
+        if (poor_answers == 0)
+            due = now + seconds(12);  // Rounds follow each other quickly while a problem is new.
+        else if (grade == Grade::refused && is_bannable)
+            due = now + std::min(seconds(is_worse ? 150 : 600) * doubling, seconds(is_worse ? 1800 : 3600));
         else if (is_worse)
             due = now + seconds(poor_answers < 3 ? 0 : 10);
         else if (grade == Grade::refused)

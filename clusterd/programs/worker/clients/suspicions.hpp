@@ -32,6 +32,7 @@ struct Suspicion {
     std::string accepted = "accepted";             // The note that accepting it writes. It is empty if it cannot be accepted.
     std::string topic = {};  // Of several with the same topic, only the first is shown.
     bool is_shown = true;
+    int rounds = 3;  // It must also have been seen in this many.
 };
 
 class Suspicions {
