@@ -45,11 +45,13 @@ BOOST_DESCRIBE_STRUCT(ServedName, (), (protocol, name))
 BOOST_DESCRIBE_STRUCT(PortHint, (), (port, dialect, proxy, tls))
 BOOST_DESCRIBE_STRUCT(Reading, (), (files, stamp, names, mentions, hints))
 BOOST_DESCRIBE_STRUCT(Listener, (), (address, port, udp, socket))
-BOOST_DESCRIBE_STRUCT(Service, (), (group, resource, unit, program, addresses, paths, udp_ports, checked_names, reading, listeners, contacts))
+BOOST_DESCRIBE_STRUCT(Service, (),
+                      (group, resource, unit, program, addresses, paths, udp_ports, checked_names, reading, listeners, contacts))
 BOOST_DESCRIBE_STRUCT(Approach, (), (lookup, address, connection, request))
 BOOST_DESCRIBE_STRUCT(BackEnd, (), (resource, mention, is_used, owner, standby))
 BOOST_DESCRIBE_STRUCT(Inquiry, (), (services, questions, back_ends))
-BOOST_DESCRIBE_STRUCT(Survey, (), (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes, inquiry))
+BOOST_DESCRIBE_STRUCT(Survey, (),
+                      (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes, inquiry))
 BOOST_DESCRIBE_STRUCT(PortSummary, (),
                       (group, resource, address, port, protocol, owner, from_standby, standby_firewall, http_status, question))
 BOOST_DESCRIBE_STRUCT(Summary, (), (ports, accepted))

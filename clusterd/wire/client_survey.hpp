@@ -153,9 +153,9 @@ struct Note {
 
 struct Survey {
     Step step = Step::look;
-    std::uint8_t round = 0;  // It tells this round's knocks from those of others.
+    std::uint8_t round = 0;          // It tells this round's knocks from those of others.
     bool with_certificates = false;  // Unused, but a peer of 0.3.0 requires it.
-    bool with_control = false;  // The standby also knocks at the owner's own address.
+    bool with_control = false;       // The standby also knocks at the owner's own address.
     std::vector<Server> servers = {};
     std::vector<Port> ports = {};
     Network network = {};

@@ -75,7 +75,8 @@ std::string request_text(Question const& question) {
     bool const is_tls = question.dialect.find("tls+") != std::string::npos;
     bool const has_name = !question.name.empty() && question.name != sign_of_life;
     if (question.dialect.ends_with("http")) {
-        std::string const address = question.address.find(':') == std::string::npos ? question.address : "[" + question.address + "]";
+        std::string const address =
+            question.address.find(':') == std::string::npos ? question.address : "[" + question.address + "]";
         return fmt::format("GET http{}://{}{}/", is_tls ? "s" : "", has_name ? question.name : address,
                            question.port == (is_tls ? 443 : 80) ? "" : fmt::format(":{}", question.port));
     }

@@ -6,7 +6,8 @@ namespace clusterd {
 namespace {
 
 std::optional<std::string> advise_on_tcp_check(HealthSpec const& check) {
-    if (check.attributes.at("port") != "3306" || (!check.attributes.contains("send") && !check.attributes.contains("expect"))) return std::nullopt;
+    if (check.attributes.at("port") != "3306" || (!check.attributes.contains("send") && !check.attributes.contains("expect")))
+        return std::nullopt;
     return "<health type=\"tcp\"> on port 3306 disconnects without logging in. MariaDB and MySQL count that as an error, and block "
            "the node's address after max_connect_errors (100) of them. Use <health type=\"mariadb\">";
 }

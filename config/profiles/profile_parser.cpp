@@ -103,7 +103,8 @@ private:
             {"reload", &ProfileReader::read_reload},     {"site", &ProfileReader::read_site},
             {"start", &ProfileReader::read_start},       {"stop", &ProfileReader::read_stop},
             {"test", &ProfileReader::read_test},         {"prepare", &ProfileReader::read_prepare},
-{"names", &ProfileReader::read_words}, {"back-end", &ProfileReader::read_words}, {"question", &ProfileReader::read_question}};
+            {"names", &ProfileReader::read_words},       {"back-end", &ProfileReader::read_words},
+            {"question", &ProfileReader::read_question}};
         std::string_view const name = element.Name();
         if (paths.contains(name)) {
             (profile_.*paths.at(name)).push_back(attributes_of(element, {profile_row("path", Kind::path, true)}).text("path"));
@@ -155,11 +156,13 @@ private:
     }
 
     void read_question(Element& element) {
-        auto const given = attributes_of(element, {renamed_row(find_agent("tcp")->attributes, "port", "port"), profile_row("protocol", Kind::text, true)});
+        auto const given = attributes_of(
+            element, {renamed_row(find_agent("tcp")->attributes, "port", "port"), profile_row("protocol", Kind::text, true)});
         if (given.given("protocol") && !parse_dialect(given.text("protocol"))) {
             std::vector<std::string_view> names;
             for (Protocol const& protocol : known_protocols()) names.push_back(protocol.name);
-            refuse(element, fmt::format("unknown protocol; use one of {}, if need be after proxy+ and tls+", fmt::join(names, ", ")));
+            refuse(element,
+                   fmt::format("unknown protocol; use one of {}, if need be after proxy+ and tls+", fmt::join(names, ", ")));
         }
         profile_.questions.push_back({static_cast<int>(given.integer("port")), given.text("protocol")});
     }

@@ -10,7 +10,8 @@ bool alternative_matches(std::string_view pattern, std::string_view answer) {
     for (bool is_first = true;; is_first = false) {
         std::string_view const part = pattern.substr(0, pattern.find('%'));
         std::string_view const room = is_first ? answer.substr(0, part.size()) : answer;
-        auto const skipped = static_cast<std::size_t>(std::search(room.begin(), room.end(), part.begin(), part.end(), same) - room.begin());
+        auto const skipped =
+            static_cast<std::size_t>(std::search(room.begin(), room.end(), part.begin(), part.end(), same) - room.begin());
         if (skipped + part.size() > room.size()) return false;
         if (part.size() == pattern.size()) return true;
         answer.remove_prefix(skipped + part.size());
@@ -135,9 +136,8 @@ std::vector<Protocol> const& known_protocols() {
         // Nothing is sent, and the server only has to notice that the client has left.
         {.name = "tcp", .ports = {1080, 2181, 4369, 5222, 5269, 5671, 5672, 9092, 10050, 10051, 25672}},
         // These would print, store or count whatever arrives, or have health checks of their own.
-        {.name = "none",
-         .ports = {88,   111,  135,  139,  445,  464,  514,  515,  601,  749,  873,  953,  1194, 2003, 2004, 2049,
-                   3260, 3389, 4949, 5044, 5140, 5900, 5901, 6514, 8125, 9100, 9101, 9102, 9103, 20048, 24224}},
+        {.name = "none", .ports = {88,   111,  135,  139,  445,  464,  514,  515,  601,  749,  873,  953,  1194, 2003,  2004, 2049,
+                                   3260, 3389, 4949, 5044, 5140, 5900, 5901, 6514, 8125, 9100, 9101, 9102, 9103, 20048, 24224}},
     };
     return all;
 }

@@ -14,7 +14,8 @@ class UnitDaemons {
 public:
     explicit UnitDaemons(int wake_fd) : outer_wake_fd_(wake_fd) {}
 
-    // Returns the name of a daemon that is gone, or an empty text. `run` changes with each start, and is 0 while the unit is offline.
+    // Returns the name of a daemon that is gone, or an empty text. `run` changes with each start, and is 0 while the unit is
+    // offline.
     std::string follow(UnitState const& state, unsigned run);
 
     // Call follow() at this time, and when this descriptor is readable, as it is when the constructor's is.

@@ -16,7 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     for (clients::ServedName const& each : reading.names)
         if (each.name.find_first_of(" \r\n") != std::string::npos) std::abort();
     for (clients::Mention const& each : reading.mentions)
-        if (each.place.host.starts_with("fe80:") || (each.place.host.starts_with("169.254.") && parse_address(each.place.host))) std::abort();
+        if (each.place.host.starts_with("fe80:") || (each.place.host.starts_with("169.254.") && parse_address(each.place.host)))
+            std::abort();
     std::string_view const answer = text.substr(0, clients::longest_answer);
     for (Protocol const& protocol : known_protocols()) {
         (void)answer_matches(protocol.complete, answer);

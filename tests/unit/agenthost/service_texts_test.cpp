@@ -25,15 +25,17 @@ TEST(ServiceTexts, AProfileNamesTheDirectives) {
                                      "acl a hdr(host) -i Shop.test\n server a.test 10.0.0.5:80 check\n# server b 10.0.0.6:80\n"
                                      "server c old.test:80 disabled\n"),
               "shop.test 10.0.0.5:80* old.test:80 ");
-    EXPECT_EQ(found_in_configuration(R"(<names after="zone" protocol="dns"/><back-end after="forwarders" protocol="dns"/>)",
-                                     "zone \"lan\" {\n// zone \"old\"\nforwarders {\n 10.0.0.53;\n};\nallow-query { 10.0.0.7; };\n"),
-              "lan 10.0.0.53:53* ");
+    EXPECT_EQ(
+        found_in_configuration(R"(<names after="zone" protocol="dns"/><back-end after="forwarders" protocol="dns"/>)",
+                               "zone \"lan\" {\n// zone \"old\"\nforwarders {\n 10.0.0.53;\n};\nallow-query { 10.0.0.7; };\n"),
+        "lan 10.0.0.53:53* ");
     EXPECT_THAT(found_in_configuration(R"(<question port="1" protocol="gopher"/>)", ""), testing::HasSubstr("unknown protocol"));
 }
 
 TEST(ServiceTexts, BackEndsNeedNoProfileAndShowNoSecret) {
-    EXPECT_EQ(found_in_configuration("", "DB_HOST=db.test\nDB_PORT=5433\nurl = postgres://me:p@ss@pg.test/shop\npassword = abc:123\n"),
-              "db.test:5433 pg.test:5432 ");
+    EXPECT_EQ(
+        found_in_configuration("", "DB_HOST=db.test\nDB_PORT=5433\nurl = postgres://me:p@ss@pg.test/shop\npassword = abc:123\n"),
+        "db.test:5433 pg.test:5432 ");
     EXPECT_EQ(found_in_configuration("", "connect(('db.test', 7000), self.timeout, 5)"), "db.test:7000 ");
 }
 

@@ -48,7 +48,8 @@ Answer grade_http(Grade grade, std::string_view bytes, bool is_whole) {
     std::string const status = one_line(bytes.substr(9, 3));
     if (status == "429") return {};  // A rate limit says nothing about the service.
     std::size_t const end = bytes.find("\r\n\r\n");
-    if (status == "200" && is_whole && end != std::string_view::npos && (bytes.size() == end + 4 || bytes.substr(end + 4) == "0\r\n\r\n"))
+    if (status == "200" && is_whole && end != std::string_view::npos &&
+        (bytes.size() == end + 4 || bytes.substr(end + 4) == "0\r\n\r\n"))
         return {Grade::empty, "an empty page"};
     return {status == "404" || status == "405" || status == "410" ? Grade::missing : grade, "HTTP status " + status};
 }

@@ -94,10 +94,12 @@ private:
 
     // Returns the errno. A UDP socket stays unconnected, because the reply may come from another address of the server.
     int connect_from(std::string const& source) {
-        socket_ = UniqueFd(::socket(to_.address.ss_family, (question_.udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+        socket_ =
+            UniqueFd(::socket(to_.address.ss_family, (question_.udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
         Endpoint from = endpoint(source, 1);
         reinterpret_cast<sockaddr_in&>(from.address).sin_port = 0;  // Both families have the port in the same place.
-        if (!socket_ || (!source.empty() && ::bind(socket_.get(), reinterpret_cast<sockaddr const*>(&from.address), from.size) != 0))
+        if (!socket_ ||
+            (!source.empty() && ::bind(socket_.get(), reinterpret_cast<sockaddr const*>(&from.address), from.size) != 0))
             return errno;
         if (question_.udp || ::connect(socket_.get(), server(), to_.size) == 0) return 0;
         if (errno != EINPROGRESS) return errno;

@@ -109,7 +109,8 @@ void approach_one_as_standby(BackEnd& back_end) {
     Approach& approach = back_end.standby;
     auto addresses = addresses_of_back_end(back_end.mention.place.host, approach.lookup);
     if (back_end.owner.connection.grade != Grade::good) return;
-    std::stable_partition(addresses.begin(), addresses.end(), [&](IpAddress const& each) { return format_address(each) == back_end.owner.address; });
+    std::stable_partition(addresses.begin(), addresses.end(),
+                          [&](IpAddress const& each) { return format_address(each) == back_end.owner.address; });
     reach_back_end(back_end.mention, addresses, approach);
     if (approach.connection.grade == Grade::good && back_end.mention.protocol == "http" &&
         is_private_address(*parse_address(approach.address)))

@@ -1,4 +1,5 @@
-// Resolves the names of a service's back ends, and tries to reach them. A back end never sees the connections that only test the way.
+// Resolves the names of a service's back ends, and tries to reach them. A back end never sees the connections that only test the
+// way.
 #pragma once
 
 #include "clusterd/wire/client_survey.hpp"

@@ -120,7 +120,8 @@ void inquire_as_owner(Inquiry& inquiry, OwnAddresses const& own) {
     for (Question& question : inquiry.questions) {
         Service const* const service = service_of(inquiry, question);
         auto const is_its = [&question](Listener const& each) { return each.port == question.port && each.udp == question.udp; };
-        if (question.asker != Asker::standby && service != nullptr && own.find(question.address) && std::ranges::any_of(service->listeners, is_its))
+        if (question.asker != Asker::standby && service != nullptr && own.find(question.address) &&
+            std::ranges::any_of(service->listeners, is_its))
             questions.push_back(&question);
     }
     ask_all(questions, boot_now() + time_for_requests, [&inquiry](Question& question) {
@@ -141,8 +142,9 @@ void inquire_as_standby(Survey& survey) {
                    (port.to_floating.response != Response::open || port.owner_status != 0);
         });
         bool const fails_anyway = std::ranges::any_of(all, [&question](Question const& own) {
-            return own.asker == Asker::owner && own.resource == question.resource && own.port == question.port && own.name == question.name &&
-                   own.answer.grade != Grade::not_asked && own.answer.grade < Grade::missing && (!own.udp || !own.name.empty());
+            return own.asker == Asker::owner && own.resource == question.resource && own.port == question.port &&
+                   own.name == question.name && own.answer.grade != Grade::not_asked && own.answer.grade < Grade::missing &&
+                   (!own.udp || !own.name.empty());
         });
         if (question.asker == Asker::standby && !is_pointless && !fails_anyway) questions.push_back(&question);
     }
@@ -172,7 +174,8 @@ void visit_as_standby(Survey& survey, Knocker& knocker) {
         if (may_answer && boot_now() < end) request_as_standby(port);
         if (port.standby_status == 401 || port.standby_status == 403) break;  // Many refusals would get this node banned.
     }
-    if (auto& inquiry = survey.inquiry) side_by_side({[&] { inquire_as_standby(survey); }, [&] { approach_as_standby(inquiry->back_ends); }});
+    if (auto& inquiry = survey.inquiry)
+        side_by_side({[&] { inquire_as_standby(survey); }, [&] { approach_as_standby(inquiry->back_ends); }});
 }
 
 // A damaged file is replaced, because the peer has the notes too, and most can be learned again.

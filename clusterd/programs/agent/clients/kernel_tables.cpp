@@ -92,12 +92,12 @@ std::vector<ListeningSocket> listening_sockets(bool udp) {
         request.sdiag_family = static_cast<std::uint8_t>(family);
         request.sdiag_protocol = udp ? IPPROTO_UDP : IPPROTO_TCP;
         request.idiag_states = 1U << (udp ? TCP_CLOSE : TCP_LISTEN);
-        ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request,
-                                  [&](KernelMessage<inet_diag_msg> socket) {
-                                      sockets.push_back({address_of_socket(socket, socket->id.idiag_src), ntohs(socket->id.idiag_sport),
-                                                         socket.attribute<std::uint8_t>(INET_DIAG_SKV6ONLY).value_or(0) != 0,
-                                                         socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0), socket->idiag_inode});
-                                  });
+        ask_kernel<inet_diag_msg>(
+            NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request, [&](KernelMessage<inet_diag_msg> socket) {
+                sockets.push_back({address_of_socket(socket, socket->id.idiag_src), ntohs(socket->id.idiag_sport),
+                                   socket.attribute<std::uint8_t>(INET_DIAG_SKV6ONLY).value_or(0) != 0,
+                                   socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0), socket->idiag_inode});
+            });
     }
     return sockets;
 }
@@ -109,7 +109,8 @@ std::vector<OpenedConnection> opened_connections(std::vector<ListeningSocket> co
     std::array<inet_diag_bc_op, 2> const filter{{{INET_DIAG_BC_S_GE, 8, 12}, {0, 0, lowest_source_port}}};
     std::vector<OpenedConnection> connections;
     auto const take = [&](KernelMessage<inet_diag_msg> socket) {
-        if (connections.size() < most_connections && std::ranges::count(listening, ntohs(socket->id.idiag_sport), &ListeningSocket::port) == 0)
+        if (connections.size() < most_connections &&
+            std::ranges::count(listening, ntohs(socket->id.idiag_sport), &ListeningSocket::port) == 0)
             connections.push_back({address_of_socket(socket, socket->id.idiag_dst), ntohs(socket->id.idiag_dport),
                                    socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0)});
     };

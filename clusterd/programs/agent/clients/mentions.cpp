@@ -30,14 +30,16 @@ int port_in(std::string_view text) {
 
 // Reads HOST, HOST:PORT, [HOST]:PORT and URLs. A login is dropped.
 std::optional<Mention> mention_in(std::string_view word) {
-    static std::map<std::string_view, int> const ports{
-        {"http", 80},   {"https", 443}, {"postgres", 5432}, {"postgresql", 5432}, {"mysql", 3306}, {"mariadb", 3306}, {"redis", 6379},
-        {"amqp", 5672}, {"ldap", 389},  {"ldaps", 636},     {"mongodb", 27017},   {"mqtt", 1883},  {"smtp", 25}};
+    static std::map<std::string_view, int> const ports{{"http", 80},    {"https", 443},    {"postgres", 5432}, {"postgresql", 5432},
+                                                       {"mysql", 3306}, {"mariadb", 3306}, {"redis", 6379},    {"amqp", 5672},
+                                                       {"ldap", 389},   {"ldaps", 636},    {"mongodb", 27017}, {"mqtt", 1883},
+                                                       {"smtp", 25}};
     Mention mention;
     if (std::size_t const scheme_end = word.find("://"); scheme_end != std::string_view::npos) {
         std::string_view scheme = word.substr(0, scheme_end);
         scheme.remove_prefix(scheme.rfind(':') + 1);
-        if (auto const known = ports.find(scheme.substr(0, scheme.find('+'))); known != ports.end()) mention.place.port = known->second;
+        if (auto const known = ports.find(scheme.substr(0, scheme.find('+'))); known != ports.end())
+            mention.place.port = known->second;
         if (scheme == "http") mention.protocol = "http";
         word.remove_prefix(scheme_end + 3);
         word.remove_prefix(word.rfind('@') + 1);
@@ -129,12 +131,14 @@ private:
             if (auto const mention = mention_in(word); mention && (mention->place.port != 0 || is_qualified(*mention)))
                 found.push_back(*mention);
         // In "server web1.example 10.0.0.5:80", the first word is only a label.
-        if (std::ranges::any_of(found, &Mention::has_own_port)) std::erase_if(found, [](Mention const& each) { return !each.has_own_port; });
+        if (std::ranges::any_of(found, &Mention::has_own_port))
+            std::erase_if(found, [](Mention const& each) { return !each.has_own_port; });
         if (block_->protocol != "dns" && found.size() > 1) found.resize(1);
         for (Mention& mention : found) {
             mention.is_declared = std::ranges::count(words, "disabled") == 0;
             if (mention.protocol.empty()) mention.protocol = block_->protocol;
-            if (mention.place.port == 0 && !mention.protocol.empty() && mention.protocol != "http" && std::ranges::count(words, "port") == 0)
+            if (mention.place.port == 0 && !mention.protocol.empty() && mention.protocol != "http" &&
+                std::ranges::count(words, "port") == 0)
                 mention.place.port = find_protocol(mention.protocol)->ports.front();
             add(mention);
         }
@@ -160,7 +164,8 @@ private:
             std::string const& word = words[index];
             if (word.find("://") == std::string::npos && may_hold_a_secret(words[0])) continue;
             auto mention = mention_in(word);
-            if (mention && mention->place.port == 0 && index + 1 < words.size() && is_qualified(*mention) && is_quoted_in(line, word))
+            if (mention && mention->place.port == 0 && index + 1 < words.size() && is_qualified(*mention) &&
+                is_quoted_in(line, word))
                 mention->place.port = port_in(words[index + 1]);
             if (mention && (mention->place.port != 0 || key.ends_with("host") || key.ends_with("server"))) add(*mention);
             if (key.ends_with("port") && port_in(word) != 0) give_port(port_in(word));
@@ -194,20 +199,23 @@ private:
 }  // namespace
 
 void read_mentions(std::string_view text, Profile const& profile, Reading& reading) {
-    if (text.size() <= machine::longest_text && text.find('\0') == std::string_view::npos) MentionReader(profile, reading).read(text);
+    if (text.size() <= machine::longest_text && text.find('\0') == std::string_view::npos)
+        MentionReader(profile, reading).read(text);
 }
 
 // The last label begins with a letter, so no spelling of an address passes.
 bool is_host_name(std::string_view text) {
-    if (text.empty() || text.size() > 253 || text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-._") != std::string_view::npos)
+    if (text.empty() || text.size() > 253 ||
+        text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-._") != std::string_view::npos)
         return false;
     std::string_view const last = text.substr(text.rfind('.') + 1);
     return !last.empty() && last[0] >= 'a' && text[0] != '.' && text[0] != '-' && text.find("..") == std::string_view::npos;
 }
 
 bool may_be_back_end(IpAddress const& address) {
-    constexpr auto metadata = std::to_array<std::string_view>(
-        {"100.100.100.200", "168.63.129.16", "192.0.0.192", "fd00:ec2::254", "fd00:ec2::23", "fd20:ce::254", "fd00:42::42", "fd00:a9fe:a9fe::1", "fd00:c1::a9fe:a9fe"});
+    constexpr auto metadata =
+        std::to_array<std::string_view>({"100.100.100.200", "168.63.129.16", "192.0.0.192", "fd00:ec2::254", "fd00:ec2::23",
+                                         "fd20:ce::254", "fd00:42::42", "fd00:a9fe:a9fe::1", "fd00:c1::a9fe:a9fe"});
     unsigned const first = address.bytes[0];
     if (std::ranges::count(metadata, format_address(address)) > 0) return false;
     if (address.v6) return first != 0 && first < 0xfe;

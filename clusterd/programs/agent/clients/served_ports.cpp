@@ -42,7 +42,8 @@ Cgroups cgroups_of(Server const& server) {
     return inodes;
 }
 
-void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets, bool udp, std::vector<Port>& ports) {
+void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets, bool udp,
+                  std::vector<Port>& ports) {
     for (ListeningSocket const& socket : sockets) {
         if (!cgroups.contains(socket.cgroup) || socket.port >= first_ephemeral_port) continue;
         for (std::string const& text : server.addresses)
@@ -81,7 +82,8 @@ void add_listener(Service& service, Listener listener, std::vector<ListeningSock
 // Servers open other UDP ports for their own requests.
 bool is_for_udp_clients(Service const& service, int port) {
     return port < 1024 || std::ranges::count(service.udp_ports, port) > 0 ||
-           std::ranges::any_of(service.reading.hints, [port](PortHint const& hint) { return hint.port == port && !hint.dialect.empty(); });
+           std::ranges::any_of(service.reading.hints,
+                               [port](PortHint const& hint) { return hint.port == port && !hint.dialect.empty(); });
 }
 
 void add_udp_listeners(Service& service, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets) {

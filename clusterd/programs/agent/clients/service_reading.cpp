@@ -50,7 +50,8 @@ machine::Footprint files_of_service(Service const& service, Profile const& profi
 }
 
 bool is_for_readers(std::filesystem::path const& path) {
-    static std::set<std::string> const extensions{".html", ".htm", ".css", ".md", ".rst", ".txt", ".svg", ".http", ".example", ".sample"};
+    static std::set<std::string> const extensions{".html", ".htm", ".css",  ".md",      ".rst",
+                                                  ".txt",  ".svg", ".http", ".example", ".sample"};
     return extensions.contains(path.extension()) || path.filename().string().starts_with("README");
 }
 
@@ -77,7 +78,8 @@ void refresh_reading(Service& service, std::string const& process) {
         if (!file.is_directory) read_mentions(machine::text_of_file(path), profile, reading);
     }
     for (std::string const& name : service.checked_names)
-        if (is_host_name(name) && std::ranges::count(reading.names, name, &ServedName::name) == 0) reading.names.push_back({"http", name});
+        if (is_host_name(name) && std::ranges::count(reading.names, name, &ServedName::name) == 0)
+            reading.names.push_back({"http", name});
     std::erase_if(reading.mentions, [&reading](Mention const& mention) {
         return !mention.is_declared && std::ranges::count(reading.names, mention.place.host, &ServedName::name) > 0;
     });

@@ -56,7 +56,8 @@ SSL_CTX* shared_tls_context() {
         SSL_CTX* const made = openssl::SSL_CTX_new(openssl::TLS_client_method());
         if (made == nullptr) return made;
         openssl::SSL_CTX_set_default_verify_dir(made);
-        if (char const* const file = "/etc/pki/tls/cert.pem"; ::access(file, R_OK) == 0) openssl::SSL_CTX_load_verify_file(made, file);
+        if (char const* const file = "/etc/pki/tls/cert.pem"; ::access(file, R_OK) == 0)
+            openssl::SSL_CTX_load_verify_file(made, file);
         return made;
     }();
     return context;
@@ -133,7 +134,9 @@ void TlsClient::finish_sending() {
 // A node need not trust a private authority that the clients trust, so the chain is also judged by itself.
 Credentials TlsClient::credentials() const {
     Credentials found{.merits = {"tls"}};
-    auto const judge = [&found](std::string merit, bool has_it) { (has_it ? found.merits : found.flaws).push_back(std::move(merit)); };
+    auto const judge = [&found](std::string merit, bool has_it) {
+        (has_it ? found.merits : found.flaws).push_back(std::move(merit));
+    };
     auto const* const chain = reinterpret_cast<OPENSSL_STACK const*>(openssl::SSL_get_peer_cert_chain(ssl_));
     auto const member = [chain](int index) { return static_cast<X509*>(openssl::OPENSSL_sk_value(chain, index)); };
     X509* const own = member(0);

@@ -51,7 +51,8 @@ std::string packages_in_words(Texts packages, Plan const& plan) {
 std::string check_in_words(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "http") return "GET " + given.text("url");
-    if (check.type == "tcp") return (given.text("send").empty() ? "a connection to port " : "a request to port ") + given.text("port");
+    if (check.type == "tcp")
+        return (given.text("send").empty() ? "a connection to port " : "a request to port ") + given.text("port");
     if (check.type == "process") return "a count of its processes";
     if (check.type == "smb") return "an SMB request";
     if (check.type == "command") return given.text("command");

@@ -19,8 +19,8 @@ Suspicion& suspect_service(Verdicts& verdicts, std::string const& key, Cause cau
                     fmt::format("{} If this is intended: clusterctl clients accept {}", next, service.group), service.group,
                     service.resource};
     finding.requests_fail = cause != Cause::certificate_expiring;
-    return verdicts.found.emplace_back(
-        Suspicion{.key = key, .finding = std::move(finding), .topic = fmt::format("{} {}", service.resource, static_cast<int>(cause))});
+    return verdicts.found.emplace_back(Suspicion{
+        .key = key, .finding = std::move(finding), .topic = fmt::format("{} {}", service.resource, static_cast<int>(cause))});
 }
 
 void judge_answer(Verdicts& verdicts, Service const& service, Question const& question) {
@@ -36,10 +36,11 @@ void judge_answer(Verdicts& verdicts, Service const& service, Question const& qu
     std::string_view before = usual.text;
     if (is_status && answer.grade != Grade::empty && usual.grade != Grade::empty) before.remove_prefix(before.rfind(' ') + 1);
     bool const is_silent = answer.grade == Grade::silent;
-    Suspicion& found = suspect_service(
-        verdicts, key, is_status ? Cause::http_status_changed : Cause::answer_changed, service,
-        fmt::format("{}{} gets {} {}", request_text(question), from, answer.text, is_silent ? "within 4 s" : fmt::format("instead of {}", before)),
-        is_restricted ? "Check that the server's access rules admit all clients." : fmt::format("Read the service's log on {}.", verdicts.node));
+    Suspicion& found = suspect_service(verdicts, key, is_status ? Cause::http_status_changed : Cause::answer_changed, service,
+                                       fmt::format("{}{} gets {} {}", request_text(question), from, answer.text,
+                                                   is_silent ? "within 4 s" : fmt::format("instead of {}", before)),
+                                       is_restricted ? "Check that the server's access rules admit all clients."
+                                                     : fmt::format("Read the service's log on {}.", verdicts.node));
     found.accepted = answer_note(answer);
     if (!is_silent) return;
     // Each of these rounds has waited for the answer already.
@@ -70,7 +71,7 @@ void judge_merits(Verdicts& verdicts, Service const& service, Question const& qu
 bool is_unused_default(Question const& question, std::vector<Question> const& all) {
     return (question.name.empty() || question.name == sign_of_life) && std::ranges::any_of(all, [&question](Question const& other) {
                return other.port == question.port && other.name != sign_of_life && !other.name.empty() &&
- other.answer.grade > Grade::refused;
+                      other.answer.grade > Grade::refused;
            });
 }
 
@@ -111,12 +112,12 @@ void judge_certificates(Verdicts& verdicts, Service const& service, std::vector<
         bool const expired = until <= unix_time;
         std::string const key = fmt::format("certificate: {} {} {}", service.group, until, expired ? "expired" : "expiring");
         if (!verdicts.notes.is_open(key, expired || until - unix_time < notice)) continue;
-        Suspicion& found = suspect_service(
-            verdicts, key, expired ? Cause::certificate_expired : Cause::certificate_expiring, service,
-            fmt::format("the certificate {}on port {} {} on {:%Y-%m-%d at %H:%M} UTC",
-                        question.name.size() > 1 ? "for " + question.name + " " : "", question.port, expired ? "expired" : "expires",
-                        fmt::gmtime(static_cast<std::time_t>(until))),
-            "Renew the certificate, and reload the server.");
+        Suspicion& found =
+            suspect_service(verdicts, key, expired ? Cause::certificate_expired : Cause::certificate_expiring, service,
+                            fmt::format("the certificate {}on port {} {} on {:%Y-%m-%d at %H:%M} UTC",
+                                        question.name.size() > 1 ? "for " + question.name + " " : "", question.port,
+                                        expired ? "expired" : "expires", fmt::gmtime(static_cast<std::time_t>(until))),
+                            "Renew the certificate, and reload the server.");
         found.patience = Duration{0};
         found.finding.requests_fail = false;
     }

@@ -10,7 +10,8 @@
 namespace clusterd::clients {
 namespace {
 
-constexpr std::size_t most_steady_contacts = 16;  // A service with more, such as a proxy or a mail server, goes where its users say.
+constexpr std::size_t most_steady_contacts =
+    16;  // A service with more, such as a proxy or a mail server, goes where its users say.
 constexpr Duration contact_is_steady_after = std::chrono::seconds(15), contact_ends_after = std::chrono::minutes(10);
 constexpr Duration pause_of_unused_names = std::chrono::minutes(2);
 
@@ -35,7 +36,8 @@ Finding& suspect_back_end(Verdicts& verdicts, std::string const& key, Service co
     Finding finding{Cause::back_end_unreachable, message,
                     fmt::format("{} If this is intended: clusterctl clients accept {}", next, service.group), service.group,
                     service.resource};
-    return verdicts.found.emplace_back(Suspicion{.key = key, .finding = std::move(finding), .topic = key.substr(0, key.find(':')) + service.group})
+    return verdicts.found
+        .emplace_back(Suspicion{.key = key, .finding = std::move(finding), .topic = key.substr(0, key.find(':')) + service.group})
         .finding;
 }
 
@@ -49,7 +51,8 @@ bool judge_name(Verdicts& verdicts, Service const& service, BackEnd const& back_
     Place const& place = back_end.mention.place;
     bool const on_owner = has_failed(back_end.owner.lookup);
     bool const on_standby = has_standby && has_failed(back_end.standby.lookup);
-    bool const has_resolved = verdicts.notes.ever(name_key("resolved", service.resource, place), back_end.owner.lookup.grade == Grade::good);
+    bool const has_resolved =
+        verdicts.notes.ever(name_key("resolved", service.resource, place), back_end.owner.lookup.grade == Grade::good);
     std::string const key = name_key("unresolved", service.resource, place);
     if (!verdicts.notes.is_open(key, has_resolved && (on_owner || on_standby))) return !on_owner && !on_standby;
     std::string const where = on_owner && on_standby ? "either node" : on_owner ? verdicts.node : verdicts.peer;
@@ -71,8 +74,8 @@ void judge_way(Verdicts& verdicts, Service const& service, BackEnd const& back_e
     if (!verdicts.notes.is_open(key, is_cut_off || !objection.empty())) return;
     std::string const detour = back_end.standby.address != back_end.owner.address ? " at " + back_end.standby.address : "";
     suspect_back_end(verdicts, key, service,
-                     fmt::format("{} uses {}, which serves {} but not {} ({}{}).", service.resource, place, verdicts.node, verdicts.peer,
-                                 is_cut_off ? back_end.standby.connection.text : objection, detour),
+                     fmt::format("{} uses {}, which serves {} but not {} ({}{}).", service.resource, place, verdicts.node,
+                                 verdicts.peer, is_cut_off ? back_end.standby.connection.text : objection, detour),
                      fmt::format("Admit {0} at that back end, and check the routes and the firewall of {0}.", verdicts.peer))
         .hinders = other(verdicts.self);
 }
@@ -85,15 +88,17 @@ void judge_outage(Verdicts& verdicts, Service const& service, std::vector<BackEn
         if (each.resource != service.resource || each.owner.connection.grade == Grade::not_asked) continue;
         bool const is_reached = each.owner.connection.grade == Grade::good;
         any_is_reached = any_is_reached || is_reached;
-        if (std::ranges::count(service.reading.mentions, each.mention.place.host, [](Mention const& m) { return m.place.host; }) > 0 &&
-            verdicts.notes.ever(fmt::format("back end reached: {} {}", service.resource, place_text(each.mention.place)), is_reached))
+        if (std::ranges::count(service.reading.mentions, each.mention.place.host, [](Mention const& m) { return m.place.host; }) >
+                0 &&
+            verdicts.notes.ever(fmt::format("back end reached: {} {}", service.resource, place_text(each.mention.place)),
+                                is_reached))
             lost = &each;
     }
     std::string const key = "back ends lost: " + service.resource;
     if (!verdicts.notes.is_open(key, lost != nullptr && !any_is_reached) || lost == nullptr) return;
     suspect_back_end(verdicts, key, service,
-                     fmt::format("{} uses {}, which {} can no longer reach ({}).", service.resource, place_text(lost->mention.place),
-                                 verdicts.node, lost->owner.connection.text),
+                     fmt::format("{} uses {}, which {} can no longer reach ({}).", service.resource,
+                                 place_text(lost->mention.place), verdicts.node, lost->owner.connection.text),
                      "Check that back end, and the way to it.");
 }
 
@@ -110,7 +115,9 @@ std::vector<Mention> BackEndWatch::mentions_of(Service const& service, Known con
 }
 
 void BackEndWatch::plan(Inquiry& inquiry, Notes const& notes, Instant now) {
-    std::erase_if(known_, [&inquiry](auto const& entry) { return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0; });
+    std::erase_if(known_, [&inquiry](auto const& entry) {
+        return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0;
+    });
     for (Service const& service : inquiry.services) {
         Known& known = known_[service.resource];
         for (Mention& mention : mentions_of(service, known)) {
@@ -145,7 +152,8 @@ void BackEndWatch::take_result(Known& known, BackEnd const& back_end, Verdicts& 
     if (back_end.owner.address != place.host) known.resolved.insert({back_end.owner.address, place.port});
     if (!back_end.mention.is_declared) verdicts.notes.ever(name_key("used", back_end.resource, place), back_end.is_used);
     Tried& tried = known.tried[place];
-    bool const is_unknown = back_end.owner.lookup.grade != Grade::good && verdicts.notes.get(name_key("resolved", back_end.resource, place)).empty();
+    bool const is_unknown =
+        back_end.owner.lookup.grade != Grade::good && verdicts.notes.get(name_key("resolved", back_end.resource, place)).empty();
     bool const is_mere_link = !back_end.is_used && !back_end.mention.has_own_port && back_end.mention.place.port != 0;
     if (is_unknown || is_mere_link) tried.lookup_due = now + pause_of_unused_names;
     Answer const& answer = back_end.standby.request;

@@ -143,7 +143,8 @@ private:
         if (!plan_ || !stored_) return end_round(seconds(1));
         bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
         if (suspicions_.any_since(long_ago)) troubled_at_ = now();
-        if (is_starting || inquirer_.is_learning() || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
+        if (is_starting || inquirer_.is_learning() || suspicions_.any_since(now() - problem_is_new_for))
+            return end_round(short_pause);
         Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
         end_round(has_addresses ? pause : pause + short_pause);  // The peer's visit then comes first.
     }

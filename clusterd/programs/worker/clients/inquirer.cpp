@@ -52,8 +52,11 @@ void note_certified_names(Verdicts& verdicts, Question const& question) {
 void forget_other_questions(Notes& notes, std::string const& resource, std::vector<Question> const& wanted) {
     for (Question const& old : usual_questions(notes.all(), resource)) {
         auto const is_same_port = [&old](Question const& each) { return dialect_key(each) == dialect_key(old); };
-        auto const is_same = [&](Question const& each) { return each.name == old.name && each.dialect == old.dialect && is_same_port(each); };
-        if (old.name == sign_of_life || std::ranges::any_of(wanted, is_same) || std::ranges::none_of(wanted, is_same_port)) continue;
+        auto const is_same = [&](Question const& each) {
+            return each.name == old.name && each.dialect == old.dialect && is_same_port(each);
+        };
+        if (old.name == sign_of_life || std::ranges::any_of(wanted, is_same) || std::ranges::none_of(wanted, is_same_port))
+            continue;
         notes.set(answer_key(old), "");
     }
 }
@@ -65,7 +68,8 @@ std::vector<Question> questions_from_afar(std::vector<Question> const& own, Note
         question.asker = asker;
         return question;
     };
-    auto const best = std::ranges::find_if(own, [&notes](Question const& each) { return usual_answer(notes, each).grade >= Grade::missing; });
+    auto const best =
+        std::ranges::find_if(own, [&notes](Question const& each) { return usual_answer(notes, each).grade >= Grade::missing; });
     std::vector<Question> all;
     if (best == own.end()) {
         if (peer.empty() || usual_answer(notes, own.front()).grade == Grade::not_asked) return all;
@@ -91,7 +95,8 @@ std::string check_key(Port const& port) {
 
 }  // namespace
 
-std::vector<Question> Inquirer::questions_at(Known const& known, Listener const& listener, Notes const& notes, std::string const& peer) {
+std::vector<Question> Inquirer::questions_at(Known const& known, Listener const& listener, Notes const& notes,
+                                             std::string const& peer) {
     Question question = question_for(known.service, listener);
     question.dialect = notes.get(dialect_key(question));
     auto const dialect = parse_dialect(question.dialect);
@@ -105,7 +110,8 @@ std::vector<Question> Inquirer::questions_at(Known const& known, Listener const&
         Grade const usual = usual_answer(notes, question).grade;
         all_rest = all_rest && usual != Grade::not_asked && usual <= Grade::refused;
     }
-    if (protocol.tells_clients_apart && !dialect->proxy) std::ranges::move(questions_from_afar(all, notes, peer), std::back_inserter(all));
+    if (protocol.tells_clients_apart && !dialect->proxy)
+        std::ranges::move(questions_from_afar(all, notes, peer), std::back_inserter(all));
     if (all_rest && !listener.udp && !protocol.greets && protocol.name != "tcp") {
         question.name = sign_of_life;
         question.dialect = Dialect{find_protocol("tcp"), dialect->proxy, dialect->tls}.text();
@@ -136,7 +142,8 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
     for (Question const& question : questions_at(known, listener, notes, peer)) {
         auto const [entry, is_new] = known.asked.try_emplace(answer_key(question, peer));
         Asked& asked = entry->second;
-        if (is_new && usual_answer(notes, question, peer).grade == Grade::refused) asked.pace.follow(Grade::refused, false, true, now);
+        if (is_new && usual_answer(notes, question, peer).grade == Grade::refused)
+            asked.pace.follow(Grade::refused, false, true, now);
         if (question.asker == Asker::owner)
             owner_gets_worse = owner_gets_worse || asked.is_worse;
         else if (owner_gets_worse || budgets_[question.asker].is_spent(now))
@@ -152,7 +159,9 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
 
 void Inquirer::plan(Inquiry& inquiry, Notes const& notes, std::string const& peer, Instant now) {
     has_peer_ = !peer.empty();
-    std::erase_if(known_, [&inquiry](auto const& entry) { return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0; });
+    std::erase_if(known_, [&inquiry](auto const& entry) {
+        return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0;
+    });
     for (Service& service : inquiry.services) {
         Known& known = known_[service.resource];
         service.reading = known.service.reading;
@@ -165,7 +174,8 @@ void Inquirer::take_service(Service const& service, Notes const& notes, Instant 
     Known& known = known_[service.resource];
     known.steady.clear();
     for (Listener const& listener : service.listeners) {
-        if (std::ranges::count(known.service.listeners, listener) > 0 || !notes.get(dialect_key(question_for(service, listener))).empty())
+        if (std::ranges::count(known.service.listeners, listener) > 0 ||
+            !notes.get(dialect_key(question_for(service, listener))).empty())
             known.steady.push_back(listener);
         else if (known.service.reading.stamp != service.reading.stamp || known.service.listeners.empty())
             is_learning_ = true;
@@ -174,7 +184,8 @@ void Inquirer::take_service(Service const& service, Notes const& notes, Instant 
         for (auto& [key, asked] : known.asked)
             if (asked.is_worse || asked.pace.poor_answers == 0 || now - asked.pace.asked > pause_of_rare_questions)
                 asked.pace.asked = asked.pace.due = long_ago;
-        for (auto& [key, check] : refused_checks_) check.pace.due = std::min(check.pace.due, check.pace.asked + std::chrono::seconds(20));
+        for (auto& [key, check] : refused_checks_)
+            check.pace.due = std::min(check.pace.due, check.pace.asked + std::chrono::seconds(20));
     }
     known.service = service;
 }
@@ -219,7 +230,8 @@ void Inquirer::judge_service(Verdicts& verdicts, Known& known, Instant now, std:
         for (Question& question : questions_at(known, listener, verdicts.notes, verdicts.peer_is_standby ? verdicts.peer : "")) {
             auto const asked = known.asked.find(answer_key(question, verdicts.peer));
             if (asked == known.asked.end() && is_steady && (has_peer_ || question.asker != Asker::standby)) is_learning_ = true;
-            if (asked != known.asked.end() && asked->second.last.answer.grade != Grade::not_asked) answered.push_back(asked->second.last);
+            if (asked != known.asked.end() && asked->second.last.answer.grade != Grade::not_asked)
+                answered.push_back(asked->second.last);
             wanted.push_back(std::move(question));
         }
     }
@@ -231,7 +243,9 @@ void Inquirer::judge_service(Verdicts& verdicts, Known& known, Instant now, std:
 
 void Inquirer::judge(Verdicts& verdicts, Inquiry const& inquiry, Instant now, std::int64_t unix_time) {
     is_learning_ = false;
-    auto const is_healthy = [&inquiry](std::string const& resource) { return std::ranges::count(inquiry.services, resource, &Service::resource) > 0; };
+    auto const is_healthy = [&inquiry](std::string const& resource) {
+        return std::ranges::count(inquiry.services, resource, &Service::resource) > 0;
+    };
     for (Question const& question : inquiry.questions) {
         if (!is_healthy(question.resource)) continue;
         if (question.is_identification)

@@ -10,7 +10,8 @@ class Inquirer {
 public:
     // Completes the planned services with what is known of them, and adds the questions that are due.
     void plan(Inquiry& inquiry, Notes const& notes, std::string const& peer, Instant now);
-    // `inquiry` has only the services that are healthy on this node. Call it after judge_ports(), whose findings it does not repeat.
+    // `inquiry` has only the services that are healthy on this node. Call it after judge_ports(), whose findings it does not
+    // repeat.
     void judge(Verdicts& verdicts, Inquiry const& inquiry, Instant now, std::int64_t unix_time);
     // Repeats the questions whose answers have become worse, as far as no ban threatens.
     void hurry();
@@ -38,9 +39,11 @@ private:
         Pace pace = {};
     };
 
-    static std::vector<Question> questions_at(Known const& known, Listener const& listener, Notes const& notes, std::string const& peer);
+    static std::vector<Question> questions_at(Known const& known, Listener const& listener, Notes const& notes,
+                                              std::string const& peer);
     static bool wants_identifying(Known const& known, Question const& port, Notes const& notes, Instant now);
-    void plan_port(Known& known, Listener const& listener, Inquiry& inquiry, Notes const& notes, std::string const& peer, Instant now);
+    void plan_port(Known& known, Listener const& listener, Inquiry& inquiry, Notes const& notes, std::string const& peer,
+                   Instant now);
     void take_service(Service const& service, Notes const& notes, Instant now);
     void take_dialect(Notes& notes, Question const& question, Instant now);
     void take_answer(Verdicts& verdicts, Question const& question, Instant now);

@@ -46,7 +46,8 @@ void Suspicions::replace(std::vector<Suspicion> const& seen, Instant now) {
         entry.suspicion = suspicion;
         entry.place = next.size();
         entry.rounds = std::min(entry.rounds + 1, 3);
-        entry.confirmed = suspicion.patience == Duration{0} || (entry.rounds >= suspicion.rounds && now - entry.since >= suspicion.patience);
+        entry.confirmed =
+            suspicion.patience == Duration{0} || (entry.rounds >= suspicion.rounds && now - entry.since >= suspicion.patience);
         next.emplace(suspicion.key, std::move(entry));
     }
     entries_ = std::move(next);

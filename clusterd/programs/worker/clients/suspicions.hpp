@@ -30,7 +30,7 @@ struct Suspicion {
     Finding finding = {};
     Duration patience = std::chrono::seconds(10);  // It is reported when every round has seen it for this long.
     std::string accepted = "accepted";             // The note that accepting it writes. It is empty if it cannot be accepted.
-    std::string topic = {};  // Of several with the same topic, only the first is shown.
+    std::string topic = {};                        // Of several with the same topic, only the first is shown.
     bool is_shown = true;
     int rounds = 3;  // It must also have been seen in this many.
 };
