@@ -6,8 +6,10 @@ from clients_view import reported, stays_quiet
 from config import ADDRESS
 from runner import scenario
 
-SERVER = f"""<process name="sites" command="/usr/sbin/apache2 -DFOREGROUND -f /run/lab/sites.conf" depends="web-ip" ready="tcp:8080">
-<health type="tcp" address="{ADDRESS}" port="8080" send="OPTIONS * HTTP/1.0\\r\\n\\r\\n" expect="HTTP/1." every="10s" timeout="5s"/>
+SERVER = f"""<process name="sites" command="/usr/sbin/apache2 -DFOREGROUND -f /run/lab/sites.conf"
+         depends="web-ip" ready="tcp:8080">
+<health type="tcp" address="{ADDRESS}" port="8080" send="OPTIONS * HTTP/1.0\\r\\n\\r\\n" expect="HTTP/1."
+        every="10s" timeout="5s"/>
 </process></group>"""
 SITES = """LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so
 LoadModule authz_core_module /usr/lib/apache2/modules/mod_authz_core.so

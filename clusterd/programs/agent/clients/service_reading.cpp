@@ -69,7 +69,14 @@ void refresh_reading(Service& service, std::string const& process) {
         for (std::string const& word : words_of_process(process, file)) text += word + "\n";
         read_mentions(text, {}, reading);
     }
-    machine::ConfigurationWalk const walk = machine::walk_configuration(files_of_service(service, profile, process), {});
+    machine::Footprint const footprint = files_of_service(service, profile, process);
+    machine::ConfigurationWalk walk = machine::walk_configuration(footprint, {});
+    // The walk leaves out /run, where a configuration may be generated.
+    for (std::string const& path : footprint.named)
+        if (path.starts_with("/run/") && (path.ends_with(".conf") || path.ends_with(".cfg"))) {
+            walk.files.try_emplace(path);
+            walk.stamps[path] = machine::stamp_of(path);
+        }
     for (auto const& [path, file] : walk.files) {
         if (file.origin == machine::Origin::mentioned || machine::is_dormant(path) || is_for_readers(path)) continue;
         if (reading.files.size() >= most_read_files) break;
