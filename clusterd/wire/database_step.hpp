@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/wire/database_audit.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -47,11 +48,13 @@ enum class DatabaseStep : std::uint8_t {
     equip,      // Installs the missing package, unless that would remove another one.
     put_back,   // Undoes `set_aside`.
     resume,     // Undoes `stop`.
+    audit,      // Changes nothing. It audits the server, or only checks `needs` if they are given.
+    tidy,       // Removes clusterd's files from a server that has left the cluster.
 };
 
 constexpr bool needs_unmanaged_server(DatabaseStep step) {
     return step == DatabaseStep::set_aside || step == DatabaseStep::release || step == DatabaseStep::put_back ||
-           step == DatabaseStep::resume;
+           step == DatabaseStep::resume || step == DatabaseStep::tidy;
 }
 
 struct DatabaseRequest {
@@ -63,6 +66,7 @@ struct DatabaseRequest {
     std::vector<std::string> own_addresses = {};
     std::vector<std::string> peer_addresses = {};
     std::optional<std::string> aside = {};  // The other name of the data directory. Version 0.3.0 chooses one itself.
+    std::optional<std::vector<MachineNeed>> needs = {};
 };
 
 struct DatabaseReply {
@@ -70,6 +74,7 @@ struct DatabaseReply {
     std::vector<PackagedDatabase> servers = {};
     std::vector<std::string> installed_series = {};
     std::vector<std::string> notes = {};  // Sentences about what a step has done.
+    std::optional<DatabaseAudit> audit = {};
 };
 
 std::string database_json(DatabaseRequest const& request);

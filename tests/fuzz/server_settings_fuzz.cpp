@@ -37,6 +37,11 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     static_cast<void>(machine::from_json<machine::Survey>(text));
     static_cast<void>(clusterd::parse_database_request(text));
     static_cast<void>(clusterd::parse_database_reply(text));
+    static_cast<void>(clusterd::parse_database_audit(text));
+    static_cast<void>(clusterd::parse_audit_order(text));
+    clusterd::AuditFinding finding;
+    finding.add(text, text);
+    if (finding.objects.front().size() > 500 || finding.objects.front().find_first_of("\n\033") != std::string::npos) std::abort();
     static_cast<void>(clusterd::parse_adopted_servers(text));
     static_cast<void>(clusterd::parse_unit_request(text));
     static_cast<void>(clusterd::parse_unit_reply(text));

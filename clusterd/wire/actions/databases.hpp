@@ -13,7 +13,21 @@ struct InspectDatabases {
     std::string type = {}, root_password = {};
 };
 
-// This action and the next three have no inverse.
+struct AuditDatabase {
+    static constexpr char const* name = "audit_database";
+    using Reply = DatabaseReply;
+    PackagedDatabase server;
+    std::string root_password = {};
+    std::optional<std::vector<MachineNeed>> needs = {};
+};
+
+// This action and the next four have no inverse.
+struct TidyDatabase {
+    static constexpr char const* name = "tidy_database";
+    using Reply = Texts;
+    PackagedDatabase server;
+};
+
 struct EquipDatabase {
     static constexpr char const* name = "equip_database";
     using Reply = Texts;

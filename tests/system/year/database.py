@@ -85,8 +85,9 @@ class Database:
 
     def hand_back(self):
         node = self.primary()
-        self.ctl("remove", self.group, "--hand-back", "--yes")
+        screen = self.ctl("remove", self.group, "--hand-back", "--yes")
         self.point_clients_to(node)
+        return screen
 
     def nodes_where(self, question, unit=None):
         """`question` is a command of systemctl, such as is-active."""

@@ -18,6 +18,7 @@ public:
         };
         performer.offer<InspectDatabases>([&](auto const&) { return DatabaseReply{.servers = {server_on(machine)}}; });
         performer.offer<MakeRoomForDatabase>([](auto const&) {});
+        performer.offer<TidyDatabase>([](auto const&) { return Texts(); });
         performer.offer<StopDatabase>([&](auto const&) { machine.running.clear(); });
         performer.offer<ResumeDatabase>([start](auto const&) { start(); });
         performer.offer<RetireDatabase>([&](auto const&) { machine.enabled.clear(); });

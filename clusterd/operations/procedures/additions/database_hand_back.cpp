@@ -49,6 +49,19 @@ void restart_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
     if (failure) pair.warn(failure->message);
 }
 
+// The server already runs, so a node that is lost or too old for this costs only a warning.
+void remove_files_of_cluster(MachinePair& pair, DatabaseHandBack const& plan) {
+    PackagedDatabase const& server = plan.release.server;
+    for (std::string const& node : {plan.primary, plan.replica}) {
+        auto const failure = pair.attempt([&] {
+            for (std::string const& note : pair.node(node).perform(TidyDatabase{server})) pair.say(node + ": " + note);
+        });
+        if (failure)
+            pair.warn(fmt::format("On {}, the files with 'clusterd' in their names remain in and beside {}.", node, server.data));
+    }
+    pair.say(fmt::format("{}: Its copy of the data stays in {} until you delete it.", plan.replica, server.data));
+}
+
 void release_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
     if (is_configured(pair, plan.resource)) return pair.warn(plan.resource + " has been added again, and stays in the cluster.");
     PackagedDatabase const& server = plan.release.server;
@@ -57,6 +70,7 @@ void release_handed_database(MachinePair& pair, DatabaseHandBack const& plan) {
             return pair.warn(fmt::format("{} has been started on {}, so it stays stopped on {}, which had the primary.", rival.unit,
                                          plan.replica, plan.primary));
     for (std::string const& note : pair.node(plan.primary).perform(plan.release)) pair.say(plan.primary + ": " + note);
+    remove_files_of_cluster(pair, plan);
 }
 
 }  // namespace

@@ -95,6 +95,15 @@ DatabaseReply find_mariadb_server(std::string const& root_password) {
     return {.servers = {server}, .installed_series = {server.series}};
 }
 
+std::optional<ToolCall> mariadb_administrator(PackagedDatabase const& server, std::string const& root_password,
+                                              std::string const& password_file) {
+    if (password_file.empty()) return mariadb_root_login(server, server.root_is_denied ? root_password : "");
+    for (ToolCall const& login :
+         {mariadb_login(server, "root"), mariadb_login(server, "clusterd_replication", mariadb_secret(password_file))})
+        if (try_database_tool(login).success()) return login;
+    return std::nullopt;
+}
+
 // Another version would upgrade and restart the server. The transient unit lets dpkg finish, whatever happens to this process.
 DatabaseReply install_mariadb_backup() {
     if (!program_path("mariadb-backup").empty()) return {};
@@ -109,7 +118,7 @@ DatabaseReply install_mariadb_backup() {
         return {};
     } catch (std::runtime_error const& error) {
         return {.notes = {fmt::format("mariadb-backup could not be installed ({}). The replica is therefore built from a dump, "
-                                      "which rounds FLOAT values.",
+                                      "which is slower and blocks schema changes.",
                                       error.what())}};
     }
 }

@@ -9,6 +9,7 @@
 
 #include <pwd.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <algorithm>
 #include <stdexcept>
 #include <thread>
@@ -17,13 +18,13 @@ namespace clusterd::machine {
 
 os::RunResult try_database_tool(ToolCall call) {
     std::string const name = call.argv.front();
-    if (!call.user.empty()) call.argv.insert(call.argv.begin(), {"runuser", "-u", call.user, "--"});
+    if (!call.user.empty() && ::geteuid() == 0) call.argv.insert(call.argv.begin(), {"runuser", "-u", call.user, "--"});
     call.argv.insert(call.argv.begin(), {"/usr/bin/env", "--chdir=/"});
     call.environment.insert(call.environment.end(),
                             {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root"});
     auto result = os::run_child(
         {.argv = call.argv, .environment = call.environment},
-        {.timeout = call.timeout, .max_output = longest_text, .input = call.input, .errors = os::ErrorOutput::separate});
+        {.timeout = call.timeout, .max_output = call.max_output, .input = call.input, .errors = os::ErrorOutput::separate});
     if (!result) throw std::runtime_error(fmt::format("cannot run {}: {}", name, result.error()));
     if (result->end != os::RunEnd::exited)
         throw std::runtime_error(fmt::format("{} has not finished after {} s", name, call.timeout / std::chrono::seconds(1)));

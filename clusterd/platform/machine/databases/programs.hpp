@@ -11,6 +11,7 @@ struct ToolCall {
     std::string input = {};
     std::vector<std::string> environment = {};
     Duration timeout = std::chrono::seconds(60);
+    std::size_t max_output = 1U << 20U;
 };
 
 // It throws only if the program cannot be run, or does not end.

@@ -4,12 +4,14 @@
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 #include "config/file_sets.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <stdexcept>
 
 namespace clusterd::machine {
 namespace {
@@ -31,30 +33,15 @@ bool has_saved_redis_keys(RedisConfiguration const& own) {
     return std::ranges::any_of(files, redis_file_has_keys);
 }
 
-std::string ask_packaged_redis(PackagedDatabase const& server, RedisConfiguration const& own, std::string command) {
-    std::string host = own.value("bind", "*");
-    if (host.starts_with('-')) host.erase(0, 1);
-    ToolCall call{.argv = {server.user + "-cli", "-h", host.ends_with('*') ? "localhost" : host, "-p", server.port},
-                  .input = std::move(command)};
-    if (own.value("port") == "0") {
-        // The server is on this machine, and its own certificate is the only one at hand that it may accept.
-        std::string const kind = own.value("tls-client-cert-file").empty() ? "tls-" : "tls-client-";
-        call.argv.insert(call.argv.end(),
-                         {"--tls", "--insecure", "--cert", own.value(kind + "cert-file"), "--key", own.value(kind + "key-file")});
-    }
-    if (!own.value("requirepass").empty()) call.environment = {"REDISCLI_AUTH=" + own.value("requirepass")};
-    return try_database_tool(call).output;
-}
-
 // The restart must not cost the data or a client's login.
 std::string unsaved_redis_setting(PackagedDatabase const& server, RedisConfiguration const& own) {
     std::map<std::string, std::string> const usual{{"appendonly", "no"}, {"dbfilename", "dump.rdb"}};
     for (auto const& [name, fallback] : usual) {
-        auto const lines = words_between(ask_packaged_redis(server, own, "CONFIG GET " + name), "\n");
+        auto const lines = words_between(ask_redis_server(server, own, "CONFIG GET " + name), "\n");
         if (lines.size() == 2 && lines[0] == name && lines[1] != own.value(name, fallback)) return "the setting " + name;
     }
     auto const saved = words_between(text_of_file(own.value("aclfile")), " \t\n");
-    for (std::string const& line : words_between(ask_packaged_redis(server, own, "ACL LIST"), "\n")) {
+    for (std::string const& line : words_between(ask_redis_server(server, own, "ACL LIST"), "\n")) {
         auto const words = words_between(line, " ");
         if (words.size() < 2 || words[0] != "user" || words[1] == "default" || !own.value("user").empty()) continue;
         if (std::ranges::count(saved, words[1]) == 0) return "the user " + words[1];
@@ -63,7 +50,7 @@ std::string unsaved_redis_setting(PackagedDatabase const& server, RedisConfigura
 }
 
 void examine_running_redis(PackagedDatabase& server, RedisConfiguration const& own, bool has_users) {
-    std::string const info = ask_packaged_redis(server, own, "INFO");
+    std::string const info = ask_redis_server(server, own, "INFO");
     std::string unsaved;
     if (info.find("# Keyspace") == std::string::npos) {
         server.content = std::max(server.content, DatabaseContent::unknown);
@@ -76,7 +63,7 @@ void examine_running_redis(PackagedDatabase& server, RedisConfiguration const& o
         server.obstacle = fmt::format("{} is not saved in its files, so a restart would lose it. Run CONFIG REWRITE{}", unsaved,
                                       own.value("aclfile").empty() ? "" : " and ACL SAVE");
     bool const saves = own.is_on("appendonly") || !own.value("save", "default").empty();
-    if (!saves && unsaved.empty() && !ask_packaged_redis(server, own, "CONFIG GET save").starts_with("save"))
+    if (!saves && unsaved.empty() && !ask_redis_server(server, own, "CONFIG GET save").starts_with("save"))
         server.obstacle =
             "it does not save its data, and does not let clusterd run CONFIG. Stop its clients, run SAVE, and stop it first";
     if (info.find("role:slave") != std::string::npos) server.obstacle = "it is a replica. Adopt its primary, or promote it first";
@@ -104,7 +91,7 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
     if (server.running) examine_running_redis(server, own, has_users);
     if (own.is_on("cluster-enabled"))
         server.obstacle = "it belongs to a Redis Cluster. See /usr/share/doc/clusterd/recipes/redis-cluster.md";
-    if (own.value("requirepass").empty() && (!has_users || ask_packaged_redis(server, own, "PING").starts_with("PONG")))
+    if (own.value("requirepass").empty() && (!has_users || ask_redis_server(server, own, "PING").starts_with("PONG")))
         server.warnings.push_back(fmt::format(
             "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
             server.port, own.path));
@@ -112,6 +99,30 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
 }
 
 }  // namespace
+
+std::string ask_redis_server(PackagedDatabase const& server, RedisConfiguration const& own, std::string command, bool is_managed,
+                             std::string const& password_file) {
+    std::string host = is_managed ? "127.0.0.1" : own.value("bind", "*");
+    if (host.starts_with('-')) host.erase(0, 1);
+    ToolCall call{.argv = {server.program.substr(0, server.program.rfind("-server")) + "-cli", "-h",
+                           host.ends_with('*') ? "localhost" : host, "-p", server.port},
+                  .input = std::move(command)};
+    if (own.value("tls-port") == server.port) {
+        // The server is on this machine, and its own certificate is the only one at hand that it may accept.
+        std::string const kind = own.value("tls-client-cert-file").empty() ? "tls-" : "tls-client-";
+        call.argv.insert(call.argv.end(),
+                         {"--tls", "--insecure", "--cert", own.value(kind + "cert-file"), "--key", own.value(kind + "key-file")});
+    }
+    std::string password = own.value("requirepass");
+    if (!password_file.empty()) {
+        auto const secret = read_secret_file(password_file);
+        if (!secret) throw std::runtime_error("the password file " + secret.error());
+        password = secret->substr(0, secret->find_first_of("\r\n"));
+        call.argv.insert(call.argv.end(), {"--user", "clusterd_replication"});
+    }
+    if (!password.empty()) call.environment = {"REDISCLI_AUTH=" + password};
+    return try_database_tool(call).output;
+}
 
 DatabaseReply find_redis_servers() {
     DatabaseReply found;

@@ -1,5 +1,7 @@
 #include "clusterd/platform/machine/databases/steps.hpp"
 
+#include "clusterd/platform/machine/databases/audit/audit.hpp"
+#include "clusterd/platform/machine/databases/leftovers.hpp"
 #include "clusterd/platform/machine/databases/programs.hpp"
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -147,6 +149,12 @@ DatabaseReply perform_database_request(DatabaseRequest const& request) {
         case DatabaseStep::resume:
             resume_database(request);
             break;
+        case DatabaseStep::audit: {
+            AuditedServer const audited{.server = server, .root_password = request.root_password};
+            return {.audit = request.needs ? check_needs(audited, *request.needs) : audit_database(audited)};
+        }
+        case DatabaseStep::tidy:
+            return {.notes = remove_cluster_files(server)};
     }
     return {};
 }

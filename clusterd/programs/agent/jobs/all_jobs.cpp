@@ -4,6 +4,7 @@
 #include "clusterd/programs/agent/files/files_job.hpp"
 #include "clusterd/programs/agent/jobs/accounts_job.hpp"
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
+#include "clusterd/programs/agent/jobs/audit_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
 #include "clusterd/programs/agent/jobs/copies_job.hpp"
 #include "clusterd/programs/agent/jobs/data_job.hpp"
@@ -32,6 +33,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"procedure", procedures::run_procedure_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});
+    all.push_back({"audit", run_audit_job});
     all.push_back({"data", run_data_job});
     all.push_back({"unit", run_unit_job});
     all.push_back({"reload", run_reload_job});

@@ -218,6 +218,7 @@ int add_resource(Options const& options, EditRequest request) {
                                   [&](std::string const& xml, Spec const& spec) { return with_addition(xml, spec, addition); });
     AdditionCommand adding(options, request.choices, request.dry_run);
     auto const change = [&](std::string const& xml, Spec const& spec) {
+        if (addition.kind == Addition::Kind::database) add_regular_comparison(options, xml, spec, addition);
         return adding.edit(xml, spec, addition, !request.no_files);
     };
     return edit_configuration(options, request, change, &adding);

@@ -1,9 +1,11 @@
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 
+#include "clusterd/diagnosis/database_findings.hpp"
 #include "clusterd/diagnosis/machine_differences.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/programs/clusterctl/compare/audit_results.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/xml_text.hpp"
@@ -120,10 +122,14 @@ int show_comparison(Options const& options) {
     machine::Comparison comparison = fresh_comparison(daemon);
     bool const sees_contents = add_differing_lines(options, daemon, comparison);
     bool const matters = std::ranges::any_of(comparison.differences, machine::needs_attention);
-    if (options.json)
-        fmt::print("{}\n", to_json(comparison));
-    else
+    std::vector<AuditFinding> const audit = fresh_audit(daemon);
+    if (options.json) {
+        std::string json = to_json(comparison);
+        fmt::print("{}\n", json.insert(json.rfind('}'), ",\"audit\":" + audit_results_json(audit)));
+    } else {
         print_comparison(comparison, matters);
+        print_audit(audit);
+    }
     if (!options.json && !sees_contents) fmt::print("To see the lines that differ, run this command as root on a node.\n");
     return matters ? exit_failed : exit_done;
 }
@@ -151,6 +157,23 @@ std::string with_acknowledged_state(std::string const& xml, std::string const& n
     return editor.result();
 }
 
+std::string with_expected_difference(std::string const& xml, std::string const& id, std::string const& checksum, bool always) {
+    editing::Attributes attributes{{"in", id}};
+    if (!always) attributes.emplace_back("values", checksum);
+    std::string const rest = without_acknowledgement(xml, id);
+    editing::TextEditor editor(rest);
+    editor.append(editing::outline_of(rest), {editing::start_tag("expected-difference", attributes, true)});
+    return editor.result();
+}
+
+std::string with_acknowledged_audit(std::string const& xml, std::vector<AuditFinding> const& audit, std::string const& name,
+                                    bool always) {
+    auto const found = std::ranges::find(audit, name, audit_name);
+    if (found == audit.end())
+        throw Stop{exit_refused, "refused: the audit has not found '" + name + "'. 'clusterctl compare' shows the names"};
+    return found->acknowledged && !always ? xml : with_expected_difference(xml, name, audit_checksum(*found), always);
+}
+
 std::string with_acknowledgement(std::string const& xml, machine::Comparison const& comparison, std::string const& name,
                                  bool always) {
     if (name.starts_with("state:")) return with_acknowledged_state(xml, name);
@@ -162,13 +185,7 @@ std::string with_acknowledgement(std::string const& xml, machine::Comparison con
         throw Stop{exit_refused,
                    "refused: " + found->id +
                        " comes from the readiness checks, and cannot be acknowledged. See 'clusterctl check-standby'"};
-    if (found->acknowledged && !always) return xml;
-    editing::Attributes attributes{{"in", found->id}};
-    if (!always) attributes.emplace_back("values", found->checksum);
-    std::string const rest = without_acknowledgement(xml, found->id);
-    editing::TextEditor editor(rest);
-    editor.append(editing::outline_of(rest), {editing::start_tag("expected-difference", attributes, true)});
-    return editor.result();
+    return found->acknowledged && !always ? xml : with_expected_difference(xml, found->id, found->checksum, always);
 }
 
 int change_acknowledgements(Options const& options, CompareRequest const& request) {
@@ -181,10 +198,15 @@ int change_acknowledgements(Options const& options, CompareRequest const& reques
                        "refused: '" + name + "' is not acknowledged. See <expected-difference> in 'clusterctl show config'"};
         xml = without_acknowledgement(xml, name);
     }
-    bool const only_state =
-        std::ranges::all_of(request.acknowledged, [](std::string const& name) { return name.starts_with("state:"); });
-    machine::Comparison const comparison = only_state ? machine::Comparison() : fresh_comparison(daemon);
-    for (std::string const& name : request.acknowledged) xml = with_acknowledgement(xml, comparison, name, request.always);
+    auto const is_of_audit = [](std::string const& name) { return name.starts_with("database:"); };
+    bool const compares = std::ranges::any_of(
+        request.acknowledged, [&](std::string const& name) { return !name.starts_with("state:") && !is_of_audit(name); });
+    machine::Comparison const comparison = compares ? fresh_comparison(daemon) : machine::Comparison();
+    bool const audits = std::ranges::any_of(request.acknowledged, is_of_audit);
+    std::vector<AuditFinding> const audit = audits ? fresh_audit(daemon) : std::vector<AuditFinding>();
+    for (std::string const& name : request.acknowledged)
+        xml = is_of_audit(name) ? with_acknowledged_audit(xml, audit, name, request.always)
+                                : with_acknowledgement(xml, comparison, name, request.always);
     // Applying the same text would confirm a configuration that is waiting for `clusterctl confirm`.
     if (xml == original) {
         fmt::print("{}\n", options.json ? outcome_json("", "done", "already acknowledged")
@@ -195,6 +217,8 @@ int change_acknowledgements(Options const& options, CompareRequest const& reques
     choices.yes = true;
     int const code = apply_edit(options, original, checked_text(xml, "the new configuration", MachineChecks::skipped), choices);
     if (code == exit_done && !options.no_wait) try_duty(daemon, "compare/now");
+    if (code == exit_done && !options.no_wait && (audits || std::ranges::any_of(request.forgotten, is_of_audit)))
+        try_duty(daemon, "audit/now");
     return code;
 }
 

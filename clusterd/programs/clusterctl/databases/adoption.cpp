@@ -6,11 +6,12 @@
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/platform/machine/databases/steps.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
-#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
 #include "clusterd/programs/clusterctl/databases/database_files.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -82,10 +83,8 @@ public:
             if (is_same && is_configured(pair_, adoption.resource)) return finish(adoption, await_first_primary(pair_, adoption));
         }
         pair_.require_revision(order_.choices.revision);
-        auto const ask = [this](std::string const& node, DatabaseRequest const& request) {
-            return pair_.node(node).perform(procedures::InspectDatabases{request.server.type, request.root_password});
-        };
-        std::optional<AdoptionPlan> const plan = survey_databases(wish, nodes, ask);
+        AskAboutDatabase const ask = ask_through(pair_);
+        std::optional<AdoptionPlan> plan = survey_databases(wish, nodes, ask);
         if (!plan) {
             require_complete_description(wish);
             return std::nullopt;
@@ -99,6 +98,8 @@ public:
         }
         require_adoptable(*plan, wish, ask, pair_.dialog);
         if (!resource) return add(*plan, active, status.origin.revision);
+        audit(*plan, {});
+        warn(*plan);
         procedures::DatabaseAdoption const adoption = adoption_of(*plan, *resource, active.spec);
         procedures::Procedure const procedure = adoption_procedure(adoption, {.root_password = wish.root_password});
         pair_.dialog.print("The resource " + resource->name + " exists. The remaining steps are:\n");
@@ -126,9 +127,19 @@ private:
                 .timeout = options_.timeout};
     }
 
-    int add(AdoptionPlan const& plan, CheckedFile const& active, std::uint64_t revision) {
+    void audit(AdoptionPlan& plan, machine::FirstCopy const& copy) const {
+        audit_adoption(plan, order_.wish, ask_through(pair_),
+                       scope_of_adoption(plan, copy, order_.with_files, mirror_command_for(plan.server, order_.addition.address)));
+    }
+
+    void warn(AdoptionPlan const& plan) const {
+        for (std::string const& warning : plan.warnings) pair_.dialog.say(warning, "Warning: ", Tone::warn);
+    }
+
+    int add(AdoptionPlan& plan, CheckedFile const& active, std::uint64_t revision) {
         CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
         machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
+        audit(plan, copy);
         editing::Edit const edit = procedures::value_or_stop(
             editing::with_addition(original.xml, original.spec, completed_addition(order_.addition, plan, copy)), exit_refused);
         CheckedFile const proposed = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
@@ -158,13 +169,13 @@ private:
             require_startable(pair_.options, active, proposed, resource->name, node);
         };
         procedures::Procedure const procedure = adoption_procedure(adoption, means);
-        if (!order_.is_confirmed) present(edit, copy, plan.server, procedure);
+        if (!order_.is_confirmed) present(edit, copy, plan, procedure);
         if (!order_.dry_run) return perform(adoption, procedure);
         return pair_.finish_dry_run(procedure, fmt::format("{{\"xml\":{},{}", json_text(proposed.xml),
                                                            with_preflight(change_json(active, proposed), {}).substr(1)));
     }
 
-    void present(editing::Edit const& edit, machine::FirstCopy const& copy, PackagedDatabase const& server,
+    void present(editing::Edit const& edit, machine::FirstCopy const& copy, AdoptionPlan const& plan,
                  procedures::Procedure const& procedure) const {
         setup::Dialog const& dialog = pair_.dialog;
         dialog.print("New lines in the configuration:\n\n");
@@ -173,7 +184,7 @@ private:
         dialog.print("\n");
         for (auto const* const notes : {&edit.notes, &copy.notes})
             for (std::string const& note : *notes) dialog.say(note, "Note: ");
-        for (std::string const& warning : server.warnings) dialog.say(warning, "Warning: ", Tone::warn);
+        warn(plan);
         dialog.print("The steps are:\n");
         pair_.list(changes_of(procedure));
         if (!order_.dry_run) pair_.confirm();
@@ -209,6 +220,17 @@ std::optional<int> adopt_database(Options const& options, AdoptionOrder& order) 
     // A rollback could not take back the steps that prepare the other node.
     if (order.wish.type.empty() || !is_root_on_a_node(options) || !order.choices.confirm.empty()) return std::nullopt;
     return AdoptionCommand(options, order).run();
+}
+
+void add_regular_comparison(Options const& options, std::string const& xml, Spec const& spec, editing::Addition& addition) {
+    auto const is_given = [](auto const& attribute) { return attribute.first == "compare-every"; };
+    auto const edit = editing::with_addition(xml, spec, addition);
+    if (!edit || edit->xml == xml || std::ranges::any_of(addition.attributes, is_given)) return;
+    // The audit and the attribute came with the same version.
+    Daemon daemon(options.socket);
+    for (NodeSpec const& node : spec.nodes)
+        if (!try_duty(daemon, "audit/exists", "{}", node.name).ok()) return;
+    addition.attributes.emplace_back("compare-every", "1d");
 }
 
 }  // namespace clusterd::tool

@@ -20,4 +20,7 @@ struct AdoptionOrder {
 // In the second case, the addition is changed so that it identifies that resource.
 std::optional<int> adopt_database(Options const& options, AdoptionOrder& order);
 
+// Gives `compare-every` to a database that is added without an adoption, if it is new and both nodes know that attribute.
+void add_regular_comparison(Options const& options, std::string const& xml, Spec const& spec, editing::Addition& addition);
+
 }  // namespace clusterd::tool

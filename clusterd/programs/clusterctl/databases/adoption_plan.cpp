@@ -111,6 +111,7 @@ std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurv
     DatabaseReply const& on_replica = survey.found[1 - chosen.node];
     for (PackagedDatabase const& server : on_replica.servers)
         if (server.unit == plan.server.unit) plan.displaced = server;
+    plan.warnings = plan.server.warnings;
     plan.refusal = adoption_refusal(plan, wish, on_replica);
     for (AdoptionCandidate const& rival : candidates)
         if (rival.rank() == best.rank() && rival.server->unit != best.server->unit)
@@ -125,6 +126,7 @@ editing::Addition completed_addition(editing::Addition addition, AdoptionPlan co
     found.emplace_back("password-file", fmt::format("/etc/clusterd/secrets/{}-{}", plan.server.type, plan.server.port));
     // Without this attribute, the new secret would replace the clients' password.
     if (plan.server.type == "redis" && !given.contains("password-file")) found.emplace_back("password-for", "clusterd");
+    found.insert(found.end(), plan.attributes.begin(), plan.attributes.end());
     std::erase_if(found, [&given](auto const& attribute) { return given.contains(attribute.first); });
     addition.attributes.insert(addition.attributes.begin(), found.begin(), found.end());
     addition.kind = editing::Addition::Kind::database;

@@ -32,6 +32,9 @@ struct AdoptionPlan {
     PackagedDatabase server;
     std::optional<PackagedDatabase> displaced = {};  // The same instance on the replica's node.
     std::string refusal = {};
+    // The audit adds to these two.
+    std::vector<std::string> warnings = {};
+    editing::Attributes attributes = {};
 
     bool sets_data_aside() const;
 };

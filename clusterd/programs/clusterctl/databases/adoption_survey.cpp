@@ -8,6 +8,14 @@
 
 namespace clusterd::tool {
 
+AskAboutDatabase ask_through(procedures::MachinePair const& pair) {
+    return [&pair](std::string const& node, DatabaseRequest const& request) {
+        if (request.step == DatabaseStep::audit)
+            return pair.node(node).perform(procedures::AuditDatabase{request.server, request.root_password, request.needs});
+        return pair.node(node).perform(procedures::InspectDatabases{request.server.type, request.root_password});
+    };
+}
+
 DatabaseReply read_database_reply(std::string const& node, std::string const& json) {
     auto reply = parse_database_reply(json);
     if (reply && reply->error.empty()) return std::move(*reply);

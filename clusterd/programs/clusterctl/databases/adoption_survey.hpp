@@ -9,6 +9,9 @@ namespace clusterd::tool {
 
 using AskAboutDatabase = std::function<DatabaseReply(std::string const& node, DatabaseRequest const& request)>;
 
+// It knows the steps `inspect` and `audit`.
+AskAboutDatabase ask_through(procedures::MachinePair const& pair);
+
 // `json` is the answer of `node` to a DatabaseRequest.
 DatabaseReply read_database_reply(std::string const& node, std::string const& json);
 // False if the node's daemon is down, too old, or not its machine's own service.

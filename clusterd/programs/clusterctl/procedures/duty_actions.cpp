@@ -66,6 +66,10 @@ void offer_database_duty(procedures::Performer& performer, NodeDuties const& dut
     };
     performer.offer<InspectDatabases>(
         [=](auto const& given) { return duties.database({inspect, {.type = given.type}, given.root_password}); });
+    performer.offer<AuditDatabase>([=](auto const& given) {
+        return duties.database({.step = audit, .server = given.server, .root_password = given.root_password, .needs = given.needs});
+    });
+    performer.offer<TidyDatabase>([=](auto const& given) { return duties.database({tidy, given.server}).notes; });
     performer.offer<EquipDatabase>([=](auto const& given) { return duties.database({equip, given.server}).notes; });
     performer.offer<AdmitToDatabase>(
         [=](auto const& given) { duties.database({admit, given.server, given.root_password, given.password_file}); });

@@ -59,6 +59,10 @@ void offer_job_actions(procedures::Performer& performer) {
     performer.offer<InspectDatabases>([](auto const& given) {
         return machine::perform_database_request({DatabaseStep::inspect, {.type = given.type}, given.root_password});
     });
+    performer.offer<AuditDatabase>([](auto const& given) {
+        return machine::perform_database_request(
+            {.step = DatabaseStep::audit, .server = given.server, .root_password = given.root_password, .needs = given.needs});
+    });
     performer.offer<FindLeftState>([](auto const& given) { return protect::state_of_units(given.units); });
 }
 

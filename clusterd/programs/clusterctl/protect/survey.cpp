@@ -14,7 +14,7 @@
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
-#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
 #include "clusterd/programs/clusterctl/protect/conversion.hpp"
 #include "clusterd/programs/clusterctl/protect/own_command.hpp"
@@ -275,9 +275,7 @@ private:
     // The other node may lack the server until it is equipped, so only what concerns the data is checked here.
     bool can_replicate(std::string const& unit) {
         Request& request = found_.request;
-        auto const ask = [this](std::string const& node, DatabaseRequest const& asked) {
-            return site_.pair.node(node).perform(procedures::InspectDatabases{asked.server.type, asked.root_password});
-        };
+        AskAboutDatabase const ask = ask_through(site_.pair);
         AdoptionWish wish = adoption_wish(unit, here().name, request.root_password_file);
         if (!request.root_password.empty()) wish.root_password = request.root_password;
         auto adoption = survey_databases(wish, {here().name, peer().name}, ask);
@@ -294,7 +292,14 @@ private:
         adoption->refusal.clear();
         require_adoptable(*adoption, wish, ask, site_.pair.dialog);
         request.root_password = wish.root_password;
-        warnings_ = adoption->server.warnings;
+        // The adoption checks the rest when the other node has been equipped.
+        auto const may_come = [&rival](MachineNeed const& need) {
+            if (need.kind == NeedKind::locale) return false;
+            return !rival || !need.package.empty() || need.name.starts_with("/etc/") || need.kind == NeedKind::option ||
+                   need.kind == NeedKind::directory;
+        };
+        audit_adoption(*adoption, wish, ask, {may_come, true, own_command_with("--with", adoption->server.data, false)});
+        warnings_ = adoption->warnings;
         return true;
     }
 

@@ -1,8 +1,9 @@
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
-#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+#include "clusterd/programs/clusterctl/protect/request.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
@@ -11,8 +12,31 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fstream>
+#include <set>
 
 namespace clusterd::tool::setup {
+namespace {
+
+// The user's own command, with `--protect` in place of the database's options. That works only on the server's node.
+std::string setup_on_mirror(Session const& session, AdoptionPlan const& adoption) {
+    static std::set<std::string> const replaced{"--database", "--service", "--primary", "--root-password-file", "--storage"};
+    PackagedDatabase const& server = adoption.server;
+    if (adoption.primary != session.plan.nodes[0])
+        return mirror_command_for(server, session.answers.address) + " (after a setup without the database)";
+    Texts words{"clusterctl"};
+    std::ifstream line("/proc/self/cmdline");
+    std::string previous;
+    std::getline(line, previous, '\0');
+    for (std::string word; std::getline(line, word, '\0'); previous = word)
+        if (!replaced.contains(previous) && !replaced.contains(word.substr(0, word.find('='))) && word != "--yes" &&
+            word != "--no-files")
+            words.push_back(word);
+    words.insert(words.end(), {"--protect", server.unit, "--with", server.data, "--storage", "mirror"});
+    return protect::command_line_of(words);
+}
+
+}  // namespace
 
 void survey_database(Session& session) {
     Answers& answers = session.answers;
@@ -24,7 +48,7 @@ void survey_database(Session& session) {
         return read_database_reply(node, machine_called(node).perform(SurveyDatabases{database_json(request)}));
     };
     AdoptionWish wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
-    std::optional<AdoptionPlan> const adoption = survey_databases(wish, plan.nodes, ask);
+    std::optional<AdoptionPlan> adoption = survey_databases(wish, plan.nodes, ask);
     if (!adoption)
         throw Stop{exit_failed,
                    fmt::format("no packaged server matches '{}'. Install it on both machines. For another layout, set up the "
@@ -37,10 +61,12 @@ void survey_database(Session& session) {
     if (!answers.no_files)
         copy = plan_copy_between(machine_called(adoption->primary), machine_called(adoption->replica),
                                  files_order_for(adoption->server), {});
+    audit_adoption(*adoption, wish, ask,
+                   scope_of_adoption(*adoption, copy, !answers.no_files, setup_on_mirror(session, *adoption)));
     session.database = completed_addition({}, *adoption, copy);
     session.database.address = answers.address;
     plan.adoption = describe_adoption(*adoption, copy);
-    std::ranges::copy(adoption->server.warnings, std::back_inserter(plan.warnings));
+    std::ranges::copy(adoption->warnings, std::back_inserter(plan.warnings));
     std::ranges::copy(copy.notes, std::back_inserter(plan.warnings));
     offer_replication_port(session, value_or_stop(parse_service_port(adoption->server.port)));
 }

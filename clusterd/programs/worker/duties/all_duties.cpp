@@ -3,6 +3,7 @@
 #include "clusterd/programs/worker/adoption/adoption_duty.hpp"
 #include "clusterd/programs/worker/adoption/data_duty.hpp"
 #include "clusterd/programs/worker/adoption/hand_back_duty.hpp"
+#include "clusterd/programs/worker/audit/audit_duty.hpp"
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
 #include "clusterd/programs/worker/clients/nfs_grace_duty.hpp"
@@ -43,6 +44,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"failbacks", ops::make_failbacks_duty});
     all.push_back({"warm-starts", ops::make_warm_starts_duty});
     all.push_back({"adoption", make_adoption_duty});
+    all.push_back({"audit", make_audit_duty});
     all.push_back({"hand-back", make_hand_back_duty});
     all.push_back({"data", make_data_duty});
     all.push_back({"servers", make_servers_duty});

@@ -1,0 +1,71 @@
+#include "clusterd/programs/agent/jobs/audit_job.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/databases/audit/audit.hpp"
+#include "config/attributes.hpp"
+#include "config/parse.hpp"
+#include "resources/replication/postgres/installation.hpp"
+#include "resources/replication/redis/settings.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+Result<machine::AuditedServer> audited_server_of(ResourceSpec const& resource) {
+    Attributes const given(resource.attributes);
+    machine::AuditedServer audited{.server = {.type = resource.type,
+                                              .config = given.text("config"),
+                                              .data = given.text("data"),
+                                              .port = given.text("port"),
+                                              .socket = given.text("socket"),
+                                              .user = given.text("user"),
+                                              .running = true},
+                                   .is_managed = true,
+                                   .password_file = given.text("password-file")};
+    PackagedDatabase& server = audited.server;
+    if (resource.type == "postgres") {
+        // A replica may still lack its data directory, which no check of a need uses.
+        if (auto const found = postgres::find_installation(resource)) {
+            server.data = found->data.path();
+            server.program = found->programs;
+            server.series = std::to_string(found->version());
+        }
+    } else if (resource.type == "redis") {
+        redis::Settings const settings(resource);
+        auto const own = settings.own_configuration();
+        if (!own) return own.failure();
+        server.config = own->path;
+        server.program = settings.program;
+        server.user = settings.user;
+    }
+    return audited;
+}
+
+DatabaseAudit perform_audit_order(AuditOrder const& order) {
+    ParseResult const parsed = parse_config(order.xml, "the active configuration", Standing::counts);
+    ResourceSpec const* const resource = parsed.spec ? find_by_name(*parsed.spec, order.resource).resource : nullptr;
+    if (resource == nullptr) return {.error = "the node's configuration does not have the resource"};
+    auto const audited = audited_server_of(*resource);
+    if (!audited) return {.error = audited.error()};
+    if (order.needs) return machine::check_needs(*audited, *order.needs);
+    DatabaseAudit audit = machine::audit_database(*audited);
+    // The configuration has settled these.
+    Attributes const given(resource->attributes);
+    std::erase_if(audit.findings, [&](AuditFinding const& finding) {
+        return (finding.kind == "asynchronous-commits" && given.text("replication") == "async") ||
+               (finding.kind == "statement-logging" && resource->attributes.contains("binlog-format"));
+    });
+    for (ExpectedDifference const& each : parsed.telling.expected)
+        if (each.in.starts_with("database:" + order.resource + ":")) audit.acknowledged.push_back({each.in, each.values});
+    return audit;
+}
+
+}  // namespace
+
+void run_audit_job(JobChannel& channel) {
+    auto const order = parse_audit_order(channel.receive());
+    channel.send(audit_json(order ? perform_audit_order(*order) : DatabaseAudit{.error = order.error()}));
+}
+
+}  // namespace clusterd
