@@ -101,7 +101,7 @@ void DatabaseWatch::describe_replica(CopyState& state) {
         !own.empty() && std::ranges::none_of(own, [](DatabaseDefect const& each) { return each.leftover.empty(); });
     in_doubt_since_ = may_be_shared ? std::min(in_doubt_since_, boot_now()) : forever;
     bool const awaits_primary = may_be_shared && boot_now() - in_doubt_since_ < patience_for_primary_sweep;
-    if (swept_ != 0) state.attributes[databases_key] = std::to_string(awaits_primary ? 0 : swept_) + leftovers();
+    state.attributes[databases_key] = std::to_string(awaits_primary ? 0 : swept_) + leftovers();
     if (own.empty() || awaits_primary) return;
     state.attributes[unreadable_key] = named_defects(own);
     state.attributes[unreadable_next_key] = own.front().next;
@@ -128,7 +128,7 @@ void DatabaseWatch::look(ServerView const& view, CopyView const& cluster, CopySt
     }
     advance_sweeps(!view.primary || !defects_.empty() || peer.find(' ') != std::string::npos);
     if (view.primary)
-        describe_primary(cluster.peer && cluster.peer->streaming ? peer : "", state);
+        describe_primary(may_move && cluster.peer && cluster.peer->streaming ? peer : "", state);
     else
         describe_replica(state);
 }
