@@ -379,12 +379,17 @@ private:
         Instant const now = boot_now();
         silent_since_ = looked ? forever : std::min(silent_since_, now);
         if (!looked && now - silent_since_ >= hang_timeout_) {
-            kill_for("the server did not answer for " + format_duration(hang_timeout_) + " and was killed: " + looked.error());
+            std::string const cause =
+                "the server did not answer for " + format_duration(hang_timeout_) + " and was killed: " + looked.error();
+            if (!serving_) start_failure_ = cause;
+            kill_for(cause);
             return state_.role == CopyRole::stopped ? Result<Done>(Done{}) : looked;
         }
         if (looked && state_.role == CopyRole::primary && !armed_) {
             engine_->distrust_copy();
-            kill_for("the replica was made writable by something other than clusterd, and was killed");
+            std::string const cause = "the replica was made writable by something other than clusterd, and was killed";
+            if (!serving_) context_.report_stray(cause);
+            kill_for(cause);
             engine_->distrust_copy();
             return read_state(true);
         }
@@ -393,7 +398,6 @@ private:
 
     void kill_for(std::string const& cause) {
         silent_since_ = forever;
-        if (!serving_) context_.report_stray(cause);
         kill_server();
         if (std::exchange(serving_, false)) context_.changed({ResourceState::failed, cause});
     }

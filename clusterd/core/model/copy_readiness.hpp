@@ -1,6 +1,7 @@
 // The attributes of a replica that has the whole log, but could not serve all of its data.
 //
-// The copy stays current, because a failover is still better than none. A planned move to it is refused.
+// A planned move to it is refused. A PostgreSQL copy stays current, because a failover is still better than none. A MariaDB copy
+// does not, because after a failover the sound copy could be rebuilt from it.
 #pragma once
 
 namespace clusterd {

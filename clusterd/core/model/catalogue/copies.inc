@@ -281,7 +281,8 @@ REASON(copies_equal, "resource details",
        "No action is needed.")
 
 REASON(copies_differ, "resource node details",
-       "the copies of {resource} differ in {details}. The copy on {node} is preserved and does not replicate. To overwrite it, "
-       "run: clusterctl copy rebuild {resource} --node {node}",
+       "the copies of {resource} differ in {details}, and it is not known which is right. The copy on {node} is preserved and "
+       "does not replicate. To see how to keep either copy, run: clusterctl status",
        "The group cannot fail over to a copy that differs from the primary.",
-       "Find out which copy is right. Then rebuild the replica, or choose it with `clusterctl copy use`.")
+       "Read the named parts on both nodes. `clusterctl copy rebuild` keeps the primary's data, and `clusterctl copy use` keeps "
+       "the replica's.")
