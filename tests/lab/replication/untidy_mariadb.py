@@ -48,7 +48,6 @@ LOAD = (
     "CREATE OR REPLACE USER guest{n} IDENTIFIED BY '{k}'; GRANT SELECT (k) ON attic.keyless TO guest{n}",
     "; ".join(f"DELETE FROM {table} WHERE k < {{old}}" for table in TRIMMED),
 )
-WITHOUT_ROWS = ("MEMORY", "BLACKHOLE")  # A restart empties a MEMORY table on one node.
 OBJECTS = {
     "databases": "SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME IN ('shop', 'attic')",
     "triggers": "SELECT TRIGGER_NAME, ACTION_STATEMENT FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = 'shop'",
@@ -120,8 +119,12 @@ class UntidyMariadb(Untidy, DebianAdapter):
                     damaged.append(table)
         return damaged
 
+    def logs_rows(self):
+        """Only then does a replica get the rows of MEMORY tables. Otherwise, such a table prevents a rebuild."""
+        return 'binlog-format="row"' in self.resource_xml()
+
     def unblock_rebuild(self, primary, message):
-        if "MEMORY" not in message:
+        if self.logs_rows() or "MEMORY" not in message:
             return False
         with self.as_root(primary) as connection:
             exists = bool(execute(connection, "SHOW TABLES IN shop LIKE 'in_memory'"))
@@ -138,20 +141,20 @@ class UntidyMariadb(Untidy, DebianAdapter):
             found = {name: sorted(execute(connection, query), key=repr) for name, query in OBJECTS.items()}
             for table, kind, engine in execute(connection, TABLES):
                 try:
-                    found.update(contents_of_table(connection, table, kind, engine))
+                    found.update(contents_of_table(connection, table, kind, engine != "MEMORY" or self.logs_rows()))
                 except self.client.MySQLError as error:
                     found[f"table {table}"] = [f"cannot be read on {node.name}: {error}"]
             execute(connection, "DO 0")  # It fails if the errors came from a lost connection.
         return found
 
 
-def contents_of_table(connection, table, kind, engine):
+def contents_of_table(connection, table, kind, with_rows):
     """A rollback advances an AUTO_INCREMENT counter only on the primary. The text of a FLOAT is rounded, but a DOUBLE's is exact."""
     definition = re.sub(r" AUTO_INCREMENT=\d+", "", execute(connection, f"SHOW CREATE TABLE {table}")[0][1])
     found = {f"the definition of {table}": definition.splitlines()}
     if kind == "SEQUENCE":
         found[f"sequence {table}"] = int(execute(connection, f"SELECT next_not_cached_value FROM {table}")[0][0])
-    elif kind != "VIEW" and engine not in WITHOUT_ROWS:
+    elif kind != "VIEW" and with_rows:
         values = [f"CAST({name} AS DOUBLE)" if type_ == "float" else f"HEX({name})" if "char" in type_ else name
                   for name, type_, *_ in execute(connection, f"SHOW COLUMNS FROM {table}")]
         source = f", ROW_START, ROW_END FROM {table} FOR SYSTEM_TIME ALL" if kind == "SYSTEM VERSIONED" else f" FROM {table}"

@@ -66,7 +66,7 @@ def mariadb_comparison_gives_way(run):
         begin_comparing(pair)
         for name, statements, cause in (("myisam", "UPDATE counter SET n = n + 1", "`counter`"),
                                         ("schema", "ALTER TABLE large COMMENT 'changed'", "`large`"),
-                                        ("long_write", "UPDATE counter SET n = n + 1 + SLEEP(20) WHERE UUID() <> ''", "long write")):
+                                        ("long_write", "UPDATE counter SET n = n + 1 + SLEEP(20)", "long write")):
             repeat_in_mariadb(pair, primary, statements)
             expect_giving_way(pair, name, cause)
             stop_repeating(pair, primary)
