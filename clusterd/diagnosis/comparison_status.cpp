@@ -87,7 +87,8 @@ std::optional<Finding> difference_finding(Status const& status, std::string cons
     std::string const& primary = status.nodes[at(*replication.last_primary)].name;
     std::string const& replica = status.nodes[at(other(*replication.last_primary))].name;
     CopyStatus const& copy = replication.copies[at(other(*replication.last_primary))];
-    std::string message = fmt::format("The copies of {} differ in {}. clusterd does not know which is right.", resource, differences);
+    std::string message =
+        fmt::format("The copies of {} differ in {}. clusterd does not know which is right.", resource, differences);
     if (copy.current) message += fmt::format(" The comparison changed nothing, so a failover would use the data on {}.", replica);
     if (copy.kept) message += fmt::format(" The copy on {} is preserved, and gets no new writes.", replica);
     std::string next = fmt::format(

@@ -84,9 +84,9 @@ private:
     bool somebody_waits() {
         if (!link_.gives_way() || !holds_tables_ || gave_way_ || boot_now() < next_look_) return false;
         next_look_ = boot_now() + waiting_look_pace;
-        auto const row = lookout_.first_row(
-            "SELECT COUNT(*) AS n FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table%'",
-            boot_now() + pause_signal_timeout);
+        auto const row =
+            lookout_.first_row("SELECT COUNT(*) AS n FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table%'",
+                               boot_now() + pause_signal_timeout);
         return !row || number_in(*row, "n") != 0;
     }
 
@@ -213,9 +213,10 @@ private:
     Result<Done> read_locked(Part const& part) {
         begin_holding();
         if (link_.on_primary()) {
-            auto const locked = reader_.run({fmt::format("SET STATEMENT lock_wait_timeout = {} FOR FLUSH LOCAL TABLES {} WITH READ LOCK",
-                                                         link_.gives_way() ? 0 : 5, part.sql_name())},
-                                            forever);
+            auto const locked =
+                reader_.run({fmt::format("SET STATEMENT lock_wait_timeout = {} FOR FLUSH LOCAL TABLES {} WITH READ LOCK",
+                                         link_.gives_way() ? 0 : 5, part.sql_name())},
+                            forever);
             gave_way_ = found_busy_table();
             if (!locked && !gave_way_) return Error{"cannot lock the " + part.label() + ": " + locked.error()};
         }
@@ -263,7 +264,8 @@ private:
             if (taken && other->empty()) return Done{};
             if (auto ended = release("COMMIT"); !ended) return ended;
             if (attempt == limits_.attempts && link_.gives_way())
-                return Error{"cannot read both copies at the same moment without making commits wait: " + (taken ? *other : taken.error())};
+                return Error{"cannot read both copies at the same moment without making commits wait: " +
+                             (taken ? *other : taken.error())};
             if (attempt == limits_.attempts)
                 return Error{"cannot read both copies at the same moment: " + (taken ? *other : taken.error()) +
                              "; try again when no backup or long write is running"};
@@ -285,10 +287,11 @@ private:
     Result<Done> pause_commits(std::vector<Part> const& parts) {
         auto done = primary_.open(settings_.local_login());
         if (done)
-            done = primary_.run({fmt::format("SET wait_timeout = {}, lock_wait_timeout = 1", limits_.seconds_if_stalled),
-                                 "BACKUP STAGE START", fmt::format("SET max_statement_time = {}", link_.gives_way() ? limits_.seconds : 0),
-                                 "BACKUP STAGE BLOCK_COMMIT", "SET max_statement_time = 0"},
-                                forever);
+            done = primary_.run(
+                {fmt::format("SET wait_timeout = {}, lock_wait_timeout = 1", limits_.seconds_if_stalled), "BACKUP STAGE START",
+                 fmt::format("SET max_statement_time = {}", link_.gives_way() ? limits_.seconds : 0), "BACKUP STAGE BLOCK_COMMIT",
+                 "SET max_statement_time = 0"},
+                forever);
         if (!done && primary_.is_open() && link_.gives_way()) return Error{"a long write or a backup is running"};
         if (done) done = take_named_lock("paused");
         if (done) done = take_snapshot(parts);
@@ -312,8 +315,8 @@ private:
     }
 
     Result<Done> take_named_lock(std::string const& name) {
-        auto const row =
-            primary_.first_row(fmt::format("SELECT GET_LOCK('clusterd.{}', {}) AS taken", name, limits_.seconds), boot_now() + pause_signal_timeout);
+        auto const row = primary_.first_row(fmt::format("SELECT GET_LOCK('clusterd.{}', {}) AS taken", name, limits_.seconds),
+                                            boot_now() + pause_signal_timeout);
         if (!row) return row.failure();
         if (number_in(*row, "taken") != 1) return Error{"the replica was too slow"};
         return Done{};

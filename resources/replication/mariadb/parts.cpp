@@ -156,9 +156,10 @@ Result<PartDefinition> define_part(Session& session, Part const& part) {
     if (table->empty()) return PartDefinition{{}, {}, true};
     // A restart empties such a table, and opening it would then write to the binary log.
     if ((*table)["ENGINE"] == "MEMORY")
-        return define_by_query(session, "SELECT COLUMN_NAME, COLUMN_TYPE, COLLATION_NAME, IS_NULLABLE, COLUMN_KEY "
-                                        "FROM information_schema.COLUMNS" +
-                                            condition_for(part) + " ORDER BY ORDINAL_POSITION");
+        return define_by_query(session,
+                               "SELECT COLUMN_NAME, COLUMN_TYPE, COLLATION_NAME, IS_NULLABLE, COLUMN_KEY "
+                               "FROM information_schema.COLUMNS" +
+                                   condition_for(part) + " ORDER BY ORDINAL_POSITION");
     if ((*table)["TABLE_TYPE"] != "VIEW") return define_table(session, part, (*table)["TABLE_TYPE"], (*table)["ENGINE"]);
     return define_by_query(session,
                            "SELECT VIEW_DEFINITION, CHECK_OPTION, DEFINER, SECURITY_TYPE, ALGORITHM "

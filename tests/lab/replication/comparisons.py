@@ -57,4 +57,5 @@ def expect_giving_way(pair, name, *naming):
     """Records the writer's longest wait meanwhile."""
     began = boot_ms()
     await_comparison(pair, "gave-up", naming)
-    pair.run.numbers[f"longest_write_ms_{name}"] = round(max(ack.ended - ack.began for ack in pair.writer.acks() if ack.began > began))
+    waits = [ack.ended - ack.began for ack in pair.writer.acks() if ack.began > began]
+    pair.run.numbers[f"longest_write_ms_{name}"] = round(max(waits))

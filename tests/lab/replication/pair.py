@@ -221,7 +221,8 @@ class Pair:
         """Whether the node has lost the primary in the middle of a rebuild. Only the primary's return helps then."""
         seen = self.replication(node)
         own = next(each for each in seen["copies"] if each["node"] == node.name)
-        return not seen["primary"] and not own["current"] and (own.get("incomplete") or own["role"] == "stopped" and own["needs_rebuild"])
+        is_unusable = own.get("incomplete") or (own["role"] == "stopped" and own["needs_rebuild"])
+        return not seen["primary"] and not own["current"] and is_unusable
 
     def justify_refusal(self, copies, seen):
         for copy in copies:

@@ -13,7 +13,8 @@ class Installation(NamedTuple):
     first_id: int  # Of the servers' Unix accounts and groups.
 
 
-INSTALLATIONS = {"alpha": Installation("Europe/Berlin", "de_DE.UTF-8", 4100), "beta": Installation("Asia/Kathmandu", "C.UTF-8", 4200)}
+INSTALLATIONS = {"alpha": Installation("Europe/Berlin", "de_DE.UTF-8", 4100),
+                 "beta": Installation("Asia/Kathmandu", "C.UTF-8", 4200)}
 
 
 def mount_commands(node):

@@ -41,7 +41,8 @@ LOAD = (
     "UPDATE in_myisam SET d = RAND(), made = NOW(6) WHERE k > {k} - 200",
     "UPDATE in_aria SET u = SYSDATE(6) WHERE k > {k} - 100",
     "BEGIN; INSERT INTO keyed (k) VALUES ({k}); INSERT INTO keyed_myisam (k) VALUES ({k}); ROLLBACK",
-    "CREATE OR REPLACE TEMPORARY TABLE mine SELECT k FROM recent; INSERT INTO journal (k) SELECT k FROM mine; DROP TEMPORARY TABLE mine",
+    "CREATE OR REPLACE TEMPORARY TABLE mine SELECT k FROM recent; INSERT INTO journal (k) SELECT k FROM mine; "
+    "DROP TEMPORARY TABLE mine",
     "CREATE OR REPLACE TABLE report{n} SELECT k, RAND() AS r, NOW() AS made FROM recent",
     "TRUNCATE changing; INSERT INTO changing (k) VALUES ({k}); ALTER TABLE changing DROP IF EXISTS made; "
     "ALTER TABLE changing ADD made DATETIME DEFAULT CURRENT_TIMESTAMP",
@@ -49,9 +50,11 @@ LOAD = (
     "; ".join(f"DELETE FROM {table} WHERE k < {{old}}" for table in TRIMMED),
 )
 OBJECTS = {
-    "databases": "SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME IN ('shop', 'attic')",
+    "databases": "SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA "
+                 "WHERE SCHEMA_NAME IN ('shop', 'attic')",
     "triggers": "SELECT TRIGGER_NAME, ACTION_STATEMENT FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = 'shop'",
-    "accounts": "SELECT User, Host, JSON_VALUE(Priv, '$.access'), JSON_VALUE(Priv, '$.authentication_string') FROM mysql.global_priv",
+    "accounts": "SELECT User, Host, JSON_VALUE(Priv, '$.access'), JSON_VALUE(Priv, '$.authentication_string') "
+                "FROM mysql.global_priv",
     "database grants": "SELECT * FROM mysql.db",
     "table grants": "SELECT Host, Db, User, Table_name, Table_priv, Column_priv FROM mysql.tables_priv",
     "column grants": "SELECT Host, Db, User, Table_name, Column_name, Column_priv FROM mysql.columns_priv",
@@ -94,9 +97,9 @@ class UntidyMariadb(Untidy, DebianAdapter):
     @contextlib.contextmanager
     def as_root(self, node):
         """Values stay the bytes that the server has sent."""
+        socket = f"/proc/{node.init[0]}/root/run/mysqld/mysqld.sock"
         try:
-            with contextlib.closing(self.client.connect(unix_socket=f"/proc/{node.init[0]}/root/run/mysqld/mysqld.sock", user="root",
-                                                        autocommit=True, conv={}, read_timeout=60)) as connection:
+            with self.client.connect(unix_socket=socket, user="root", autocommit=True, conv={}, read_timeout=60) as connection:
                 execute(connection, "SET time_zone = '+00:00'")
                 yield connection
         except self.client.MySQLError as error:
@@ -149,7 +152,7 @@ class UntidyMariadb(Untidy, DebianAdapter):
 
 
 def contents_of_table(connection, table, kind, with_rows):
-    """A rollback advances an AUTO_INCREMENT counter only on the primary. The text of a FLOAT is rounded, but a DOUBLE's is exact."""
+    """A rollback advances AUTO_INCREMENT only on the primary. The text of a FLOAT is rounded, but a DOUBLE's is exact."""
     definition = re.sub(r" AUTO_INCREMENT=\d+", "", execute(connection, f"SHOW CREATE TABLE {table}")[0][1])
     found = {f"the definition of {table}": definition.splitlines()}
     if kind == "SEQUENCE":

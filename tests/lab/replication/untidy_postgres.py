@@ -7,7 +7,8 @@ from replication.untidy import Untidy
 from replication.writer import ADDRESSES
 from tools import LabError
 
-COLUMNS = ("k bigint, made timestamp DEFAULT localtimestamp, at timestamptz DEFAULT clock_timestamp(), day text DEFAULT now()::text, "
+COLUMNS = ("k bigint, made timestamp DEFAULT localtimestamp, at timestamptz DEFAULT clock_timestamp(), "
+           "day text DEFAULT now()::text, "
            "u uuid DEFAULT gen_random_uuid(), f float4 DEFAULT 1234567.75 + random(), d float8 DEFAULT random(), "
            "price money DEFAULT random()::numeric * 100, word text DEFAULT 'Größe'")
 SCHEMA = f"""
@@ -43,7 +44,8 @@ LOAD = (
     "REFRESH MATERIALIZED VIEW totals",
     "DROP TABLE IF EXISTS report{n}; CREATE TABLE report{n} AS SELECT k, random() FROM keyed ORDER BY id DESC LIMIT 5",
     "TRUNCATE changing; INSERT INTO changing VALUES ({k}); ALTER TABLE changing ALTER k TYPE numeric(2{n})",
-    "ALTER TABLE switching SET UNLOGGED; DELETE FROM switching; INSERT INTO switching VALUES ({k}); ALTER TABLE switching SET LOGGED",
+    "ALTER TABLE switching SET UNLOGGED; DELETE FROM switching; INSERT INTO switching VALUES ({k}); "
+    "ALTER TABLE switching SET LOGGED",
     "DROP ROLE IF EXISTS guest{n}; CREATE ROLE guest{n} LOGIN PASSWORD 'md5{k:032}' IN ROLE pg_monitor",
     "; ".join(f"DELETE FROM {table} WHERE k < {{old}}" for table in ("keyed", "keyless", "scratch", "parted", "journal")),
     "VACUUM keyless",

@@ -20,7 +20,8 @@ def repeat_in_mariadb(pair, node, statements):
 
 
 def stop_repeating(pair, node):
-    for session in pair.adapter.sql(node, "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'root' AND DB = 'shop'").split():
+    sessions = pair.adapter.sql(node, "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'root' AND DB = 'shop'")
+    for session in sessions.split():
         pair.adapter.sql(node, f"KILL CONNECTION {session}")
 
 
@@ -29,9 +30,9 @@ def mariadb_is_compared_regularly(run):
     """The timer finds the slightest difference, changes nothing, and its result outlasts a move and a restart."""
     with Pair(run, MariadbAdapter(), write_interval_s=0.1) as pair:
         primary = pair.settle()
-        pair.adapter.sql(primary, SAMPLES + "CREATE TABLE shop.words SELECT 'a' AS word; CREATE TABLE shop.times (at TIMESTAMP(6)); "
-                         "INSERT INTO shop.times VALUES (NOW(6)); CREATE TABLE shop.cache (n INT) ENGINE MEMORY; "
-                         "SET sql_log_bin = 0; INSERT INTO shop.cache VALUES (1)")
+        pair.adapter.sql(primary, SAMPLES + "CREATE TABLE shop.words SELECT 'a' AS word; "
+                         "CREATE TABLE shop.times (at TIMESTAMP(6)); INSERT INTO shop.times VALUES (NOW(6)); "
+                         "CREATE TABLE shop.cache (n INT) ENGINE MEMORY; SET sql_log_bin = 0; INSERT INTO shop.cache VALUES (1)")
         begin_comparing(pair)
         await_comparison(pair, "equal")
         pair.adapter.sql(primary, f"DROP TABLE shop.cache; SET sql_log_bin = 0; {SLIGHT_CHANGES}")
