@@ -263,14 +263,17 @@ private:
             if (!other) return other.failure();
             if (taken && other->empty()) return Done{};
             if (auto ended = release("COMMIT"); !ended) return ended;
-            if (attempt == limits_.attempts && link_.gives_way())
-                return Error{"cannot read both copies at the same moment without making commits wait: " +
-                             (taken ? *other : taken.error())};
-            if (attempt == limits_.attempts)
-                return Error{"cannot read both copies at the same moment: " + (taken ? *other : taken.error()) +
-                             "; try again when no backup or long write is running"};
+            // The replica does not know why the primary has failed.
+            bool const other_knows = taken || (!link_.on_primary() && !other->empty());
+            if (attempt == limits_.attempts) return no_common_snapshot(other_knows ? *other : taken.error());
             std::this_thread::sleep_for(pause_retry_delay);
         }
+    }
+
+    Error no_common_snapshot(std::string const& cause) const {
+        if (link_.gives_way()) return Error{"cannot read both copies at the same moment without making commits wait: " + cause};
+        return Error{"cannot read both copies at the same moment: " + cause +
+                     "; try again when no backup or long write is running"};
     }
 
     Result<Done> prepare_pause() {

@@ -96,7 +96,9 @@ Result<PartDefinition> define_by_query(Session& session, std::string const& quer
 Result<PartDefinition> define_table(Session& session, Part const& part, std::string const& type, std::string const& engine) {
     PartDefinition definition{{}, {}, true};
     if (!is_one_of(engine, {"BLACKHOLE", "CONNECT", "FEDERATED", "MRG_MyISAM", "OQGRAPH", "S3", "SPHINX", "SPIDER"})) {
-        if (auto const held = session.run({"SELECT 1 FROM " + part.sql_name() + " LIMIT 0"}, forever); !held) return held.failure();
+        // With other engines, this would wait for a statement whose commit is paused.
+        auto const held = engine == "InnoDB" ? session.run({"SELECT 1 FROM " + part.sql_name() + " LIMIT 0"}, forever) : Done{};
+        if (!held) return held.failure();
         auto const query = query_for_rows(session, part, type == "SYSTEM VERSIONED");
         if (!query) return query.failure();
         definition = {{}, *query, engine == "InnoDB" && type != "SEQUENCE"};

@@ -25,7 +25,7 @@ struct PartDefinition {
 
 Result<std::set<Part>> list_parts(Session& session);
 Result<std::set<Part>> list_innodb_tables(Session& session);
-// Within a transaction, a table keeps this definition until the transaction ends.
+// Within a transaction, an InnoDB table keeps this definition until the transaction ends.
 Result<PartDefinition> define_part(Session& session, Part const& part);
 // Covers the definition and the rows, whatever their order.
 Result<std::string> digest_part(Session& session, PartDefinition const& definition);

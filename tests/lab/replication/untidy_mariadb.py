@@ -127,7 +127,7 @@ class UntidyMariadb(Untidy, DebianAdapter):
         return 'binlog-format="row"' in self.resource_xml()
 
     def unblock_rebuild(self, primary, message):
-        if self.logs_rows() or "MEMORY" not in message:
+        if self.logs_rows() or "engine MEMORY" not in message:
             return False
         with self.as_root(primary) as connection:
             exists = bool(execute(connection, "SHOW TABLES IN shop LIKE 'in_memory'"))
