@@ -59,11 +59,11 @@ await step("a token logs in once, and leaves the address bar", async () => {
   page = await open(url, { timezoneId: ZONE });
   await seeOnline(page, "web", "alpha");
   await seeOnline(page, "mail", "beta");
-  await see(page.getByRole("group", { name: "Node beta" }), "Ready to take over");
+  await see(page.getByRole("group", { name: "Node beta" }), "No problem found for a takeover");
   assert.doesNotMatch(page.url(), /token/);
   await page.reload();
   await see(page, "root (administrator)");
-  await see(page, "Ready to take over");
+  await see(page, "No problem found for a takeover");
   await inspect(page, "overview");
 
   const second = await open(url);
@@ -345,7 +345,7 @@ await step("a failed link and a failed quorum disk are shown, and so is their re
   await inspect(page, "overview-degraded");
   await lab("heal");
   for (const node of ["alpha", "beta"]) {
-    await see(page.getByRole("group", { name: `Node ${node}` }), "Ready to take over");
+    await see(page.getByRole("group", { name: `Node ${node}` }), "No problem found for a takeover");
   }
 });
 

@@ -53,5 +53,5 @@ export function standbyLook(status: Status, node: ClusterNode, checks: Readiness
     .some((copy) => copy.node === node.name && !copy.current);
   return blocked || lacksData
     ? { tone: "warning", label: "Not ready for every group" }
-    : { tone: "good", label: "Ready to take over" };
+    : { tone: "good", label: "No problem found for a takeover" };
 }
