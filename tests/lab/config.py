@@ -75,6 +75,8 @@ def resource_of(process):
         return None
     if process.name == "nginx":
         return "web-server"
+    if "/run/lab/sites.conf" in process.arguments:
+        return "sites"
     if process.name in ("redis-server", "redis-check-rdb"):  # one file of several names
         return "cache-server"
     if any(each in process.arguments for each in ("/run/lab/fence", "/usr/sbin/fence_dummy")):
