@@ -1,11 +1,11 @@
 // See networks.hpp.
 #include "clusterd/adapters/link/networks.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/platform/net/subnets.hpp"
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/adapters/link/neighbour_probe.hpp"
 #include "clusterd/adapters/link/pinger.hpp"
-#include "clusterd/core/model/catalogue.hpp"
-#include "clusterd/platform/net/subnets.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <algorithm>
@@ -21,8 +21,8 @@ struct Network {
     NetworkSpec spec;
     Networks::NextHops next_hops;
     std::optional<Interface> interface;
-    std::unique_ptr<Pinger> pinger;         // null: carrier only
-    bool pinging = true;                    // false: this node has nothing to ping from
+    std::unique_ptr<Pinger> pinger;  // null: carrier only
+    bool pinging = true;             // false: this node has nothing to ping from
     std::unique_ptr<NeighbourProbe> probe;  // only while it isn't pinging
     int keep_failed_for = 0;                // rounds
     bool carrier = false;
@@ -37,8 +37,7 @@ std::optional<SocketAddress> source_for(std::string const& target) {
     UniqueFd const fd(::socket(to->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
     SocketAddress source;
     source.length = sizeof source.storage;
-    if (!fd || ::connect(fd.get(), to->get(), to->length) != 0 || ::getsockname(fd.get(), source.get(), &source.length) != 0)
-        return {};
+    if (!fd || ::connect(fd.get(), to->get(), to->length) != 0 || ::getsockname(fd.get(), source.get(), &source.length) != 0) return {};
     return source;
 }
 
@@ -73,9 +72,7 @@ struct Networks::Impl {
         if (callbacks.note) callbacks.note(Severity::warning, reason);
     }
 
-    static std::string interface_name(Network const& n) {
-        return n.spec.interface.empty() && n.interface ? n.interface->name : n.spec.interface;
-    }
+    static std::string interface_name(Network const& n) { return n.spec.interface.empty() && n.interface ? n.interface->name : n.spec.interface; }
 
     // Without an interface, the routing table decides where the pings go.
     void make_pinger(std::size_t i) {
@@ -107,19 +104,16 @@ struct Networks::Impl {
         };
         if (any_address([&](auto const& a) { return in_subnet(*target, {a.address, a.prefix}); })) return true;
         auto const hop = n.next_hops.find(literal);
-        if (hop == n.next_hops.end())
-            return any_address([&](auto const& a) { return a.address.v6 == target->v6 && !is_link_local(a.address); });
+        if (hop == n.next_hops.end()) return any_address([&](auto const& a) { return a.address.v6 == target->v6 && !is_link_local(a.address); });
         auto const source = hop->second == literal ? std::nullopt : source_for(literal);
-        return source &&
-               any_address([&](auto const& a) { return same_host(*source, *socket_address(format_address(a.address), 0)); });
+        return source && any_address([&](auto const& a) { return same_host(*source, *socket_address(format_address(a.address), 0)); });
     }
 
     // True: it is another test than before.
     bool choose_test(std::size_t i) {
         Network& n = *networks[i];
         if (!n.pinger) return false;
-        bool const pinging =
-            std::any_of(n.spec.ping.begin(), n.spec.ping.end(), [&](auto const& target) { return can_ping(n, target); });
+        bool const pinging = std::any_of(n.spec.ping.begin(), n.spec.ping.end(), [&](auto const& target) { return can_ping(n, target); });
         bool const other_test = pinging != n.pinging;
         if (other_test) {
             bool const silent = !silence(n).empty();
@@ -166,9 +160,7 @@ struct Networks::Impl {
         for (std::size_t i = 0; i < networks.size(); ++i) {
             Network& n = *networks[i];
             auto const before = std::exchange(n.interface, find_interface(n));
-            auto const identity = [](std::optional<Interface> const& of) {
-                return of ? std::pair(of->index, of->mac) : std::pair(0, net::Mac{});
-            };
+            auto const identity = [](std::optional<Interface> const& of) { return of ? std::pair(of->index, of->mac) : std::pair(0, net::Mac{}); };
             if (identity(before) != identity(n.interface)) {
                 make_pinger(i);
                 n.probe.reset();
@@ -185,13 +177,9 @@ struct Networks::Impl {
     // Empty if the test in use succeeds, or if there is none.
     static std::string silence(Network const& n) {
         std::string const on = interface_name(n).empty() ? "" : " on " + interface_name(n);
-        if (n.keep_failed_for > 0)
-            return "no ping target responded" + on + " (" + n.pinger->target_list() +
-                   ") when this node last had an address in that network";
-        if (n.probe && !n.probe->any_answers())
-            return "no next hop responds to ARP or neighbour probes" + on + " (" + n.probe->neighbour_list() + ")";
-        if (n.pinger && n.pinging && n.pinger->able() && !n.pinger->any_answers())
-            return "no ping target responds" + on + " (" + n.pinger->target_list() + ")";
+        if (n.keep_failed_for > 0) return "no ping target responded" + on + " (" + n.pinger->target_list() + ") when this node last had an address in that network";
+        if (n.probe && !n.probe->any_answers()) return "no next hop responds to ARP or neighbour probes" + on + " (" + n.probe->neighbour_list() + ")";
+        if (n.pinger && n.pinging && n.pinger->able() && !n.pinger->any_answers()) return "no ping target responds" + on + " (" + n.pinger->target_list() + ")";
         return {};
     }
 

@@ -5,8 +5,8 @@
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/finishing/finishing_duty.hpp"
-#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/gates_duty.hpp"
+#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
 
 #include <cstdlib>
@@ -55,8 +55,7 @@ void Worker::step(Event const& event) {
     enforcement_->sealed_ports().follow(node_.decision(), std::get_if<event::CopyObserved>(&event));
     for (Effect const& effect : effects) {
         breathe();
-        if (auto const* permit = std::get_if<effect::Permit>(&effect))
-            counts_.permit_set(now.mono, permit->end, node_.timing().permit);
+        if (auto const* permit = std::get_if<effect::Permit>(&effect)) counts_.permit_set(now.mono, permit->end, node_.timing().permit);
         if (duties_.withholds(effect)) continue;
         scheduler_.before(effect);
         duties_.before(effect);
@@ -82,8 +81,7 @@ void Worker::observe(Now now, Event const& event) {
         // While a state is unknown, the gate stays as it is. It still closes when the permit expires.
         if (changed->state != ResourceState::unknown) addresses_->resource_changed(changed->resource, changed->state);
         if (changed->state != ResourceState::unknown)
-            connections_.keeper().online(changed->resource,
-                                         changed->state == ResourceState::online && !enforcement_->is_stopping());
+            connections_.keeper().online(changed->resource, changed->state == ResourceState::online && !enforcement_->is_stopping());
         guard_state_->action_ended(changed->action);
     }
     if (auto const* beat = std::get_if<event::HeartbeatReceived>(&event)) fences_->heard({beat->heartbeat.incarnation, now.mono});
@@ -235,16 +233,14 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       recorder_(loop, node_.spec().nodes[at(self_)].name, options_, *store_, counts_, peer_,
                 {.recorded = [this](EventRecord const& event) { wake_api(event); },
                  .send_failover = [this](FailoverRecord const& failover) { replica_->send(sync::History{failover}); },
-                 .failover_received =
-                     [this](FailoverRecord const& failover) { queue_.dispatch(event::SyncReceived{sync::History{failover}}); },
+.failover_received = [this](FailoverRecord const& failover) { queue_.dispatch(event::SyncReceived{sync::History{failover}}); },
                  .send_alert = [this](host::Alert const& alert) { hosts_->alert(alert); },
                  .alert_hangs = [this](std::uint64_t ticket) { hosts_->alert_hangs(ticket); }}),
       plans_(loop, node_, recorder_.history(), [this] { wake_api(); }),
       config_reader_(loop, std::move(start.read)),
       revisions_(loop, node_, peer_),
       metrics_(loop, recorder_, {.snapshot = [this] { return report_->metrics_snapshot(); }, .text_ready = [this] { wake_api(); }}),
-      config_changes_(node_.spec().nodes[at(self_)].name,
-                      {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
+      config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
                       [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }),
       jobs_(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent")),
       duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_) {
@@ -294,8 +290,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
         of_first_release ? versions_.found_old_agent_hosts(self_) : versions_.found_third_format_hosts(self_);
     });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
-    hosts_->on_alerted(
-        [this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
+    hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
 }
 
 void Worker::create_enforcement(guard::Shared* shared) {
@@ -306,12 +301,8 @@ void Worker::create_enforcement(guard::Shared* shared) {
         loop_, *guard_, shared, std::move(gate),
         Enforcement::Callbacks{.permit_to_hosts = [this](effect::Permit const& permit) { hosts_->perform(permit); },
                                .use_address_lifetimes = [this](bool needed) { hosts_->set_gate(!needed); },
-                               .cancel_waiting_starts =
-                                   [this] {
-                                       fences_->emergency_stop();
-                                       duties_.cancel_starts();
-                                   },
-                               .addresses_closed =
+                               .cancel_waiting_starts = [this] { fences_->emergency_stop(); duties_.cancel_starts(); },
+                               .addresses_closed = 
                                    [this] {
                                        addresses_->keeper().nothing_online();
                                        connections_.keeper().nothing_online();
@@ -404,9 +395,7 @@ void Worker::create_duties() {
     for (DutyEntry const& entry : all_duties())
         duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });
-    duties_.add("finish", [&](DutyPost& post) {
-        return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()});
-    });
+    duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }
 
 Result<Done> Worker::open(StartWarnings const& warnings) {
@@ -422,10 +411,10 @@ Result<Done> Worker::open(StartWarnings const& warnings) {
 }
 
 void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
-    StatusReport::Sources const sources{loop_,         node_,         *store_,      counts_,       recorder_,    versions_,
-                                        observations_, metrics_,      *standby_,    *guard_state_, *hosts_,      *hooks_,
-                                        *fences_,      *enforcement_, *addresses_,  *config_file_, *heartbeats_, *replica_,
-                                        *networks_,    *quorum_,      *key_change_, duties_};
+    StatusReport::Sources const sources{loop_,        node_,         *store_,       counts_,     recorder_,
+                                        versions_,    observations_, metrics_,      *standby_,   *guard_state_,
+                                        *hosts_,      *hooks_, *fences_,      *enforcement_, *addresses_, *config_file_,
+                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_, duties_};
     report_ = std::make_unique<StatusReport>(self_, sources, start_warnings);
 }
 
@@ -438,10 +427,10 @@ Result<Done> Worker::create_api_and_effects() {
     } catch (std::exception const& error) {
         return Error{error.what()};
     }
-    EffectRunner::Uses const for_effects{
-        loop_,         node_,    *store_,        peer_,         queue_,      recorder_, config_changes_,      *guard_,
-        *guard_state_, *hosts_,  *fences_,       *enforcement_, *addresses_, *clients_, heartbeats_->links(), *replica_,
-        *networks_,    *quorum_, api_->server(), *hooks_,       duties_};
+    EffectRunner::Uses const for_effects{loop_,     node_,           *store_,     peer_,         queue_,
+                                         recorder_, config_changes_, *guard_,     *guard_state_, *hosts_,
+                                         *fences_,  *enforcement_,   *addresses_, *clients_,     heartbeats_->links(),
+                                         *replica_, *networks_,      *quorum_,    api_->server(), *hooks_, duties_};
     effects_ = std::make_unique<EffectRunner>(for_effects);
     return Done{};
 }
