@@ -8,12 +8,13 @@ import time
 from replication import unlike_nodes
 from replication.comparisons import await_comparison
 from replication.data_faults import DataFault
-from replication.pair import Pair, Violation
+from replication.pair import POLL_S, Pair, Violation
 from replication.random_faults import FAULTS, run_faults
 from tools import LabError, boot_ms
 
 KINDS = (*FAULTS, "power_cut", "power_cut", "power_cut", "during_rebuild")
 STATEMENTS_PER_WRITE = 2
+LONGEST_RECOVERY_S = 480  # A rewound PostgreSQL copy that lacks a part of the log gets a base backup only after five minutes.
 KEPT_KEYS = 2000  # The load deletes older rows. That takes longer than a fault, so it erases no difference before it is seen.
 
 
@@ -90,6 +91,9 @@ class Untidy:
 
 
 class UntidyPair(Pair):
+    def wait(self, what, condition, limit=LONGEST_RECOVERY_S, every=POLL_S):
+        return super().wait(what, condition, limit, every)
+
     def _operate(self, group):
         super()._operate(group)
         seen = self._replication_in(group)
@@ -142,7 +146,7 @@ def compare_copies(pair):
         if found := differences(*both):
             raise Violation(f"the current replica on {pair.other(primary).name} differs from the primary: " + "; ".join(found))
         return sum(len(rows) for rows in both[0].values() if isinstance(rows, list))
-    return pair.wait("a comparison of the copies", compare, limit=400)
+    return pair.wait("a comparison of the copies", compare)
 
 
 class UntidyFault(DataFault):

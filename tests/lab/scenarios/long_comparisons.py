@@ -15,7 +15,7 @@ SLIGHT_CHANGES = ("UPDATE samples.typed SET f = 1234567.875 WHERE f > 0; UPDATE 
 
 def repeat_in_mariadb(pair, node, statements):
     """Runs the statements again and again, until stop_repeating()."""
-    pair.adapter.sql(node, f"DELIMITER //\nCREATE OR REPLACE PROCEDURE shop.again() LOOP {statements}; DO SLEEP(0.1); END LOOP//")
+    pair.adapter.sql(node, f"DELIMITER //\nCREATE OR REPLACE PROCEDURE shop.again() LOOP {statements}; DO SLEEP(0.01); END LOOP//")
     node.background("mariadb --no-defaults --user=root shop -e 'CALL again()'", "again.log")
 
 
