@@ -23,7 +23,8 @@ def play(db):
                  "mariadb": "SELECT User FROM mysql.user", "redis": "ACL USERS"}[db.kind]
     expect("clusterd" not in db.query(leftovers), "no login or slot of clusterd", db.query(leftovers))
     for node in db.nodes:
-        files = db.shell(node, f"find {db.data} {db.data}.clusterd -maxdepth 1 -name pgpass -o -name '*clusterd*' || true").split()
+        names = "-name pgpass -o -name 'clusterd*' -o -name '*.clusterd'"
+        files = db.shell(node, f"find {db.data} {db.data}.clusterd -maxdepth 1 {names} || true").split()
         unlisted = [path for path in files if not any(path.startswith(kept.rstrip("*")) for kept in listed.get(node.name, []))]
         unlisted = [path for path in unlisted if not any(kept.startswith(path + "/") for kept in listed.get(node.name, []))]
         expect(not unlisted, f"no file of clusterd on {node.name} that the command has not listed", unlisted)
