@@ -19,7 +19,10 @@ def plan_as_service(db):
 
 def compare_status_with_manual(db):
     shown = re.search("```text\n(.*?)```", pathlib.Path(TOP, "docs/replication.md").read_text(), re.DOTALL)[1]
-    wait_for(shown, lambda: not lacks(shown, db.primary().run(["clusterctl", "status"]).stdout), 60, 0.3)
+
+    def status_without_comparison():
+        return re.sub("; (not compared yet|compared .*: equal)", "", db.primary().run(["clusterctl", "status"]).stdout)
+    wait_for(shown, lambda: not lacks(shown, status_without_comparison()), 60, 0.3)
 
 
 def play(db):
