@@ -61,6 +61,7 @@ OBJECTS = {
 }
 TABLES = ("SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME), TABLE_TYPE, ENGINE FROM information_schema.TABLES "
           "WHERE TABLE_SCHEMA IN ('shop', 'attic')")
+FRAGILE = ("in_csv", "in_archive", "in_myisam", "keyed_myisam", "in_aria_unsafe")
 FIRST_CLIENT_ERROR = 2000
 
 
@@ -114,7 +115,7 @@ class UntidyMariadb(Untidy, DebianAdapter):
     def repair_primary(self, pair, primary):
         damaged = []
         with self.as_root(primary) as connection:
-            for table in ("shop.in_csv", "shop.in_archive"):  # The server repairs the other engines by itself.
+            for table in (f"shop.{name}" for name in FRAGILE):
                 try:
                     execute(connection, f"SELECT SUM(k) FROM {table}")
                 except self.client.MySQLError:
