@@ -49,7 +49,7 @@ std::vector<std::filesystem::path> files_of_cluster(PackagedDatabase const& serv
     std::vector<std::filesystem::path> found = unit_files::entries_of_directory(server.data);
     std::erase_if(found, [](std::filesystem::path const& entry) {
         std::string const name = entry.filename();
-        return !name.starts_with("clusterd-") && !name.starts_with("clusterd.");
+        return !name.starts_with("clusterd-") && !name.starts_with("clusterd.") && !name.starts_with("multi-clusterd");
     });
     for (std::string const& work : {server.data + ".clusterd", server.data + "/.clusterd"})
         std::ranges::copy(unit_files::entries_of_directory(work), std::back_inserter(found));

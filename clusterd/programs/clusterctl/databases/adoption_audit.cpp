@@ -47,6 +47,8 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
         plan.warnings.push_back(offer);
     }
     if (obstacles.empty()) return;
+    // Setup ends a message with a full stop, which must not become part of the command.
+    if (!offer.empty()) offer += "\nThat restarts the server once.";
     throw Stop{exit_refused,
                fmt::format("{} on {} cannot be adopted yet, and was not touched.{}{}{}{}{}", plan.server.unit, plan.primary,
                            obstacles, others.empty() ? "" : "\nThese findings do not prevent the adoption:", others,
