@@ -1,4 +1,4 @@
-"""What a promotion must wait for: a transaction that the replica applies slowly, and restored files that are not on the disk yet."""
+"""What a promotion waits for: a transaction that the replica applies slowly, and restored files that are not on the disk."""
 import os
 import re
 
