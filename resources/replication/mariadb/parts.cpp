@@ -52,6 +52,7 @@ std::string exact_value(Part const& part, Row& column) {
     std::string name = sql_identifier(column["name"]);
     if (part.database == "mysql") {
         if (is_one_of(column["name"], {"Timestamp", "created", "modified", "last_executed", "status", "originator"})) return {};
+        if (column["name"] == "Grantor") return {};  // A replica does not know the host from which the grantor has connected.
         if (part.table == "global_priv" && column["name"] == "Priv")
             return "JSON_REMOVE(Priv, '$.version_id', '$.password_last_changed')";
     }
