@@ -78,8 +78,12 @@ Result<Done> Rebuild::prepare_rewound_log() {
     if (auto const removed = remove_all({data.path() + "/pg_wal/archive_status"}); !removed) return removed.failure();
     std::string const label = data.read("backup_label");
     std::string const start = parse_control_data(label)["START WAL LOCATION"];
-    if (lsn_in(start.substr(0, start.find(' '))) < survey->log.oldest && !has_first_segment(label, data.list("pg_wal")))
+    Lsn const first = lsn_in(start.substr(0, start.find(' ')));
+    if (first < survey->log.oldest && !has_first_segment(label, data.list("pg_wal")))
         return Error{"the primary no longer has the log of the last common checkpoint"};
+    // The checkpoint that the rewind has waited for may have removed the beginning of a timeline.
+    for (auto const& [timeline, end] : survey->log.switch_points)
+        if (end >= first && end < survey->log.oldest) return Error{"the primary no longer has the log of its promotion"};
     // The copy becomes consistent with a record after the end of the rewind, and an idle primary would not write one.
     auto const written =
         run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);
