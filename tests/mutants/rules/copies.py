@@ -15,7 +15,7 @@ mutant("replica-follows-any-peer", "A replica follows the peer even while the re
        (REPLICA, "if (!s.own.following && !s.own.needs_rebuild && «may_follow_peer(s)») return ActionKind::follow;", "true"),
        (REPLICA, "if («before_promotion || must_stop_following(s)») return ActionKind::unfollow;", "before_promotion"))
 mutant("promoted-while-following", "A replica is promoted while it still follows the old primary.",
-       (PROMOTION, "return «s.own.following || call_in_progress» ? Step::needs_unfollow", "false"))
+       (PROMOTION, "if («s.own.following || call_in_progress») return Step::needs_unfollow", "false"))
 mutant("outdated-copy-promoted", "A copy that is marked as outdated keeps its id in the decision, and is promoted.",
        ("copy_draft.cpp", "    «record.ids = {};» record.ids[at(node)] = id;", ";"),
        (PROMOTION, "if (s.record == nullptr || «s.is_marked()») return false;", "false"))
