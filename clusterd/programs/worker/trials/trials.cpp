@@ -25,7 +25,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration trial_quiet_time = std::chrono::seconds(2);  // After a real start or stop.
-// Changes cause up to 30 trials in quick succession, and then one each minute.
+// Changes cause up to 30 trials of a group in quick succession, and then one each minute.
 constexpr Duration trial_round_cost = std::chrono::minutes(1), trial_round_credit = 30 * trial_round_cost;
 constexpr Duration run_review_delay = std::chrono::milliseconds(500);
 constexpr std::int64_t just_run_ms = 120'000;
@@ -44,6 +44,7 @@ struct TriedGroup {
     bool was_patient = false;  // Since it began to fail, a trial has been given the whole timeout.
     bool is_current = true;    // The last trial could be run, so no failure was carried over from an earlier one.
     std::vector<TrialVerdict> verdicts = {};
+    Instant credit_used_until = Instant{0};
 };
 
 bool has_trial_finding(std::vector<TrialVerdict> const& verdicts) {
@@ -222,7 +223,8 @@ private:
 
     Instant start_for(TriedGroup const& state) const {
         if (state.request != TrialRequest::none) return long_ago;
-        return std::max(not_before_, std::min(state.due, state.is_suspect ? credit_used_until_ - trial_round_credit : forever));
+        return std::max(not_before_,
+                        std::min(state.due, state.is_suspect ? state.credit_used_until - trial_round_credit : forever));
     }
 
     std::map<std::string, TriedGroup>::iterator next_group() {
@@ -294,7 +296,7 @@ private:
             if (!task_.only_if_changed) state.due = not_before_;
             reply_to_all(Error{"packages are being installed. Try again afterwards"});
         } else if (!result.attempts.empty()) {
-            if (task_.only_if_changed) credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
+            if (task_.only_if_changed) state.credit_used_until = std::max(state.credit_used_until, now()) + trial_round_cost;
             take_trial(state, result);
             publish();
         }
@@ -429,7 +431,6 @@ private:
     std::string told_;
     std::vector<DutyReply> waiting_;
     Instant not_before_ = now();
-    Instant credit_used_until_ = now();
     TrialTask task_;  // Of job_, without the XML.
     bool is_patient_ = false;
     std::unique_ptr<Job> job_;
