@@ -22,7 +22,8 @@ struct Pace {
         if (poor_answers == 0)
             due = now + seconds(12);  // Rounds follow each other quickly while a problem is new.
         else if (grade == Grade::refused && is_bannable)
-            due = now + std::min(seconds(is_worse ? 150 : 600) * doubling, seconds(is_worse ? 1800 : 3600));
+            due =
+                now + (is_worse ? seconds(150) : std::min(seconds(600) * doubling, seconds(3600)));  // RefusalBudget also applies.
         else if (is_worse)
             due = now + seconds(poor_answers < 3 ? 0 : 10);
         else if (grade == Grade::refused)
