@@ -143,8 +143,9 @@ def files_of(node):
     """Without the worker's ears for strangers: there is one while its interface has a carrier, so they come and go."""
     varying = ("packet socket", "anon_inode:inotify")  # The second is opened at the first trial start.
     files = {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file not in varying] for each in node.ours() if each.name != "cluster-job"}
-    if "cluster-agent checks" in files:  # That host starts with the node's first check, and costs its parents some descriptors.
-        files.update({f"{kind} beside the checks": files.pop(kind) for kind in ("clusterd", "clusterd-worker") if kind in files})
+    if "cluster-agent checks" not in files:  # That host starts with the node's first check, and takes three descriptors of each parent.
+        for kind in files.keys() & {"clusterd", "clusterd-worker"}:
+            files[kind] += ["room for the checks host"] * 3
     return files
 
 
