@@ -31,6 +31,7 @@ bool answer_matches(std::string_view pattern, std::string_view answer) {
 }
 
 // An unknown port's greeting is compared with the rows in this order.
+// NOLINTNEXTLINE(readability-function-size): The function is one table.
 std::vector<Protocol> const& known_protocols() {
     using namespace std::string_view_literals;
     constexpr std::string_view numbered_reply = "??? %\n|%\n??? %\n";

@@ -177,7 +177,7 @@ Profile profile_to_add(Addition const& addition) {
     return profile_of_unit(*profiles, editing::unit_name(addition.subject));
 }
 
-int add_resource(Options const& options, EditRequest request) {
+Addition requested_addition(EditRequest const& request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
         if (!value.empty()) addition.attributes.emplace_back(name, value);
@@ -189,6 +189,11 @@ int add_resource(Options const& options, EditRequest request) {
         if (equals == std::string::npos) throw Stop{exit_usage, "--set needs ATTRIBUTE=VALUE, such as --set stop-signal=TERM"};
         addition.attributes.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
     }
+    return addition;
+}
+
+int add_resource(Options const& options, EditRequest request) {
+    Addition addition = requested_addition(request);
     if (!options.socket.starts_with("https://")) {
         addition.local_subnets = subnets_of_this_machine();
         if (addition.kind == Addition::Kind::database) {

@@ -175,6 +175,10 @@ private:
                 need_file(NeedKind::content, value.substr(5), name);
             if (options_that_shape_the_data().contains(name)) report_.need({NeedKind::option, name, "", true});
         }
+        audit_directory_options();
+    }
+
+    void audit_directory_options() {
         for (char const* const name : {"secure_file_priv", "ssl_capath", "tmpdir"})
             for (std::string const& path : words_between(options_[name], ":"))
                 if (path.starts_with('/') && !lies_within(path, server_.data))
