@@ -142,11 +142,13 @@ def without_counters(files):
 def files_of(node):
     """Without the worker's ears for strangers: there is one while its interface has a carrier, so they come and go."""
     varying = ("packet socket", "anon_inode:inotify")  # The second is opened at the first trial start.
-    files = {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file not in varying] for each in node.ours() if each.name != "cluster-job"}
-    if "cluster-agent checks" not in files:  # That host starts with the node's first check, and takes three descriptors of each parent.
-        for kind in files.keys() & {"clusterd", "clusterd-worker"}:
-            files[kind] += ["room for the checks host"] * 3
-    return files
+    return {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file not in varying] for each in node.ours() if each.name != "cluster-job"}
+
+
+def with_room_for_checks(files):
+    """That host starts with the node's first check, and takes up to three descriptors of each parent."""
+    parents = () if "cluster-agent checks" in files else ("clusterd", "clusterd-worker")
+    return {kind: each + ["room for the checks host"] * (3 if kind in parents else 0) for kind, each in files.items()}
 
 
 def take_baseline(run, owner):
@@ -155,7 +157,7 @@ def take_baseline(run, owner):
 
     def look():
         for node in (run.alpha, run.beta):
-            for kind, files in files_of(node).items():
+            for kind, files in with_room_for_checks(files_of(node)).items():
                 at = (node.name, node.name == owner, kind)
                 if at not in baseline or len(files) > len(baseline[at]):
                     baseline[at] = files
