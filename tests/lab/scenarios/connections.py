@@ -74,7 +74,7 @@ def waiting_clients_are_reset_after_a_power_cut(run):
     run.settled("beta")
 
 
-@scenario(ipv6=True, **config.PATIENT)
+@scenario(ipv6=True, fresh=True, **config.PATIENT)
 def first_connection_ends_the_quiet(run):
     """An owner without connections waits for a packet instead of polling. The standby still learns of the first connection, long
     before the owner's next regular look. A standby has no host for checks until it takes over."""
