@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/causes.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/api.hpp"
 
 #include <gtest/gtest.h>
 
