@@ -45,6 +45,7 @@ struct Question {
 struct Place {
     std::string host = {};  // A name or an address.
     int port = 0;           // It is 0 if it is unknown.
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 objects to a comparison with 0 that the compiler generates.
     auto operator<=>(Place const&) const = default;
 };
 

@@ -263,11 +263,14 @@ private:
             if (!other) return other.failure();
             if (taken && other->empty()) return Done{};
             if (auto ended = release("COMMIT"); !ended) return ended;
-            // The replica does not know why the primary has failed.
-            bool const other_knows = taken || (!link_.on_primary() && !other->empty());
-            if (attempt == limits_.attempts) return no_common_snapshot(other_knows ? *other : taken.error());
+            if (attempt == limits_.attempts) return no_common_snapshot(cause_of_failure(taken, *other));
             std::this_thread::sleep_for(pause_retry_delay);
         }
+    }
+
+    // The replica does not know why the primary has failed.
+    std::string cause_of_failure(Result<Done> const& own, std::string const& other) const {
+        return own || (!link_.on_primary() && !other.empty()) ? other : own.error();
     }
 
     Error no_common_snapshot(std::string const& cause) const {

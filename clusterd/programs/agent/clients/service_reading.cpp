@@ -55,6 +55,15 @@ bool is_for_readers(std::filesystem::path const& path) {
     return extensions.contains(path.extension()) || path.filename().string().starts_with("README");
 }
 
+// The walk leaves out /run, where a configuration may be generated.
+void add_generated_configuration(machine::Footprint const& footprint, machine::ConfigurationWalk& walk) {
+    for (std::string const& path : footprint.named)
+        if (path.starts_with("/run/") && (path.ends_with(".conf") || path.ends_with(".cfg"))) {
+            walk.files.try_emplace(path);
+            walk.stamps[path] = machine::stamp_of(path);
+        }
+}
+
 }  // namespace
 
 void refresh_reading(Service& service, std::string const& process) {
@@ -71,12 +80,7 @@ void refresh_reading(Service& service, std::string const& process) {
     }
     machine::Footprint const footprint = files_of_service(service, profile, process);
     machine::ConfigurationWalk walk = machine::walk_configuration(footprint, {});
-    // The walk leaves out /run, where a configuration may be generated.
-    for (std::string const& path : footprint.named)
-        if (path.starts_with("/run/") && (path.ends_with(".conf") || path.ends_with(".cfg"))) {
-            walk.files.try_emplace(path);
-            walk.stamps[path] = machine::stamp_of(path);
-        }
+    add_generated_configuration(footprint, walk);
     for (auto const& [path, file] : walk.files) {
         if (file.origin == machine::Origin::mentioned || machine::is_dormant(path) || is_for_readers(path)) continue;
         if (reading.files.size() >= most_read_files) break;
