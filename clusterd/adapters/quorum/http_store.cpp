@@ -116,6 +116,7 @@ Result<Done> HttpStore::prepare() {
         headers_ = std::move(*lines);
     }
     if (!access_.s3_key_file.empty()) {
+        if (auto const able = check_curl_can_sign_for_s3(*curl().version_info(CURLVERSION_NOW)); !able) return able;
         auto const lines = read_secret_lines(access_.s3_key_file);
         if (!lines) return lines.failure();
         if (lines->size() != 1 || lines->front().find(':') == std::string::npos) return Error{access_.s3_key_file + " must contain exactly one line of the form ACCESS-KEY:SECRET-KEY"};

@@ -31,6 +31,7 @@ struct CurlLibrary {
     decltype(&::curl_slist_append) slist_append;
     decltype(&::curl_slist_free_all) slist_free_all;
     decltype(&::curl_getdate) getdate;
+    decltype(&::curl_version_info) version_info;
 };
 
 Result<Done> load_curl();   // any number of times, from any thread
@@ -48,8 +49,12 @@ void append(CurlList& list, std::string const& line);
 // `error` has CURL_ERROR_SIZE bytes and must outlive the request.
 void set_up_request(CURL* easy, std::string const& url, char* error);
 
-void allow_only_http(CURL* easy);  // HTTP and HTTPS
+void allow_only_protocols(CURL* easy, long protocols);  // a sum of CURLPROTO_ values
 // Without this, a name server that does not respond holds a request past its timeout. It has no effect before libcurl 7.87.
 void abandon_resolver_on_timeout(CURL* easy);
+
+// The library that is loaded may be older or smaller than the one whose headers the program was compiled with.
+Result<Done> check_curl_can_mail(curl_version_info_data const& loaded);
+Result<Done> check_curl_can_sign_for_s3(curl_version_info_data const& loaded);
 
 }  // namespace clusterd

@@ -85,11 +85,7 @@ std::size_t keep_reply(char* data, std::size_t size, std::size_t count, void* ke
 
 // A password is never sent in the clear.
 Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
-#if CURL_AT_LEAST_VERSION(7, 85, 0)
-    curl().easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-#else
-    curl().easy_setopt(easy, CURLOPT_PROTOCOLS, static_cast<long>(CURLPROTO_SMTP | CURLPROTO_SMTPS));
-#endif
+    allow_only_protocols(easy, CURLPROTO_SMTP | CURLPROTO_SMTPS);
     if (!mail.user.empty() || !mail.ca_file.empty()) curl().easy_setopt(easy, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
     if (!mail.ca_file.empty()) curl().easy_setopt(easy, CURLOPT_CAINFO, mail.ca_file.c_str());
     if (mail.user.empty()) return Done{};
@@ -103,6 +99,7 @@ Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
 // Returns the error, or nothing if the server has accepted the mail for at least one recipient.
 std::string submit_mail(host::Alert const& alert, std::vector<std::string> const& addresses, MailReplies& replies) {
     if (auto const loaded = load_curl(); !loaded) return loaded.error();
+    if (auto const able = check_curl_can_mail(*curl().version_info(CURLVERSION_NOW)); !able) return able.error();
     if (addresses.empty()) return "the alert has no recipient";
     CurlList recipients;
     for (std::string const& address : addresses) append(recipients, "<" + address + ">");
