@@ -1,5 +1,5 @@
 # What `cmake --install` puts beside the programs: the unit, groups, the configuration's schema and examples, licence and docs; and the
-# Debian package (packaging/build-deb), which has the same and what only a package needs (component `debian`).
+# Debian package (packaging/build-release), which has the same and what only a package needs (component `debian`).
 install(FILES ${PROJECT_SOURCE_DIR}/config/cluster.xsd DESTINATION share/clusterd)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/applications DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
@@ -22,7 +22,7 @@ install(FILES clusterd.tmpfiles DESTINATION lib/tmpfiles.d RENAME clusterd.conf)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/clusterd COMPONENT source)  # a Debian package names Debian's own copy
 
 # Manual pages and the shells' completion, from the tables that the code uses. The pages are written by running
-# programs of this build, so a cross build has none.
+# programs of this build, which a cross build does under its emulator.
 set(PAGES ${CMAKE_CURRENT_BINARY_DIR}/man)
 file(MAKE_DIRECTORY ${PAGES})
 unity_sources(sources man-pages man/main.cpp man/roff.cpp)
@@ -33,9 +33,9 @@ target_link_libraries(man-pages PRIVATE clusterctlverbs)
 target_compile_options(man-pages PRIVATE -O0)  # It runs once and is not installed.
 set(EXAMPLE ${PROJECT_SOURCE_DIR}/config/examples/first.xml)
 add_custom_command(OUTPUT ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 ${PAGES}/cluster.xml.5
-                   COMMAND man-pages ${PAGES} $<TARGET_FILE:clusterd> ${EXAMPLE}
+                   COMMAND man-pages ${PAGES} ${EXAMPLE} ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:clusterd>
                    DEPENDS man-pages clusterd ${EXAMPLE})
-if(CMAKE_CROSSCOMPILING)
+if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
   add_custom_target(pages)
 else()
   add_custom_target(pages ALL DEPENDS ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 ${PAGES}/cluster.xml.5)

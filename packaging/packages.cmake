@@ -1,6 +1,9 @@
-# The packages that CPack makes (build-deb and build-rpm).
+# The packages that CPack makes (build-release).
 # The Debian package has everything that CMakeLists.txt installs except the component `source`, and the component `debian`.
-add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-sentinel clusterd-witness clusterd-remote clusterd-console clusterd-login ganesha-grace)  # what build-deb must have built
+set(packaged_programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-sentinel clusterd-witness
+    clusterd-remote clusterd-console clusterd-login ganesha-grace)
+set(packaged_programs ${packaged_programs} PARENT_SCOPE)
+add_custom_target(package-files DEPENDS ${packaged_programs})  # what build-release must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
@@ -34,8 +37,25 @@ set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
 set(CPACK_DEBIAN_PACKAGE_MAINTAINER "clusterd maintainers <maintainers@users.noreply.clusterd.example>")
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libblkid1, libcurl4t64 | libcurl4, libmount1, libpq5, nftables, procps, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
+set(CPACK_CLUSTERD_PORTABLE ${portable})
+if(portable)
+  list(APPEND CPACK_INSTALL_CMAKE_PROJECTS ${PROJECT_BINARY_DIR} clusterd bundled /)
+  set(CPACK_CLUSTERD_SYSTEM_LIBRARIES ${system_libraries})
+  set(CPACK_CLUSTERD_BUNDLED_LIBRARIES ${bundled_libraries})
+  set(depends ${system_packages})
+else()
+  # dpkg-shlibdeps finds the linked libraries. It cannot see those that are loaded on demand, and overlooks packed relocations.
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+  set(CPACK_CLUSTERD_SYSTEM_LIBRARIES libblkid.so.1 libcurl.so.4 libmount.so.1 libpq.so.5)
+  set(depends libblkid1 "libcurl4t64 | libcurl4" libmount1 libpq5)
+  if(CLUSTERD_PACKED_RELOCATIONS)
+    list(APPEND depends "libc6 (>= 2.36)")
+  endif()
+endif()
+list(APPEND depends iproute2 nftables procps systemd)
+list(REMOVE_DUPLICATES depends)
+list(SORT depends)
+list(JOIN depends ", " CPACK_DEBIAN_PACKAGE_DEPENDS)
 # apt would remove MySQL in order to install a recommended mariadb-backup. A suggestion only keeps it from being autoremoved.
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "mariadb-backup")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -1,7 +1,7 @@
 // Writes the manual pages when clusterd is built: clusterctl(8) from the command line that clusterctl parses by, cluster.xml(5) from the
 // table that configurations are checked against, clusterd(8) from what `clusterd --help` says. So none of them can be behind the code.
 //
-//   man-pages DIRECTORY CLUSTERD EXAMPLE     where to; the program; a configuration to show
+//   man-pages DIRECTORY EXAMPLE [EMULATOR] CLUSTERD     where to; the program; a configuration to show
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/types.hpp"
@@ -179,8 +179,10 @@ std::string configuration_page(std::string const& example) {
 
 // ---- clusterd(8) ------------------------------------------------------------------------------------------------------------
 
-std::string help_of(std::string const& program) {
-    auto const run = os::run_child({.argv = {program, "--help"}}, {.timeout = std::chrono::minutes(1), .errors = os::ErrorOutput::separate});
+std::string help_of(std::vector<std::string> command) {
+    std::string const program = command.back();
+    command.emplace_back("--help");
+    auto const run = os::run_child({.argv = command}, {.timeout = std::chrono::minutes(1), .errors = os::ErrorOutput::separate});
     if (!run) throw std::runtime_error("cannot run " + program + ": " + run.error());
     if (!run->success() || run->output.empty()) throw std::runtime_error(program + " --help failed: " + run->errors);
     return run->output;
@@ -201,14 +203,14 @@ void add_daemon_options(Page& page, std::string const& help) {
     if (found == 0) throw std::runtime_error("clusterd --help names no option: has its form changed?");
 }
 
-std::string daemon_page(std::string const& program) {
+std::string daemon_page(std::vector<std::string> const& command) {
     Page page("clusterd", "8", CLUSTERD_VERSION, "one node of a two-node failover cluster");
     page.part("SYNOPSIS").bold("`clusterd --node` NAME [OPTION...]");
     page.part("DESCRIPTION");
     page.text("clusterd runs the services in `cluster.xml`(5) on one of two machines, and starts them on the other machine if the first one fails. The two nodes and a small shared quorum disk decide by majority vote. A node runs resources only while it holds a permit, which is a lease that expires automatically. This prevents split brain.");
     page.text("clusterd stays in the foreground, and `clusterd.service` starts it. The unit uses the host name, up to the first dot, as the node's name, unless /etc/default/clusterd sets `NODE=`. Use `clusterctl`(8) to operate the cluster.");
     page.part("OPTIONS");
-    add_daemon_options(page, help_of(program));
+    add_daemon_options(page, help_of(command));
     page.part("SIGNALS").item("`TERM`", "The node leaves the cluster: its groups move to the other node, or go offline. A second TERM stops everything immediately.");
     page.item("`HUP`", "clusterd re-executes itself without stopping any resource. This activates an upgrade.");
     page.part("EXIT STATUS").item("0", "The node left the cluster cleanly.").item("1", "clusterd could not start, or was forced to stop.").item("2", "The command line is not valid.");
@@ -228,18 +230,18 @@ void write(std::string const& path, std::string const& text) {
 }  // namespace clusterd::man
 
 int main(int argc, char** argv) {
-    if (argc != 4) {
+    if (argc < 4) {
         std::cerr << "usage: man-pages DIRECTORY CLUSTERD EXAMPLE\n";
         return 2;
     }
     try {
         std::string const directory = argv[1];
-        std::ifstream example(argv[3]);
+        std::ifstream example(argv[2]);
         std::stringstream text;
-        if (!(text << example.rdbuf())) throw std::runtime_error(std::string("can't read ") + argv[3]);
+        if (!(text << example.rdbuf())) throw std::runtime_error(std::string("can't read ") + argv[2]);
         clusterd::man::write(directory + "/clusterctl.8", clusterd::man::clusterctl_page());
         clusterd::man::write(directory + "/cluster.xml.5", clusterd::man::configuration_page(text.str()));
-        clusterd::man::write(directory + "/clusterd.8", clusterd::man::daemon_page(argv[2]));
+        clusterd::man::write(directory + "/clusterd.8", clusterd::man::daemon_page({argv + 3, argv + argc}));
     } catch (std::exception const& e) {
         std::cerr << "man-pages: " << e.what() << "\n";
         return 1;

@@ -6,7 +6,7 @@ endif()
 
 list(GET CPACK_INSTALL_CMAKE_PROJECTS 0 build_tree)
 set(CPACK_INSTALL_CMAKE_PROJECTS "")
-foreach(component Unspecified source rpm)
+foreach(component Unspecified source rpm bundled)
   list(APPEND CPACK_INSTALL_CMAKE_PROJECTS ${build_tree} clusterd ${component} /)
 endforeach()
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/finish.cmake)
@@ -17,12 +17,25 @@ set(CPACK_RPM_PACKAGE_LICENSE "Apache-2.0 AND MIT AND BSD-3-Clause")  # The libr
 set(CPACK_RPM_PACKAGE_GROUP Unspecified)
 set(CPACK_RPM_PACKAGE_DESCRIPTION "${CPACK_PACKAGE_DESCRIPTION}")
 set(CPACK_PACKAGE_RELOCATABLE OFF)  # The units name the programs by their full paths.
-set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none")
+# CPack has stripped the programs already. A system in FIPS mode refuses weaker digests than SHA-256 (8).
+set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none
+%define __strip /bin/true
+%define _binary_filedigest_algorithm 8
+%define __provides_exclude_from ^/usr/lib(exec)?/clusterd/")
+if(CPACK_CLUSTERD_PORTABLE)
+  # The package neither offers its bundled libraries to others, nor requires them of the system.
+  list(JOIN CPACK_CLUSTERD_BUNDLED_LIBRARIES "|" bundled)
+  string(APPEND CPACK_RPM_SPEC_MORE_DEFINE "\n%define __requires_exclude ^(${bundled})")
+  string(APPEND CPACK_RPM_PACKAGE_LICENSE " AND BSD-2-Clause AND BSL-1.0 AND ISC AND Zlib")
+endif()
 set(CPACK_RPM_PACKAGE_SUGGESTS mariadb-backup)  # It conflicts with MySQL, so it must not be installed by default.
 
 # rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and the libraries that are loaded
-# on demand.
-set(CPACK_RPM_PACKAGE_REQUIRES "diffutils, gzip, iproute, libblkid, libcurl, libmount, libpq, nftables, systemd, util-linux")
+# on demand. A library is required by its file name, which libcurl-minimal and PostgreSQL's own packages also provide.
+set(CPACK_RPM_PACKAGE_REQUIRES "diffutils, gzip, iproute, nftables, systemd, util-linux")
+foreach(library IN LISTS CPACK_CLUSTERD_SYSTEM_LIBRARIES)
+  string(APPEND CPACK_RPM_PACKAGE_REQUIRES ", ${library}()(64bit)")
+endforeach()
 set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")

@@ -7,7 +7,7 @@ list(TRANSFORM list_pages PREPEND ${lists}/)
 file(MAKE_DIRECTORY ${lists})
 
 install(DIRECTORY ${docs}/ DESTINATION share/doc/clusterd PATTERN internals EXCLUDE REGEX "/(messages|events|diagnosis)[.]md$" EXCLUDE)
-if(CMAKE_CROSSCOMPILING)  # The lists are written by a program of this build.
+if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)  # The lists are written by a program of this build.
   install(FILES ${introductions} DESTINATION share/doc/clusterd)
   add_custom_target(manual)
   return()

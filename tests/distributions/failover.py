@@ -1,6 +1,7 @@
-"""Boots two containers from a root in which clusterd is installed, and checks that a client sees a failover.
+"""Boots two containers from roots in which clusterd is installed, and checks that a client sees a failover.
 
-Usage: failover.py ROOT [LOGS]. tests/distributions/run prepares the root and starts this in new mount and network namespaces.
+Usage: failover.py ALPHA-ROOT BETA-ROOT [LOGS]
+tests/distributions/run prepares the roots and starts this in new mount and network namespaces.
 """
 import http.client
 import os
@@ -29,9 +30,9 @@ class InstalledMachine(Machine):
 
 
 class InstalledPair(containers.World):
-    def __init__(self, installed):
-        super().__init__(bin_dir=installed)
-        self.installed = installed
+    def __init__(self, roots):
+        super().__init__(bin_dir=roots[0])
+        self.roots = roots
 
     def up(self):
         os.mkdir(self.base, mode=0o700)
@@ -43,7 +44,7 @@ class InstalledPair(containers.World):
         for number, name in enumerate(containers.NODES, 1):
             self.loops.append(Loop(image))
             self.nodes[name] = InstalledMachine(self.base, self.run_name, name, number, self.loops[-1].device)
-            self.nodes[name].make_disk_from(self.installed)
+            self.nodes[name].make_disk_from(self.roots[number - 1])
 
 
 def responding_node():
@@ -70,7 +71,7 @@ def set_up(pair):
         expect(os.path.isdir(node.root + "/etc/clusterd"), "the installation creates /etc/clusterd", "it is missing")
         node.run(["getent", "group", "clusterd", "clusterd-admin"])
         node.write("/etc/clusterd/cluster.xml", pair.cluster)
-    containers.say(alpha.run(["sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(command -v clusterd)"']).stdout.strip())
+        containers.say(node.run(["sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(command -v clusterd)"']).stdout.strip())
     alpha.run(["clusterctl", "key", "new"])
     beta.write("/etc/clusterd/key", alpha.run(["cat", "/etc/clusterd/key"]).stdout, 0o600)
     alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
@@ -116,11 +117,11 @@ STEPS = [
 ]
 
 
-def main(installed, logs=None):
+def main(alpha_root, beta_root, logs=None):
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
     containers.remove_leftovers()
-    return containers.in_a_world(InstalledPair(installed), STEPS, logs)
+    return containers.in_a_world(InstalledPair([alpha_root, beta_root]), STEPS, logs)
 
 
 if __name__ == "__main__":

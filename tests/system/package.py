@@ -116,13 +116,13 @@ class PackageWorld(World):
         run(["cp", self.packages[which], node.root + "/root/clusterd.deb"])
 
     def build(self, revision):
-        done = run([os.path.join(TOP, "packaging/build-deb"), "--revision", revision, "--build", os.path.dirname(self.bin_dir)], timeout=1200)
-        path = os.path.join(TOP, done.stdout.splitlines()[-1])
+        done = run([os.path.join(TOP, "packaging/build-release"), "--format", "deb", "--revision", revision,
+                    "--build", os.path.dirname(self.bin_dir), "--output", os.path.join(self.bin_dir, "../packages")], timeout=1200)
+        path = done.stdout.splitlines()[-1]
         needs = run(["dpkg-deb", "-f", path, "Depends"]).stdout
         if "libcurl4" not in needs:  # loaded, not linked; these machines would have it anyway
             raise LabError(f"{path} doesn't depend on libcurl4: {needs}")
-        remarks = [line for line in done.stdout.splitlines() if re.match(r"[EWIP]: ", line)]
-        say(f"{os.path.basename(path)}, {os.path.getsize(path) >> 10} KiB" + "".join(f"\n   lintian: {line}" for line in remarks))
+        say(f"{os.path.basename(path)}, {os.path.getsize(path) >> 10} KiB")
         return path
 
     def type(self, place, commands):

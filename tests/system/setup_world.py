@@ -143,7 +143,7 @@ class SetupWorld(PackageWorld):
             node.systemctl("enable", "--now", "nginx")
 
     def build(self, revision):
-        """Unlike packaging/build-deb, this compiles nothing and does not run lintian."""
+        """Unlike packaging/build-release, this compiles nothing."""
         run(["cpack", "--config", os.path.join(os.path.dirname(self.bin_dir), "CPackConfig.cmake"), "-G", "DEB", "-B", self.base],
             timeout=600)
         return next(os.path.join(self.base, name) for name in os.listdir(self.base) if name.endswith(".deb"))

@@ -15,11 +15,11 @@ class TutorialWorld(package.PackageWorld):
         self.played = set()
 
     def build(self, revision):
-        """Unlike packaging/build-deb, this compiles nothing and does not run lintian."""
+        """Unlike packaging/build-release, this compiles nothing."""
         folder = os.path.join(self.base, f"package-{revision}")
         run(["cpack", "--config", os.path.join(os.path.dirname(self.bin_dir), "CPackConfig.cmake"), "-G", "DEB", "-B", folder,
              "-D", f"CPACK_DEBIAN_PACKAGE_RELEASE={revision}", "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=zstd",
-             "-D", f"CPACK_DEBIAN_PACKAGE_SHLIBDEPS={revision == 1}"], timeout=600)
+             *([] if revision == 1 else ["-D", "CPACK_DEBIAN_PACKAGE_SHLIBDEPS=OFF"])], timeout=600)
         return glob.glob(f"{folder}/*.deb")[0]
 
     def furnish(self, node):

@@ -16,7 +16,8 @@ MYSQL = ("Package: mysql-client-core-8.0\nProvides: virtual-mysql-client-core\n"
 
 def debian_relations():
     found = re.findall(r'CPACK_DEBIAN_PACKAGE_(DEPENDS|RECOMMENDS|SUGGESTS|CONFLICTS|BREAKS) "(.*?)"',
-                       (PACKAGING / "packages.cmake").read_text())
+                       pathlib.Path(os.environ["CPACK_CONFIG"]).read_text())
+    assert "DEPENDS" in dict(found), found
     return "".join(f"{field.title()}: {value}\n" for field, value in found)
 
 
