@@ -60,6 +60,8 @@ class Provider(Recipe):
     def wait_holder(self, node):
         wait_for(f"the provider to send the address to {node.name}", lambda: self.read("holder") == [node.name], LIMIT_S)
         self.wait_online(node)
+        # While a lost address is assigned again, the group stays online and the resource is degraded.
+        wait_for("the assignment to end", lambda: not self.group_seen_by(node)["resources"][0]["message"], LIMIT_S, every=0.1)
 
     def move_and_isolate(self):
         alpha, beta = self.nodes
