@@ -33,7 +33,8 @@ class Run(unittest.TestCase):
             "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
             "buildPresets": [{"name": name, "configurePreset": name} for name in trees]}))
         self.tests = {"unit/fine": "true", "lab/fine": "true", "upgrade/fine": "true", "asan/fine": "true",
-                      "first-week/fine": "true", "servers/fine": "true", "long/bad": "false"}
+                      "sim/fine": "true", "mutants/fine": "true", "first-week/fine": "true", "servers/fine": "true",
+                      "long/bad": "false"}
 
     def script(self, name, command):
         path = self.tree / name
@@ -68,8 +69,10 @@ class Run(unittest.TestCase):
         self.assertIn(text, done.stdout)
 
     @needs_root
-    def test_a_clean_run_counts_the_tests_of_all_stages(self):
-        self.assert_passes(self.run_script(ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
+    def test_the_basic_suites_and_those_of_ci_run_each_test_once(self):
+        self.assert_passes(self.run_script(ci="true"), "\n2 passed, 0 failed, 0 skipped\n")
+        self.assertFalse((self.tree / "build/release/older").is_symlink())
+        self.assert_passes(self.run_script("--ci", ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
 
     def test_a_unit_test_that_fails_once_fails_the_run(self):
         self.tests["unit/once"] = FAILS_ONCE
@@ -83,23 +86,23 @@ class Run(unittest.TestCase):
     @needs_root
     def test_a_sanitizer_report_seen_once_fails_the_run(self):
         self.tests["asan/once"] = FAILS_ONCE
-        self.assert_fails(self.run_script(), "FAILED: asan/once")
+        self.assert_fails(self.run_script("--ci"), "FAILED: asan/once")
 
     @needs_root
     def test_a_finding_of_the_fuzzer_fails_the_run(self):
         self.script("tests/fuzz/run", "exit 1")
-        self.assert_fails(self.run_script(), "FAILED: fuzz")
+        self.assert_fails(self.run_script("--ci"), "FAILED: fuzz")
 
     @needs_root
     def test_a_lint_error_ends_the_run_before_the_build(self):
         self.script("tests/lint", "exit 1")
-        self.assert_fails(self.run_script(), "FAILED: lint")
+        self.assert_fails(self.run_script("--ci"), "FAILED: lint")
         self.assertFalse((self.tree / "build/release").exists())
 
     @needs_root
     def test_keep_going_reports_every_failure_and_still_fails(self):
         self.tests.update({"unit/bad": "false", "lab/bad": "false", "asan/bad": "false"})
-        self.assert_fails(self.run_script("--keep-going"), "\n6 passed, 3 failed, 0 skipped\n")
+        self.assert_fails(self.run_script("--keep-going", "unit", "lab", "sanitizers"), "\n3 passed, 3 failed, 0 skipped\n")
 
     def test_a_named_suite_runs_alone(self):
         self.assert_passes(self.run_script("lint"), "[1/1] lint")
@@ -110,7 +113,7 @@ class Run(unittest.TestCase):
         self.run_script("quick")
         self.script("bin/cmake", "exit 1")
         self.assert_fails(self.run_script("quick"), "FAILED: quick")
-        self.assert_passes(self.run_script("quick", "--built", self.tree / "build/release"), "1 passed")
+        self.assert_passes(self.run_script("quick", "--built", self.tree / "build/release"), "3 passed")
 
     def test_a_suite_that_cannot_run_is_not_green(self):
         self.script("tests/lint", SKIPS)
