@@ -144,9 +144,17 @@ Result<Done> LocalServer::add_replica_view(ServerView& view, Instant deadline) {
     view.has_source = row->is_true(0);
     view.streaming = row->is_true(1);
     view.replayed = std::min(lsn_in(row->text(2)), view.end.lsn);
-    view.replay_idle = row->is_true(3);
+    view.replay_idle = row->is_true(3) || (!view.streaming && restores_in_vain(view.replayed));
     view.replay_paused = row->is_true(4);
     return Done{};
+}
+
+// The server pauses between its attempts only if they take less than a second, which an archive in a cloud does not achieve.
+bool LocalServer::restores_in_vain(Lsn replayed) {
+    constexpr int more_than_one_attempt = 6;
+    if (std::exchange(replayed_, replayed) != replayed) restores_ = {};
+    restores_.observe(installation_.data.running_server());
+    return restores_.runs() > more_than_one_attempt;
 }
 
 Result<bool> LocalServer::has_user_objects(Instant deadline) {

@@ -4,6 +4,7 @@
 #include "resources/replication/postgres/connection.hpp"
 #include "resources/replication/postgres/history.hpp"
 #include "resources/replication/postgres/installation.hpp"
+#include "resources/replication/postgres/server_children.hpp"
 
 namespace clusterd::postgres {
 
@@ -55,6 +56,7 @@ private:
     Result<Done> connect(Instant deadline);
     Result<Done> store_setting(std::string const& name, std::string const& value, Instant deadline);
     Result<Done> add_replica_view(ServerView& view, Instant deadline);
+    bool restores_in_vain(Lsn replayed);
     Result<Done> add_primary_view(ServerView& view, Instant deadline);
 
     Installation const& installation_;
@@ -62,6 +64,8 @@ private:
     PostgresSession replication_;  // Only a replication command tells the timeline of a replica.
     std::string system_;
     bool alone_ = false;  // No earlier connection is left.
+    Lsn replayed_ = 0;
+    RestoreWatch restores_;  // It counts since the replay has reached `replayed_`.
 };
 
 }  // namespace clusterd::postgres

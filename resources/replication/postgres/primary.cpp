@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration repair_interval = std::chrono::seconds(1);
 constexpr Duration longest_restore_in_promotion = std::chrono::seconds(3);
+constexpr char const* restore_hangs = "restore_command does not return, so the server is restarted without it";
+constexpr char const* still_replaying = "the server is still replaying its log. Increase the attribute 'online-timeout'";
 
 // The functions are those that pg_rewind needs. The peer requests a checkpoint before it runs pg_rewind.
 constexpr std::string_view role_statements = R"(
@@ -85,6 +87,25 @@ Result<Done> Primary::begin_timeline(ServerView const& view, bool waiting, Insta
     return server_.set("synchronous_standby_names", waiting ? absent_standby : "", deadline);
 }
 
+Result<Done> Primary::keep_unlogged_tables(Instant deadline) {
+    int const postmaster = installation_.data.running_server();
+    RestoreWatch restore;
+    bool has_ended = false;
+    do {
+        auto const possible = can_restore_unlogged_tables(installation_, server_, deadline);
+        if (!possible) return possible.failure();
+        if (!*possible) return Done{};
+        if (has_ended) return restore_unlogged_tables(installation_);
+        auto const view = server_.view(deadline);
+        if (!view) return view.failure();
+        if (view->replay_paused) (void)server_.query("SELECT pg_wal_replay_resume()", deadline);
+        restore_hung_ = restore.observe(postmaster) >= longest_restore_in_promotion;
+        if (restore_hung_) return Error{restore_hangs};
+        has_ended = view->replay_idle;
+    } while (has_ended || pause_before(deadline));
+    return Error{still_replaying};
+}
+
 // The startup process may notice the request and then sleep for wal_retrieve_retry_interval. Another request wakes it.
 Result<Done> Primary::await_promotion(Instant deadline) {
     if (auto const requested = server_.query("SELECT pg_promote(false)", deadline); !requested) return requested.failure();
@@ -97,13 +118,13 @@ Result<Done> Primary::await_promotion(Instant deadline) {
         if (!promoted) return promoted.failure();
         if (promoted->is_true(0)) return installation_.data.remove("promote");
         restore_hung_ = restore.observe(postmaster) >= longest_restore_in_promotion;
-        if (restore_hung_) return Error{"restore_command does not return, so the server is restarted without it"};
+        if (restore_hung_) return Error{restore_hangs};
         if (end_conflicting_sessions(server_, deadline)) (void)server_.query("SELECT pg_promote(false)", deadline);
         (void)server_.query(
             "SELECT pg_promote(false) FROM pg_stat_get_activity(NULL) WHERE wait_event = 'RecoveryRetrieveRetryInterval'",
             deadline);
     }
-    return Error{"the server is still replaying its log. Increase the attribute 'online-timeout'"};
+    return Error{still_replaying};
 }
 
 Result<Done> Primary::promote(bool waiting, Instant deadline) {
@@ -114,7 +135,7 @@ Result<Done> Primary::promote(bool waiting, Instant deadline) {
     if (!before->primary) {
         Result<Done> done = drop_old_slots(server_, deadline);
         if (done) done = begin_timeline(*before, waiting, deadline);
-        if (done) done = restore_unlogged_tables(installation_, server_, deadline);
+        if (done) done = keep_unlogged_tables(deadline);
         if (done) done = await_promotion(deadline);
         if (!done) return done;
     }

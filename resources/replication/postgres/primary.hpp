@@ -24,6 +24,7 @@ public:
 
 private:
     Result<Done> begin_timeline(ServerView const& view, bool waiting, Instant deadline);
+    Result<Done> keep_unlogged_tables(Instant deadline);
     Result<Done> await_promotion(Instant deadline);
     Result<Done> provide_role(Instant deadline);
     Result<Done> provide_access(ServerView const& view, Instant deadline);

@@ -66,7 +66,9 @@ Duration RestoreWatch::observe(int postmaster) {
     std::string command;
     for (int const startup : children_titled(postmaster, "startup")) command += process_file(startup, "children");
     Instant const now = boot_now();
-    if (std::exchange(command_, command) != command || command.empty()) since_ = now;
+    bool const is_new = std::exchange(command_, command) != command;
+    if (is_new || command.empty()) since_ = now;
+    if (is_new && !command.empty()) ++runs_;
     return now - since_;
 }
 

@@ -31,9 +31,12 @@ class RestoreWatch {
 public:
     // Returns how long the startup process has been seen waiting for one run of restore_command.
     Duration observe(int postmaster);
+    // The number of runs that were seen.
+    int runs() const { return runs_; }
 
 private:
     std::string command_;
+    int runs_ = 0;
     Instant since_ = long_ago;
 };
 

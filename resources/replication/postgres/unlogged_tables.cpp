@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
@@ -22,7 +23,6 @@ constexpr char const* hidden_forks_file = "unlogged-hidden";
 constexpr std::string_view saved_prefix = "pgsql_tmp_clusterd_saved_";
 constexpr std::string_view hidden_prefix = "pgsql_tmp_clusterd_hidden_";
 constexpr Lsn first_unlogged_lsn = 1000;
-constexpr Duration longest_wait_for_idle_replay = std::chrono::seconds(5);
 
 // GiST orders the page splits of an unlogged index by a counter, which a recovery resets.
 constexpr char const* gist_rebuild_query = R"(
@@ -100,16 +100,24 @@ Result<Done> give_second_names(DatabaseDirectory const& directory) {
     return files.empty() ? Done{} : os::sync_directory_of(directory.path + files.front());
 }
 
-// A relation counts only if the start has deleted its files and has left its init fork.
+bool is_saved_file(DatabaseDirectory const& directory, std::string const& name) {
+    struct stat file{};
+    struct stat saved{};
+    return lstat((directory.path + name).c_str(), &file) == 0 &&
+           lstat(second_name(saved_prefix, directory, name).c_str(), &saved) == 0 && file.st_ino == saved.st_ino;
+}
+
+// A relation counts only if it has its init fork and no new files. An attempt that has failed halfway can be repeated.
 Result<Done> put_saved_files_back(DatabaseDirectory const& directory) {
     std::set<std::string> relations;
     for (std::string const& name : directory.names)
         if (is_init_fork(name)) relations.insert(relation_of_file(name));
-    for (std::string const& name : unlogged_files_in(directory)) relations.erase(relation_of_file(name));
+    for (std::string const& name : unlogged_files_in(directory))
+        if (!is_saved_file(directory, name)) relations.erase(relation_of_file(name));
     std::set<std::string> restored;
     for (std::string const& name : names_under(saved_prefix, directory)) {
         if (!relations.contains(relation_of_file(name))) continue;
-        if (link(second_name(saved_prefix, directory, name).c_str(), (directory.path + name).c_str()) != 0)
+        if (link(second_name(saved_prefix, directory, name).c_str(), (directory.path + name).c_str()) != 0 && errno != EEXIST)
             return file_error("restore", directory.path + name);
         restored.insert(relation_of_file(name));
     }
@@ -121,12 +129,16 @@ Result<Done> put_saved_files_back(DatabaseDirectory const& directory) {
 }
 
 // A restore_command can bring log that is newer than the saved files.
-bool has_replayed_nothing(LocalServer& server, ControlData saved, Instant deadline) {
-    Instant const end = std::min(deadline, boot_now() + longest_wait_for_idle_replay);
-    auto view = server.view(deadline);
-    while (view && !view->replay_idle && pause_before(end)) view = server.view(deadline);
+Result<bool> has_replayed_nothing(LocalServer& server, ControlData saved, Instant deadline) {
+    auto const view = server.view(deadline);
+    if (!view) return view.failure();
     auto const row = server.query("SELECT pg_last_xact_replay_timestamp() IS NULL", deadline);
-    return view && view->replay_idle && view->end.timeline == number_in(saved["timeline"]) && row && row->is_true(0);
+    if (!row) return row.failure();
+    return view->end.timeline == number_in(saved["timeline"]) && row->is_true(0);
+}
+
+Error would_lose_rows(std::string const& cause) {
+    return Error{cause + ". To go on would empty the unlogged tables, so correct this first"};
 }
 
 // The server finishes a statement although its client has gone, and queries wait for the index until then.
@@ -193,25 +205,24 @@ Result<Done> save_unlogged_tables(Installation const& installation, ControlData 
         done = installation.work.write(
             saved_unlogged_file,
             fmt::format("{}timeline: {}\ngist:{}\n", state, values["Latest checkpoint's TimeLineID"], has_gist ? databases : ""));
-    if (!done) discard_unlogged_tables(installation);
-    return Done{};
+    if (done) return done;
+    discard_unlogged_tables(installation);  // The files still have their first names.
+    return would_lose_rows(done.error());
 }
 
-Result<Done> restore_unlogged_tables(Installation const& installation, LocalServer& server, Instant deadline) {
+Result<bool> can_restore_unlogged_tables(Installation const& installation, LocalServer& server, Instant deadline) {
     std::string const saved = installation.work.read(saved_unlogged_file);
-    if (saved.empty() || !has_replayed_nothing(server, parse_control_data(saved), deadline)) return Done{};
-    if (!installation.work.write(hidden_forks_file, "")) return Done{};
+    if (saved.empty()) return false;
+    return has_replayed_nothing(server, parse_control_data(saved), deadline);
+}
+
+Result<Done> restore_unlogged_tables(Installation const& installation) {
+    Result<Done> done = installation.work.write(hidden_forks_file, "");
     for (DatabaseDirectory const& directory : database_directories(installation.data)) {
-        Result<Done> done = Done{};
-        {
-            ActingAs const acting(installation.data.owner());
-            done = put_saved_files_back(directory);
-        }
-        if (done) continue;
-        discard_unlogged_tables(installation);  // The next attempt then succeeds.
-        return done;
+        ActingAs const acting(installation.data.owner());
+        if (done) done = put_saved_files_back(directory);
     }
-    return Done{};
+    return done ? done : would_lose_rows(done.error());
 }
 
 Result<Done> finish_unlogged_tables(Installation const& installation, LocalServer& server, Instant deadline) {

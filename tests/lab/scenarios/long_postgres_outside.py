@@ -19,6 +19,7 @@ from replication.postgres_steps import (
     shell,
     signal_titled,
     start_without_writer,
+    take_offline,
 )
 from runner import scenario
 from tools import run as run_program
@@ -197,6 +198,33 @@ def postgres_keeps_unlogged_tables(run):
         run.expect(sql(move_to_other(pair), "SELECT count(*) FROM scratch") == "0", "old rows have returned")
         for node in pair.nodes:
             pair.wait("no saved file", lambda node=node: not shell(pair, node, "find $PGDATA -name 'pgsql_tmp_clusterd*'"))
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_unlogged_tables_outlast_obstacles(run):
+    """A start waits until it can save the unlogged tables, and an archive that is slow does not cost their rows."""
+    with Pair(run, PatientAdapter(), start=False) as pair:
+        alpha = run.alpha
+        start_by_hand(pair, alpha)
+        sql(alpha, UNLOGGED)
+        sql(alpha, "ALTER SYSTEM SET restore_command = 'sleep 1.1; false'")
+        adopt(pair, alpha)
+        run.expect(sql(alpha, "SELECT count(*) FROM scratch") == "5000", "a slow archive has emptied the table")
+
+        run.step("a file cannot be linked")
+        sql(alpha, "ALTER SYSTEM RESET restore_command")
+        folder, file = os.path.split(sql(alpha, "SELECT pg_relation_filepath('scratch')"))
+        obstacle = f"$PGDATA/{folder}/pgsql_tmp_clusterd_saved_{file}"
+        take_offline(pair)
+        shell(pair, alpha, f"mkdir {obstacle}")
+        alpha.ctl("pause", "beta", check=True)
+        alpha.ctl("online", "data", "--no-wait")
+        pair.wait("the start to be refused", lambda: "would empty the unlogged tables" in alpha.ctl("status").stdout)
+        run.step(alpha.ctl("status").stdout)
+        shell(pair, alpha, f"rmdir {obstacle}")
+        alpha.ctl("reset", "db")
+        await_copy(pair, alpha, "to be promoted", lambda copy: copy["role"] == "primary")
+        run.expect(sql(alpha, "SELECT count(*) FROM scratch") == "5000", "the failed link has emptied the table")
 
 
 class PrivateLocales(PatientAdapter):
