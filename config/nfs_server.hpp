@@ -12,4 +12,8 @@ inline constexpr std::string_view kernel_nfs_unit = "nfs-server.service", ganesh
 // One of the two units, or empty.
 std::string_view nfs_server_with_grace(GroupSpec const& group);
 
+// Clients can reclaim their locks only through the address, so a slow service must not use up the grace period. The server
+// therefore gets the dependencies that its addresses have anyway.
+void start_nfs_server_last(GroupSpec& group);
+
 }  // namespace clusterd

@@ -6,6 +6,7 @@
 #include "config/advice/nearest.hpp"
 #include "config/resource_types/replication.hpp"
 #include "config/secrets/secrets.hpp"
+#include "config/nfs_server.hpp"
 
 #include <algorithm>
 
@@ -277,6 +278,7 @@ void SpecBuilder::group(Element const& e) {
                  {"files", [&](Element const& f) { files(f, made); }}},
              [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
+    if (!problems_.any_error()) start_nfs_server_last(made);
     if (e.FirstChildElement() == nullptr)
         problems_.warning(e.GetLineNum(), given.what() + ": a group without resources does nothing");
     spec_.groups.push_back(std::move(made));

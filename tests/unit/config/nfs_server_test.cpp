@@ -1,6 +1,8 @@
 #include "config/nfs_server.hpp"
 
+#include "config/builder/depends.hpp"
 #include "config/client_address.hpp"
+#include "config/parse.hpp"
 
 #include <gtest/gtest.h>
 
@@ -36,6 +38,30 @@ TEST(NfsServer, ServerThatKeepsRunningHasNoGracePeriod) {
         EXPECT_EQ(nfs_server_with_grace(group), "");
         EXPECT_TRUE(client_address(group));
     }
+}
+
+std::vector<std::string> before_nfs_server(std::string const& addresses) {
+    ParseResult const parsed = parse_config(R"(<cluster name="c" version="1">
+        <node name="a"><link address="10.0.0.1"/></node> <node name="b"><link address="10.0.0.2"/></node> <quorum disk="/dev/q"/>
+        <group name="files">
+          <service name="nfs" unit="nfs-server.service"/> <service name="smbd" unit="smbd.service"/> <dummy name="team" depends="smbd"/>
+          <dummy name="export" depends="nfs"/>)" +
+                                                addresses + "</group></cluster>",
+                                            "test");
+    if (!parsed.spec) return {parsed.problems.at(0).message};
+    return names_in(parsed.spec->groups.at(0).resources.at(0).depends);
+}
+
+TEST(NfsServer, StartsAfterEverythingElseThatItsAddressesNeed) {
+    using Names = std::vector<std::string>;
+    auto const address = [](char last, std::string const& depends) {
+        return std::string("<ip-address name=\"ip") + last + "\" address=\"10.0.0.10" + last + "/24\" depends=\"" + depends +
+               "\"/>";
+    };
+    EXPECT_EQ(before_nfs_server(address('0', "smbd team nfs export")), (Names{"smbd", "team"}));
+    EXPECT_EQ(before_nfs_server(address('0', "smbd team nfs") + address('1', "smbd export")), Names{"smbd"});
+    EXPECT_EQ(before_nfs_server(address('0', "nfs (smbd or team)")), Names{});
+    EXPECT_EQ(before_nfs_server(address('0', "smbd") + address('1', "nfs")), Names{});
 }
 
 }  // namespace
