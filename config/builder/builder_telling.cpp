@@ -1,6 +1,7 @@
 // See builder.hpp: the elements by which a cluster tells others how it is, <metrics> and <alert>.
 #include "config/builder/builder.hpp"
 #include "config/text/values.hpp"
+#include "config/text/mail_address.hpp"
 
 #include <algorithm>
 
@@ -9,18 +10,6 @@ namespace clusterd {
 namespace {
 
 constexpr std::size_t most_alerts = 16;
-
-bool has_only_letters_digits_and(std::string_view text, std::string_view signs) {
-    return !text.empty() && std::ranges::all_of(text, [signs](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.find(c) != std::string_view::npos;
-    });
-}
-
-bool is_mail_address(std::string_view text) {
-    std::size_t const sign = text.find('@');
-    return sign != std::string_view::npos && text.size() < 255 && has_only_letters_digits_and(text.substr(0, sign), ".+-_'=/") &&
-           has_only_letters_digits_and(text.substr(sign + 1), ".-");
-}
 
 MailSpec mail_of(ElementAttributes const& given, ProblemList& problems) {
     auto const object = [&](std::string const& name, std::string const& rule) { problems.error(given.line(name), given.what() + ": attribute '" + name + "' " + rule); };

@@ -60,6 +60,7 @@ public:
     std::string cluster_name;
     std::vector<NodeAddresses> nodes;  // There must be two before finish() is called.
     std::vector<Element> fences;
+    std::vector<Element> alerts;
     std::vector<Element> groups;
     bool fences_both_nodes = false;  // Each node has a fence device that cuts its power.
 

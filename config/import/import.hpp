@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -71,6 +72,7 @@ struct ImportOptions {
     std::string witness;
     std::string quorum_disk;
     std::string secrets_directory = "/etc/clusterd/secrets";  // The XML expects the secret files here.
+    std::map<std::string, std::string> variables;             // They replace the values that a script gives them.
     bool without_groups = false;
 };
 

@@ -14,6 +14,7 @@ KeepalivedNode::KeepalivedNode(Statement& root, Draft& draft, IncludedFiles cons
     : root_(root), draft_(draft), files_(files) {
     follow_keepalived_on_mistakes(root, draft);
     read_globals();
+    read_mail();
     read_users();
     std::map<std::string, Statement*> instances;
     std::vector<Statement*> const in_order = root.take_all("vrrp_instance");

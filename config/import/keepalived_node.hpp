@@ -69,6 +69,9 @@ private:
     std::optional<Element> hook_for(Statement& notify, char const* events);
     void add_hooks(Statement& owner, VrrpGroup& group);
 
+    // keepalived_mail.cpp
+    void read_mail();
+
     // keepalived_users.cpp
     void read_users();
     void report_if_disabled(Statement const& statement, std::vector<std::string> const& command, Statement const* user);

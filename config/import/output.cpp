@@ -133,6 +133,7 @@ Imported Draft::finish() {
     std::string const promise = "Third vote: " + std::string(third_vote_name(vote)) + ". " + std::string(promise_of(vote));
     findings_.insert({whole_file(), Level::note, promise, true});
     cluster.children.insert(cluster.children.end(), fences.begin(), fences.end());
+    cluster.children.insert(cluster.children.end(), alerts.begin(), alerts.end());
     if (!options_.without_groups) cluster.children.insert(cluster.children.end(), groups.begin(), groups.end());
     remove_remaining_secrets(cluster);
 

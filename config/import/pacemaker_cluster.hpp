@@ -74,6 +74,7 @@ struct Relation {
     bool is_order = false;
     std::int64_t score = infinite_score;  // An optional order has the score 0.
     bool first_follows = false;           // This is a colocation of two resources, whose direction is therefore clear.
+    bool symmetrical = true;              // An order also applies in reverse to the opposite action.
 };
 
 class PacemakerCluster {
@@ -127,9 +128,11 @@ private:
     void read_relation(Statement& constraint, bool is_order);
     std::size_t representative(std::size_t index);
     void join(std::size_t one, std::size_t other);
+    void confine_following_clones();
     void form_groups();
     void join_related();
     bool add_dependency(std::size_t dependent, std::size_t needed);
+    void order_groups(Relation const& order, std::size_t dependent, std::size_t needed);
     void apply_order(Relation const& order);
     void apply_colocation(Relation const& colocation);
     void follow_replica(Relation const& colocation);
@@ -143,6 +146,7 @@ private:
     std::map<std::string, Statement*> sets_by_id_;
     Settings properties_;
     Settings operation_defaults_;
+    std::string default_timeout_;
     bool fencing_enabled_ = true;
     bool had_fencing_ = false;  // Pacemaker had fence devices in use, whether or not they can be translated.
     std::vector<Primitive> primitives_;

@@ -3,6 +3,7 @@
 #include "config/text/characters.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd::importing {
 namespace {
@@ -79,6 +80,7 @@ std::vector<std::vector<Reference>> PacemakerCluster::reference_sets(Statement& 
 }
 
 void PacemakerCluster::read_relation(Statement& constraint, bool is_order) {
+    bool const symmetrical = !is_order || is_true(constraint.take_word("symmetrical", "true"));
     std::int64_t const score = relation_score(constraint, is_order);
     std::vector<std::vector<Reference>> const sets = reference_sets(constraint, is_order);
     bool const first_follows = !is_order && sets.size() == 2 && constraint.take_all("resource_set").size() != 1;
@@ -88,7 +90,7 @@ void PacemakerCluster::read_relation(Statement& constraint, bool is_order) {
     };
     auto const add = [&](Reference const& first, Reference const& second) {
         draft_.spend(50 + 10 * (first.primitives.size() + second.primitives.size()));
-        Relation relation{&constraint, first, second, is_order, score, first_follows};
+        Relation relation{&constraint, first, second, is_order, score, first_follows, symmetrical};
         bool const lost = has_kind(first, Primitive::Kind::dropped) || has_kind(second, Primitive::Kind::dropped);
         for (Reference* const side : {&relation.first, &relation.second}) {
             std::erase_if(side->primitives,
@@ -119,7 +121,37 @@ void PacemakerCluster::join(std::size_t one, std::size_t other) {
     primitives_[other].joined = one;
 }
 
+// A clone that must run with a single resource has only one instance, so it becomes an ordinary resource.
+void PacemakerCluster::confine_following_clones() {
+    auto const is_everywhere = [&](Reference const& side) { return !primitives_[side.primitives[0]].element.get("runs").empty(); };
+    auto const is_single = [&](Reference const& side) {
+        return primitives_[side.primitives[0]].promotable ? !is_one_of(side.qualifier, "started") && !side.qualifier.empty()
+                                                          : !is_everywhere(side);
+    };
+    for (bool changed = true; std::exchange(changed, false);) {
+        draft_.spend(relations_.size());
+        for (Relation const& relation : relations_) {
+            if (relation.is_order || relation.score != infinite_score) continue;
+            // Within one set, each resource follows the one before it.
+            Reference const& follower = relation.first_follows ? relation.first : relation.second;
+            Reference const& leader = relation.first_follows ? relation.second : relation.first;
+            bool const is_clear = relation.first_follows || relation.statement->take_all("resource_set").size() == 1;
+            if (!is_clear && is_everywhere(follower) != is_everywhere(leader))
+                draft_.remark(*relation.statement, Level::differs,
+                              "the clone gets runs=\"both\". Remove that if the clone follows the other sets");
+            if (!is_clear || !is_everywhere(follower) || !is_single(leader)) continue;
+            for (std::size_t const index : follower.primitives) {
+                primitives_[index].cloned = false;
+                primitives_[index].element.set("runs", "");
+            }
+            draft_.remark(*relation.statement, Level::note, "the clone follows a single resource, so it runs only on that node");
+            changed = true;
+        }
+    }
+}
+
 void PacemakerCluster::form_groups() {
+    confine_following_clones();
     for (Statement const* const group : root_.take_all("group")) {
         std::optional<std::size_t> previous;
         bool lacks_member = false;
@@ -182,6 +214,25 @@ void PacemakerCluster::relate_groups(Relation const& relation, std::size_t subje
                       std::string("a group has only one '") + attribute + "', so this is left out");
 }
 
+void PacemakerCluster::order_groups(Relation const& order, std::size_t dependent, std::size_t needed) {
+    Statement const& statement = *order.statement;
+    Level const if_left_out = order.score > 0 ? Level::differs : Level::note;
+    if (names_stop(order.first) && !order.symmetrical)
+        return draft_.remark(statement, if_left_out, "groups stop independently of each other, so this order is left out");
+    std::string const earlier = groups_.at(representative(needed)).get("name");
+    for (std::string name = earlier; !name.empty();) {
+        draft_.spend(groups_.size());
+        if (name == groups_.at(representative(dependent)).get("name"))
+            return draft_.remark(statement, if_left_out,
+                                 "another order starts the groups the other way round, so this one is left out");
+        name = std::ranges::find(groups_, name, [](auto const& each) { return each.second.get("name"); })->second.get("after");
+    }
+    relate_groups(order, dependent, "after", earlier);
+    if (order.score > 0)
+        draft_.remark(statement, Level::differs,
+                      "'after' orders only the start. The later group keeps running if the first one stops");
+}
+
 void PacemakerCluster::apply_order(Relation const& order) {
     Statement const& statement = *order.statement;
     // A resource that stops first is the one that depends on the other.
@@ -190,13 +241,7 @@ void PacemakerCluster::apply_order(Relation const& order) {
     std::size_t const dependent = (stops ? order.first : order.second).primitives.front();
     if (names_stop(order.first) != names_stop(order.second))
         return draft_.remark(statement, Level::differs, "an order between a start and a stop has no translation");
-    if (representative(needed) != representative(dependent)) {
-        relate_groups(order, dependent, "after", groups_.at(representative(needed)).get("name"));
-        if (order.score > 0)
-            draft_.remark(statement, Level::differs,
-                          "'after' orders only the start. The later group keeps running if the first one stops");
-        return;
-    }
+    if (representative(needed) != representative(dependent)) return order_groups(order, dependent, needed);
     if (primitives_[dependent].plain_clone() && !primitives_[needed].plain_clone())
         return draft_.remark(statement, Level::differs, "a clone can depend only on other clones, so this order is left out");
     if (!add_dependency(dependent, needed))

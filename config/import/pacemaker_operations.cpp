@@ -41,8 +41,10 @@ void list_attributes_without_value(Statement& operation, Draft& draft) {
 }  // namespace
 
 void PacemakerCluster::translate_operations(Primitive& primitive) {
-    if (std::string const timeout = operation_defaults_.take_value("timeout"); !timeout.empty())
-        primitive.element.set("online-timeout", pacemaker_duration(timeout)).set("offline-timeout", pacemaker_duration(timeout));
+    default_timeout_ =
+        pacemaker_duration(operation_defaults_.take_value("timeout", properties_.take_value("default-action-timeout")));
+    if (!default_timeout_.empty())
+        primitive.element.set("online-timeout", default_timeout_).set("offline-timeout", default_timeout_);
     for (Statement* const source : {primitive.base, primitive.statement}) {
         if (source == nullptr) continue;
         for (Statement* const operation : source->take_all("op")) translate_operation(*operation, primitive);
@@ -81,7 +83,7 @@ void PacemakerCluster::translate_operation(Statement& operation, Primitive& prim
     if (level != "0")
         element.set("check-level", level).set("check-every", interval);
     else if (element.get("monitor-every").empty() || is_one_of(role, "master promoted"))
-        element.set("monitor-every", interval).set("monitor-timeout", timeout);
+        element.set("monitor-every", interval).set("monitor-timeout", timeout.empty() ? default_timeout_ : timeout);
     else
         draft_.list(operation, Level::ignored, "one monitor interval applies to all roles");
 }

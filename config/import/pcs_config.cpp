@@ -102,7 +102,11 @@ public:
         std::string const& name = section.keyword;
         if (is_one_of(name, "Attributes Operations Meta_Attr*"))
             throw Refusal{section.place, "the text has lost its indentation. Import the output of 'pcs cluster cib' instead"};
-        if (is_one_of(name, "Resource Group Clone Master Bundle")) return read_resource(section);
+        if (name == "Resources") top_resources += section.children.size();
+        if (is_one_of(name, "Resource Group Clone Master Bundle")) {
+            ++top_resources;
+            return read_resource(section);
+        }
         if (name == "Cluster_Name") draft_.cluster_name = section.word();
         if (name == "Cluster_Properties") return read_pairs(section, root.add(section.place, "cluster_property_set"));
         if (is_one_of(name, "Resources_Defaults Operations_Defaults")) return read_defaults(section);
@@ -117,6 +121,7 @@ public:
 
     Statement root;
     Statement nodes;
+    std::size_t top_resources = 0;
 
 private:
     void unknown(Statement const& line) {
@@ -281,6 +286,13 @@ Statement parse_pcs_config(InputFile const& file, Draft& draft) {
     PcsConfigReader reader(draft);
     Statement const outline = pcs_config_outline(file);
     for (Statement const& section : outline.children) reader.read_section(section);
+    auto const count = [&](std::string_view headings) {
+        return std::ranges::count_if(outline.children, [&](Statement const& each) { return is_one_of(each.keyword, headings); });
+    };
+    if (count("Cluster_Name Location_Constraints Order* Colocation*") == 0)
+        draft.report(draft.whole_file(), reader.top_resources > 1 ? Level::differs : Level::note,
+                     "this text has only resources, so any constraints that keep them together or place them are missing. Import "
+                     "the whole output of 'pcs config'");
     for (std::string const& name : reader.nodes.words) reader.root.add(reader.nodes.place, "node", {name});
     return std::move(reader.root);
 }

@@ -33,6 +33,9 @@ public:
     void add(ShellCommand const& shell) {
         draft_.spend(root.children.size() * (1 + shell.words.size() / 16) / 8);
         std::string const program = shell.words[0].substr(shell.words[0].rfind('/') + 1);
+        if (is_one_of(program, "pcs crm") && shell.may_follow_exit && !std::exchange(was_after_exit_, true))
+            draft_.report(shell.place, Level::differs,
+                          "from here on, commands follow an 'exit'. The import assumes that they ran. If not, remove them");
         if (program == "pcs") return add_pcs(shell);
         auto const has = [&](std::string_view list) {
             return std::ranges::any_of(shell.words, [&](std::string const& word) { return is_one_of(word, list); });
@@ -56,27 +59,41 @@ public:
     Statement root;
     std::map<std::string, Place> unpushed;  // The key is a file that `pcs -f` has changed.
 
+    void refuse_unknown_values() const {
+        if (unknown_.empty()) return;
+        std::string names;
+        for (std::string const& name : unknown_) names += (names.empty() ? "" : ", ") + name;
+        throw Refusal{first_unknown_, (unknown_.size() == 1 ? "the value of " + names + " is" : "the values of " + names + " are") +
+                                          " not known, because the import runs nothing. Add --set NAME=VALUE for each variable, "
+                                          "or import the output of 'cibadmin --query'"};
+    }
+
 private:
-    void check_values(std::span<std::string const> words, ShellCommand const& shell) {
-        for (std::string const& word : words) {
-            std::size_t const mark = word.find(unknown_value_mark);
-            if (mark == std::string::npos) continue;
-            std::string const name = word.substr(mark + 1, word.find(unknown_value_mark, mark + 1) - mark - 1);
-            throw Refusal{shell.place, name.empty()
-                                           ? "a quotation mark is not closed"
-                                           : "the value of " + name.substr(0, 64) +
-                                                 " is not known, because the import runs nothing. Write the value into the "
-                                                 "file, or import the output of 'cibadmin --query'"};
+    void note_unknown_values(std::string_view word, Place const& place) {
+        constexpr std::size_t most_names = 50;
+        for (std::size_t mark = word.find(unknown_value_mark); mark != std::string_view::npos;
+             mark = word.find(unknown_value_mark)) {
+            word.remove_prefix(mark + 1);
+            std::string_view const name = word.substr(0, word.find(unknown_value_mark));
+            if (name.empty()) throw Refusal{place, "a quotation mark is not closed"};
+            if (unknown_.empty()) first_unknown_ = place;
+            if (unknown_.size() < most_names) unknown_.emplace(name.substr(0, 64));
+            word.remove_prefix(std::min(name.size() + 1, word.size()));
         }
+    }
+
+    // After the first unknown value, the commands are only searched for further ones.
+    bool check_values(std::span<std::string const> words, ShellCommand const& shell) {
+        for (std::string const& word : words) note_unknown_values(word, shell.place);
         if (!std::exchange(was_conditional_, shell.conditional) && shell.conditional)
             draft_.report(
                 shell.place, Level::differs,
                 "from here on, commands depend on a condition or on a variable's default. The import assumes that they all ran");
+        return unknown_.empty();
     }
 
     void add_crm(std::vector<std::string> const& words, ShellCommand const& shell) {
-        check_values(words, shell);
-        if (words.size() < 2) return;
+        if (!check_values(words, shell) || words.size() < 2) return;
         if (is_one_of(words[1], "edit load erase rename modgroup set cib"))
             return draft_.report(shell.place, Level::differs,
                                  "crm configure " + words[1] + ": the import does not apply this command");
@@ -95,8 +112,8 @@ private:
         if (configures_nothing(command)) return;
         std::string const topic = command.next();
         if (topic == "cluster" && command.accept("setup")) return set_up(command);
-        check_values(command.rest(), shell);
-        if (command.options.contains("--group")) check_values(std::span(&command.options["--group"], 1), shell);
+        if (command.options.contains("--group")) note_unknown_values(command.options["--group"], shell.place);
+        if (!check_values(command.rest(), shell)) return;
         if (command.options.contains("-f")) unpushed.emplace(command.options["-f"], shell.place);
         std::string const name = "pcs " + valid_name(topic) + (command.at_pair() ? "" : " " + valid_name(command.peek()));
         if (!apply(topic, command))
@@ -147,7 +164,10 @@ private:
     }
 
     Draft& draft_;
+    std::set<std::string> unknown_;
+    Place first_unknown_;
     bool was_conditional_ = false;
+    bool was_after_exit_ = false;
     bool has_other_commands_ = false;
 };
 
@@ -156,6 +176,7 @@ private:
 Statement parse_commands(InputFile const& file, Draft& draft) {
     CommandScript script(draft);
     for (ShellCommand const& command : read_shell_script(file, draft)) script.add(command);
+    script.refuse_unknown_values();
     for (auto const& [name, place] : script.unpushed)
         draft.report(place, Level::note, "no cib-push follows this 'pcs -f', but the import assumes that the file was pushed");
     return std::move(script.root);

@@ -33,12 +33,13 @@ std::size_t shell_block_end(ShellCommands commands, std::string_view opener, std
 
 class ShellReader {
 public:
-    explicit ShellReader(Draft& draft) : draft_(draft) {}
+    ShellReader(Draft& draft, std::string_view text)
+        : draft_(draft), is_program_(text.starts_with("#!")), has_documents_(text.find("<<") != std::string_view::npos) {}
 
     void read(ShellCommands commands) {
         if (++depth_ > max_nesting)
             throw Refusal{draft_.whole_file(), "loops or functions are nested more than 32 levels deep, which is the limit"};
-        while (!commands.empty()) commands = commands.subspan(read_first(commands) + 1);
+        while (!commands.empty() && leaving_ == Leaving::nothing) commands = commands.subspan(read_first(commands) + 1);
         --depth_;
     }
 
@@ -49,6 +50,7 @@ private:
         std::string value;
         bool conditional = false;
     };
+    enum class Leaving : std::uint8_t { nothing, function, script };
 
     // Returns the number of further commands that belong to the first one.
     std::size_t read_first(ShellCommands commands) {
@@ -61,6 +63,7 @@ private:
             return end;
         }
         conditional_ = commands[0].conditional || conditions_ > 0;
+        if (follow_control(commands[0])) return 0;
         for (; !words.empty() && is_one_of(words[0], "if then elif else while until do case ! {"); words = words.subspan(1))
             open_condition(words);
         if (words.empty()) return 0;
@@ -71,6 +74,24 @@ private:
         for (; !words.empty() && is_shell_assignment(words[0]); words = words.subspan(1)) assign(words[0]);
         run(expanded(words), commands[0].place);
         return 0;
+    }
+
+    // Returns true if the command leaves the function or the script. In a block or after another command, it handles an error.
+    bool follow_control(ShellCommand const& command) {
+        WordSpan const words = command.words;
+        if (is_one_of(words[0], "{ do")) ++blocks_;
+        if (is_one_of(words[0], "} done") && blocks_ > 0) --blocks_;
+        bool const begins_line = std::exchange(line_, command.place.line) != command.place.line;
+        if (!is_one_of(words[0], "exit return") || !begins_line || conditional_ || blocks_ > 0) return false;
+        if (words[0] == "return") {
+            if (!arguments_.empty()) leaving_ = Leaving::function;
+        } else if (!has_documents_ && (words.size() > 1 ? words[1] == "0" : is_program_)) {
+            leaving_ = Leaving::script;
+            draft_.report(command.place, Level::note, "the script ends here, so the rest of the file is left out");
+        } else {
+            may_have_ended_ = true;
+        }
+        return true;
     }
 
     // The word `if` alone could be prose.
@@ -87,7 +108,9 @@ private:
         std::size_t const end = shell_block_end(rest, "do", "done");
         for (std::string const& value : expanded(head.subspan(3))) {
             variables_[head[1]] = {value.find_first_of("{*") == std::string::npos ? value : unknown("$" + head[1])};
+            int const blocks = blocks_;
             read(rest.first(end));
+            blocks_ = blocks;
         }
         return end;
     }
@@ -114,7 +137,7 @@ private:
             if (tool == words.end() && words.back().find("pcs ") != std::string::npos) return read_quoted(words.back(), place);
             words.erase(words.begin(), tool);
         }
-        if (!words.empty()) result.push_back({place, std::move(words), conditional_});
+        if (!words.empty()) result.push_back({place, std::move(words), conditional_, may_have_ended_});
     }
 
     void read_quoted(std::string const& text, Place const& place) {
@@ -132,7 +155,11 @@ private:
     void call(ShellCommands body, std::vector<std::string> const& words) {
         auto callers = std::exchange(arguments_, words);
         int const conditions = std::exchange(conditions_, conditional_ ? 1 : 0);
+        int const blocks = blocks_;
+        if (!body.empty() && body[0].words[0] == "{") --blocks_;  // The function's own brace is no block.
         read(body);
+        blocks_ = blocks;
+        if (leaving_ == Leaving::function) leaving_ = Leaving::nothing;
         conditions_ = conditions;
         arguments_ = std::move(callers);
     }
@@ -191,6 +218,8 @@ private:
         if (!modifier.empty() && !has_default) return unknown("$" + name);
         if (auto const number = whole_number(name); number && std::cmp_less(*number, arguments_.size()))
             return arguments_[static_cast<std::size_t>(*number)];
+        if (auto const given = draft_.options().variables.find(name); given != draft_.options().variables.end())
+            return given->second;
         if (auto const found = variables_.find(name); found != variables_.end() && !(has_default && found->second.value.empty())) {
             conditional_ = conditional_ || found->second.conditional;
             return found->second.value;
@@ -205,6 +234,12 @@ private:
     static std::string unknown(std::string const& name) { return unknown_value_mark + name + unknown_value_mark; }
 
     Draft& draft_;
+    bool is_program_;     // In the transcript of a terminal, `exit` leaves only one of several shells.
+    bool has_documents_;  // An `exit` in a here-document leaves another shell.
+    Leaving leaving_ = Leaving::nothing;
+    bool may_have_ended_ = false;
+    int blocks_ = 0;  // This is the number of open braces and loops.
+    int line_ = 0;    // This is the line of the previous command.
     std::map<std::string, Variable> variables_;
     std::map<std::string, ShellCommands> functions_;
     std::vector<std::string> arguments_;  // These are the name and the arguments of the current function.
@@ -217,7 +252,7 @@ private:
 }  // namespace
 
 std::vector<ShellCommand> read_shell_script(InputFile const& file, Draft& draft) {
-    ShellReader reader(draft);
+    ShellReader reader(draft, file.text);
     reader.read(split_shell_commands(file, draft));
     return std::move(reader.result);
 }

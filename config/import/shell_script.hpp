@@ -11,7 +11,8 @@ inline constexpr char unknown_value_mark = '\0';
 struct ShellCommand {
     Place place;
     std::vector<std::string> words;
-    bool conditional = false;  // Only running the script would tell whether the command runs with these words.
+    bool conditional = false;      // Only running the script would tell whether the command runs with these words.
+    bool may_follow_exit = false;  // An earlier `exit` has ended either the script, or only a shell inside it.
 };
 
 // The words still have their quotes and variables. Comments, prompts and redirections are removed (shell_lines.cpp).

@@ -27,6 +27,7 @@ using importing::Level;
 struct ImportArguments {
     std::vector<std::string> files;
     std::vector<std::string> nodes;
+    std::vector<std::string> variables;
     std::string secrets_directory;
     importing::ImportOptions options;
 };
@@ -47,12 +48,21 @@ ImportArguments with_trailing_files(ImportArguments arguments) {
     auto const files = std::stable_partition(arguments.nodes.begin(), arguments.nodes.end(), is_node);
     arguments.files.insert(arguments.files.begin(), files, arguments.nodes.end());
     arguments.nodes.erase(files, arguments.nodes.end());
+    auto const more = std::stable_partition(arguments.variables.begin(), arguments.variables.end(), is_node);
+    arguments.files.insert(arguments.files.begin(), more, arguments.variables.end());
+    arguments.variables.erase(more, arguments.variables.end());
     return arguments;
 }
 
 importing::ImportOptions checked_import_options(ImportArguments const& arguments) {
     importing::ImportOptions options = arguments.options;
     for (std::string const& node : arguments.nodes) options.nodes.push_back(parse_node_argument(node));
+    for (std::string const& variable : arguments.variables) {
+        std::size_t const sign = variable.find('=');
+        if (sign == 0 || sign == std::string::npos)
+            throw Stop{exit_usage, "--set " + variable + ": a name and a value are expected, such as VIP=10.0.0.100"};
+        options.variables[variable.substr(0, sign)] = variable.substr(sign + 1);
+    }
     if (options.nodes.size() > 2)
         throw Stop{exit_usage, "a cluster has two nodes. For several links, write --node NAME=ADDRESS,ADDRESS"};
     if (options.nodes.size() == 2 && options.nodes[0].name == options.nodes[1].name)
@@ -192,6 +202,8 @@ void add_import_options(Syntax const& verb, ImportArguments& arguments) {
         .excludes(gateway)
         .excludes(witness);
     verb.add_option("--cluster", options.cluster_name, "The cluster's name").type_name("NAME");
+    verb.add_option("--set", arguments.variables, "The value of a variable in a script of pcs or crm commands")
+        .type_name("NAME=VALUE");
     verb.add_option("--secrets", arguments.secrets_directory,
                     "The directory for secret files. By default, the files are written to ./clusterd-secrets, and the "
                     "configuration expects them in /etc/clusterd/secrets")
