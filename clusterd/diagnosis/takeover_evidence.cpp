@@ -74,8 +74,10 @@ TrialStatus best_evidence(GroupSpec const& group, GroupStatus const& status, Sta
     std::string remark = trials.empty() ? remark_on_untried(group, status) : remark_on_trials(group, trials);
     bool const has_passed = !trials.empty() && remark.empty();
     if (any_is(trial_outcome::failed)) return {.outcome = evidence_kind::trial_failed, .at = tried_at};
+    bool const is_outdated = known.report->outdated && std::ranges::count(*known.report->outdated, group.name) > 0;
+    if (is_outdated) remark = "a new trial is due";
     if (is_hindered) remark = "a problem has been found there";
-    if (run != nullptr && run->is_unchanged && !is_hindered)
+    if (run != nullptr && run->is_unchanged && !is_hindered && !is_outdated)
         return {.outcome = evidence_kind::ran_unchanged, .at = rfc3339(run->ran_ms)};
     if (has_passed) return {.outcome = evidence_kind::trial_passed, .message = remark, .at = tried_at};
     if (run != nullptr) return {.outcome = evidence_kind::ran, .message = remark, .at = rfc3339(run->ran_ms)};

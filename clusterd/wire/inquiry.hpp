@@ -73,6 +73,44 @@ struct Reading {
     std::vector<ServedName> names = {};
     std::vector<Mention> mentions = {};
     std::vector<PortHint> hints = {};
+    std::vector<std::string> named = {};  // The paths in it.
+    std::vector<std::string> logs = {};   // As patterns.
+};
+
+struct ServiceUser {
+    std::string id = {};
+    std::vector<std::string> groups = {};  // The primary one comes first.
+    bool operator==(ServiceUser const&) const = default;
+};
+
+struct LogPlace {
+    std::string path = {};
+    std::int64_t size = 0;
+};
+
+// A fact about a service's processes or files.
+struct Trouble {
+    std::string subject = {}, text = {}, next = {};
+    bool is_certain = true;  // Otherwise it may be harmless, and is only offered as the cause of a failure.
+};
+
+// The service has logged that it cannot use one of its files, or has run out of something.
+struct Complaint {
+    std::string subject = {};  // The path, or the words for what has run out.
+    std::string text = {};
+    int lines = 0;
+};
+
+struct Condition {
+    std::vector<ServiceUser> users = {};
+    std::vector<Trouble> troubles = {};
+    std::vector<Complaint> complaints = {};  // These and the error are from the lines since the previous round.
+    std::string error = {};
+
+    // The job continues from these in the next round.
+    std::vector<std::uint32_t> abilities = {};  // A hash for each path that has existed, and for each right that a user has had.
+    std::vector<LogPlace> logs = {};
+    std::int64_t journal_us = 0;
 };
 
 struct Listener {
@@ -91,7 +129,9 @@ struct Service {
     std::vector<std::string> checked_names = {};  // The hosts in the URLs of its health checks.
     Reading reading = {};
     std::vector<Listener> listeners = {};
-    std::vector<Place> contacts = {};  // The private addresses to which it has opened its present connections.
+    std::vector<Place> contacts = {};    // The private addresses to which it has opened its present connections.
+    std::vector<std::string> data = {};  // The paths of the group's <data>.
+    Condition condition = {};
 };
 
 // What one node makes of a back end.

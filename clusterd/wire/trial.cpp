@@ -13,7 +13,7 @@ BOOST_DESCRIBE_STRUCT(TrialReport, (), (groups, postponed))
 BOOST_DESCRIBE_ENUM(TrialReach, nothing, tested, started, passed)
 BOOST_DESCRIBE_ENUM(TrialInputKind, place, data, folder, tree)
 BOOST_DESCRIBE_STRUCT(TrialBaseline, (), (resource, reach, start_ms, is_limit, is_failing))
-BOOST_DESCRIBE_STRUCT(TrialTask, (), (order, only_if_changed, with_copies, baselines))
+BOOST_DESCRIBE_STRUCT(TrialTask, (), (order, only_looks, with_copies, baselines))
 BOOST_DESCRIBE_STRUCT(TrialAttempt, (), (status, reach, start_ms, is_explained, is_rejected, has_hung))
 BOOST_DESCRIBE_STRUCT(LookedUpName, (), (name, v6, found))
 BOOST_DESCRIBE_STRUCT(TrialResult, (),
@@ -23,7 +23,7 @@ BOOST_DESCRIBE_STRUCT(GroupRecord, (),
                       (group, started_ms, ran_ms, ran_as, tried_as, is_running, is_compared, has_changed, baselines, names))
 BOOST_DESCRIBE_STRUCT(GroupRecords, (), (since_ms, groups))
 BOOST_DESCRIBE_STRUCT(GroupRun, (), (group, ran_ms, is_unchanged))
-BOOST_DESCRIBE_STRUCT(StandbyReport, (), (groups, postponed, runs, since_ms))
+BOOST_DESCRIBE_STRUCT(StandbyReport, (), (groups, postponed, runs, since_ms, outdated))
 BOOST_DESCRIBE_STRUCT(TrialInput, (), (path, kind, stamp))
 BOOST_DESCRIBE_STRUCT(TrialInputs, (), (machine, questions, inputs))
 

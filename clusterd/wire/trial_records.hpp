@@ -21,7 +21,7 @@ struct TrialBaseline {
 
 struct TrialTask {
     TrialOrder order = {};
-    bool only_if_changed = false;
+    bool only_looks = false;   // The job tries nothing, and only says whether something has changed.
     bool with_copies = false;  // This node's copies of the group's <data> are complete.
     std::vector<TrialBaseline> baselines = {};
 };
@@ -44,7 +44,7 @@ struct LookedUpName {
 
 struct TrialResult {
     bool postponed = false;                   // Packages are being installed.
-    std::vector<TrialAttempt> attempts = {};  // It is empty if nothing had changed.
+    std::vector<TrialAttempt> attempts = {};  // It is empty if the job has only looked.
     std::vector<LookedUpName> names = {};
     std::vector<std::string> name_servers = {};
     std::vector<std::string> files = {};  // Those that the sandbox has read. They do not leave the job, and neither do the next.
@@ -85,6 +85,7 @@ struct StandbyReport {
     bool postponed = false;
     std::optional<std::vector<GroupRun>> runs = {};
     std::optional<std::int64_t> since_ms = {};
+    std::optional<std::vector<std::string>> outdated = {};  // The groups whose files or questions have changed since their trial.
 };
 
 enum class TrialInputKind : std::uint8_t {

@@ -1,5 +1,6 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "clusterd/wire/adopted_server.hpp"
@@ -26,7 +27,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
         std::abort();
     if (auto const assignment = clusterd::unit_assignment(text); assignment && assignment->first.empty()) std::abort();
-    if (clusterd::last_logged_error(text).find('\n') != std::string_view::npos) std::abort();
+    if (clusterd::os::most_telling_line(text).find_first_of("\n\033") != std::string::npos) std::abort();
+    if (clusterd::os::absolute_paths_in(text).size() > size) std::abort();
     namespace machine = clusterd::machine;
     machine::references_in(machine::effective_lines("/postgresql.auto.conf", text));
     machine::included_paths(text);

@@ -198,8 +198,9 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::outside_replica, "outside-replica", Severity::warning, "a replica outside the pair is at risk",
      "A third server replicates from the primary. A failover may break it, or it may endanger acknowledged commits.",
      "Apply the remedy that the finding names."},
-    {Cause::server_warning, "server-warning", Severity::warning, "a database server needs attention",
-     "The server's version or configuration may break its next start, promotion, rebuild or restore.",
+    {Cause::server_warning, "server-warning", Severity::warning, "a server needs attention",
+     "A server lacks something that it needs, or its version or configuration may break its next start, promotion, rebuild or "
+     "restore.",
      "The warning ends when its cause is fixed."},
     {Cause::state_unprotected, "state-unprotected", Severity::warning, "a service's state would not follow its group",
      "A service keeps files or a database on its node. A move or a failover would leave them behind.",

@@ -15,10 +15,30 @@
 #include <pwd.h>
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <tuple>
 
 namespace clusterd::machine {
 namespace {
+
+bool begins_with_any(std::string const& line, std::initializer_list<std::string_view> keys) {
+    return std::ranges::any_of(keys, [&line](std::string_view key) { return line.starts_with(key); });
+}
+
+bool is_harmless_unit_line(std::string const& line) {
+    return begins_with_any(line, {"[", "Description=", "Documentation=", "Nice=", "CPUWeight=", "IOWeight=", "IOScheduling",
+                                  "OOMScoreAdjust=", "Syslog", "LogLevelMax=", "LogRateLimit"});
+}
+
+// A short start without clients and without a network does not show what these do.
+bool is_limit_beyond_trials(std::string const& line) {
+    constexpr std::size_t digits_of_ample_limit = 4;
+    if (begins_with_any(line, {"LimitNOFILE=", "LimitNPROC=", "TasksMax="}))
+        return line.size() - line.find('=') - 1 < digits_of_ample_limit;
+    return begins_with_any(line, {"IPAddressDeny=", "PrivateNetwork=", "RestrictNetworkInterfaces=", "MemoryMax=", "MemoryHigh=",
+                                  "MemoryLimit=", "CPUQuota=", "RuntimeMaxSec=", "LimitFSIZE=", "ReadOnlyPaths=",
+                                  "InaccessiblePaths=", "ProtectSystem=strict", "User=", "Group="});
+}
 
 // The worker parses and compares the facts between two heartbeats.
 constexpr std::size_t most_facts = 2000;
@@ -222,13 +242,14 @@ private:
         bool const is_text = size <= longest_text && text.find('\0') == std::string::npos;
         auto lines = effective_lines(fact.name, is_text ? text : "");
         fact.value = digest_of(is_text ? fmt::format("{}", fmt::join(lines, "\n")) : text);
-        if (fact.kind == FactKind::unit)
-            std::erase_if(lines, [](std::string const& line) {
-                return line.starts_with('[') || line.starts_with("Description=") || line.starts_with("Documentation=");
-            });
+        if (fact.kind == FactKind::unit) std::erase_if(lines, is_harmless_unit_line);
         if (is_text) text = without_words(fmt::format("{}", fmt::join(lines, "\n")), own_words_);
         // A server misses even an empty file if its configuration names that file.
         if (!text.empty() || fact.paired) fact.essence = fact.need == Need::all_words ? "present" : digest_of(text);
+        // The limits get a second word, because a passed trial covers everything else.
+        std::erase_if(lines, std::not_fn(is_limit_beyond_trials));
+        if (fact.kind == FactKind::unit && !lines.empty())
+            fact.essence += " " + digest_of(fmt::format("{}", fmt::join(lines, "\n")));
         add(std::move(fact));
     }
 

@@ -1,7 +1,10 @@
 #include "clusterd/platform/os/unit_journal.hpp"
 
+#include "clusterd/platform/os/log_lines.hpp"
+#include "clusterd/platform/os/service_logs.hpp"
 #include "clusterd/platform/os/systemd_library.hpp"
 
+#include <sys/stat.h>
 #include <memory>
 #include <string_view>
 
@@ -22,9 +25,24 @@ std::string current_journal_message(sd_journal* journal) {
     return message;
 }
 
-}  // namespace
+// Nothing says where the lines of this start begin.
+std::string error_in_log_files(std::string const& unit, std::chrono::system_clock::time_point since) {
+    constexpr std::int64_t tail_size = 1024;
+    LogSizes const now = log_files_of(unit);
+    LogSizes before = now;
+    for (auto& [path, size] : before)
+        if (struct stat status{};
+            ::stat(path.c_str(), &status) == 0 && status.st_mtime >= std::chrono::system_clock::to_time_t(since))
+            size = std::max<std::int64_t>(size - tail_size, 0);
+    std::string const added = text_added_to_logs(before, now);
+    auto const lines = split_lines(added);
+    std::string last;
+    for (std::size_t back = std::min<std::size_t>(lines.size(), most_journal_messages); back > 0; --back)
+        last.append(lines[lines.size() - back]).append("\n");
+    return most_telling_line(last);
+}
 
-std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since) {
+std::string last_messages_in_journal(std::string const& unit, std::chrono::system_clock::time_point since) {
     sd_journal* opened = nullptr;
     if (sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY | SD_JOURNAL_SYSTEM) < 0) return {};
     std::unique_ptr<sd_journal, void (*)(sd_journal*)> const journal(opened, [](sd_journal* each) { sd_journal_close(each); });
@@ -38,6 +56,14 @@ std::string last_messages_of_unit(std::string const& unit, std::chrono::system_c
         text.insert(0, current_journal_message(opened) + (text.empty() ? "" : " | "));
     }
     return text;
+}
+
+}  // namespace
+
+std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since) {
+    std::string const journal = last_messages_in_journal(unit, since);
+    std::string const logged = most_telling_line(journal).empty() ? error_in_log_files(unit, since) : "";
+    return logged.empty() ? journal : logged;
 }
 
 }  // namespace clusterd::os

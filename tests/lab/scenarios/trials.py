@@ -1,5 +1,6 @@
 """Trial starts of a process on the standby."""
 import json
+import pathlib
 
 import config
 from runner import scenario
@@ -55,3 +56,28 @@ def status_gives_its_evidence(run):
     run.alpha.terminate()
     run.alpha.start()
     await_evidence(run.alpha, "ran", "alpha")
+
+
+@scenario(fresh=True, **config.PATIENT)
+def trial_asks_for_each_zone(run):
+    """BIND starts and passes its check on the standby, but cannot load a zone there. The trial asks what the owner answers."""
+    zone = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 192.0.2.1\n"
+    settings = ('options { directory "/run/lab"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; };\n'
+                'controls { };\nzone "site.test" { type primary; notify no; file "/srv/db.site"; };\n')
+    for node in (run.alpha, run.beta):
+        pathlib.Path(node.directory, "named.conf").write_text(settings)
+        pathlib.Path(node.directory, "db.site").write_text(zone)
+        node.run(["sh", "-ec", "mount -t tmpfs -o mode=755 tmpfs /srv; cp /run/lab/named.conf /run/lab/db.site /srv"])
+    server = ('<process name="names" command="/usr/sbin/named -g -n 1 -c /srv/named.conf" ready="tcp:53" trial="yes" '
+              'depends="web-ip"/></group>')
+    run.lab.write_config(run.lab.xml.replace("</group>", server, 1))
+    run.start_both()
+    wait_for("the question to be shared", lambda: run.beta.run(["grep", "-q", "site.test", "/run/lab/state/clients.json"]), limit=60)
+    run.alpha.ctl("check-standby")
+    run.expect(outcome(run.alpha) == ["passed"], status_text(run.alpha))
+    run.beta.run(["rm", "/srv/db.site"])
+    wait_for("status to name the zone", lambda: "site.test" in status_text(run.alpha), limit=60, every=0.5)
+    run.step(status_text(run.alpha))
+    run.expect("A trial start of names" in status_text(run.alpha), "the trial should have found it")
+    for node in (run.alpha, run.beta):
+        node.run(["umount", "--lazy", "/srv"])

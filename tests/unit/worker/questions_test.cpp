@@ -89,6 +89,21 @@ TEST_F(Questions, ANewAllowListIsNamedWithoutABan) {
     EXPECT_EQ(refusals[Asker::outsider], 3);
 }
 
+TEST_F(Questions, ARefusalOfOthersEndsWithItsRepair) {
+    learn();
+    auto const healthy = answer;
+    answer = [](Question const&) { return status(403); };
+    EXPECT_THAT(round(), testing::Not(IsEmpty()));
+    answer = healthy;
+    EXPECT_THAT(round(3), IsEmpty());
+
+    answer = [](Question const& question) { return status(question.asker == Asker::owner ? 200 : 403); };
+    EXPECT_THAT(round(), ElementsAre(HasSubstr("from beta")));
+    answer = healthy;
+    ++service.reading.stamp;
+    EXPECT_THAT(round(3), IsEmpty());
+}
+
 TEST_F(Questions, TheStandbyAsksAServerThatRefusesTheLoopbackAddress) {
     int blog = 200;
     answer = [&blog](Question const& question) {

@@ -7,6 +7,7 @@
 #include "clusterd/programs/agent/clients/answers.hpp"
 #include "clusterd/programs/agent/clients/mentions.hpp"
 #include "clusterd/programs/agent/clients/tls_client.hpp"
+#include "clusterd/wire/usual_answers.hpp"
 
 #include <fmt/format.h>
 
@@ -23,6 +24,7 @@ namespace {
 
 constexpr Duration answer_patience = std::chrono::seconds(4);
 constexpr Duration greeting_patience = std::chrono::seconds(1);  // On an unknown port.
+constexpr Duration dismissal_patience = std::chrono::milliseconds(250);
 constexpr Duration parting_patience = std::chrono::milliseconds(500);
 
 // One connection to a server.
@@ -64,6 +66,12 @@ public:
 
     // A server logs an error if its client leaves in the middle of an answer.
     void hear_the_rest() { hear_until({}, boot_now() + parting_patience); }
+
+    // A server that is full hangs up on a new client, perhaps with a reason.
+    bool is_dismissed() {
+        hear_until({}, boot_now() + dismissal_patience);
+        return has_ended;
+    }
 
     void finish_sending() {
         if (tls_) tls_->finish_sending();
@@ -151,6 +159,10 @@ std::string converse(Question& question, Dialect const& dialect, Duration patien
     question.credentials = {};
     if (auto const failure = call.open(dialect)) {
         question.answer = *failure;
+        return {};
+    }
+    if (protocol.name == "tcp" && call.is_dismissed() && (call.heard.empty() || question.name == sign_of_life)) {
+        question.answer = {Grade::garbled, "a connection that is closed at once"};
         return {};
     }
     if (protocol.name == "tcp") call.finish_sending();

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/clients/kernel_tables.hpp"
 #include "clusterd/programs/agent/clients/mentions.hpp"
+#include "clusterd/programs/agent/clients/service_condition.hpp"
 #include "clusterd/programs/agent/clients/service_reading.hpp"
 
 #include <fcntl.h>
@@ -130,6 +131,9 @@ void complete_ports(Survey& survey) {
                 add_listener(service, {port.address, port.number}, tcp);
         add_udp_listeners(service, own, udp);
         add_contacts(service, own, connections);
+        std::vector<std::string> paths;
+        for (auto const& [inode, path] : own) paths.push_back(path);
+        examine_condition(service, paths);
     }
 }
 

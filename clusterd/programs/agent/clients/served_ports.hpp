@@ -6,7 +6,7 @@
 namespace clusterd::clients {
 
 // Adds the servers' ports that the configuration does not name, and notes for each port where the owner listens. It also gives
-// each service of the inquiry its listeners, its contacts and its reading.
+// each service of the inquiry its listeners, its contacts, its reading and its condition.
 void complete_ports(Survey& survey);
 
 }  // namespace clusterd::clients

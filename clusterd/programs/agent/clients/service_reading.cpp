@@ -6,7 +6,9 @@
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/programs/agent/clients/mentions.hpp"
+#include "clusterd/programs/agent/trial/steps.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -14,7 +16,7 @@
 namespace clusterd::clients {
 namespace {
 
-constexpr std::size_t most_read_files = 400;
+constexpr std::size_t most_read_files = 400, most_named_paths = 200;
 
 std::uint32_t stamp_of_reading(Reading const& reading, std::string const& process) {
     auto stamp = static_cast<std::uint32_t>(std::hash<std::string>()(process));
@@ -64,19 +66,40 @@ void add_generated_configuration(machine::Footprint const& footprint, machine::C
         }
 }
 
+// Many words that begin with a slash are parts of URLs, whose first directory does not exist.
+void read_configuration(std::string const& text, Profile const& profile, Reading& reading) {
+    read_mentions(text, profile, reading);
+    if (text.find('\0') != std::string::npos) return;
+    for (std::string const& word : os::absolute_paths_in(text)) {
+        std::string const path(trim_end(word, "/"));
+        std::size_t const second = path.find('/', 1);
+        bool const is_plain = std::ranges::all_of(path, [](char each) { return each > '*' && each <= 'z' && each != '?'; });
+        if (second == std::string::npos || !is_plain || trial::is_within_any(path, {"/proc", "/sys", "/dev"})) continue;
+        if (reading.named.size() >= most_named_paths || std::ranges::count(reading.named, path) > 0) continue;
+        if (::access(path.substr(0, second).c_str(), F_OK) == 0) reading.named.push_back(path);
+    }
+}
+
+// A log that is not named after the service may be that of the whole machine.
+void add_named_logs(Service const& service, Reading& reading) {
+    std::string const stem = service.unit.substr(0, service.unit.find_first_not_of("abcdefghijklmnopqrstuvwxyz"));
+    for (std::string const& path : reading.named)
+        if (path.ends_with(".log") && !stem.empty() && path.find(stem) != std::string::npos) reading.logs.push_back(path);
+}
+
 }  // namespace
 
 void refresh_reading(Service& service, std::string const& process) {
     if (!service.reading.files.empty() && service.reading.stamp == stamp_of_reading(service.reading, process)) return;
     Profile const profile = service.unit.empty() ? machine::program_profile(service.program) : machine::unit_profile(service.unit);
-    Reading reading{.files = profile.sources};
+    Reading reading{.files = profile.sources, .logs = profile.logs};
     reading.files.emplace_back(machine::profile_directory);
     for (ProfileQuestion const& question : profile.questions) reading.hints.push_back({question.port, question.dialect});
     reading.stamp = stamp_of_reading(reading, process);
     for (char const* const file : {"cmdline", "environ"}) {
         std::string text;
         for (std::string const& word : words_of_process(process, file)) text += word + "\n";
-        read_mentions(text, {}, reading);
+        read_configuration(text, {}, reading);
     }
     machine::Footprint const footprint = files_of_service(service, profile, process);
     machine::ConfigurationWalk walk = machine::walk_configuration(footprint, {});
@@ -86,8 +109,9 @@ void refresh_reading(Service& service, std::string const& process) {
         if (reading.files.size() >= most_read_files) break;
         reading.files.push_back(path);
         reading.stamp += walk.stamps.at(path);
-        if (!file.is_directory) read_mentions(machine::text_of_file(path), profile, reading);
+        if (!file.is_directory) read_configuration(machine::text_of_file(path), profile, reading);
     }
+    add_named_logs(service, reading);
     for (std::string const& name : service.checked_names)
         if (is_host_name(name) && std::ranges::count(reading.names, name, &ServedName::name) == 0)
             reading.names.push_back({"http", name});

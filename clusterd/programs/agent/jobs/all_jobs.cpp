@@ -40,7 +40,6 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"close-connections", run_close_connections_job});
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"restart-test", run_restart_test_job});
-    all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
     all.push_back({"space", run_space_job});

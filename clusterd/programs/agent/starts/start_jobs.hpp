@@ -12,8 +12,6 @@ void run_preflight_job(JobChannel& channel);
 void run_restart_test_job(JobChannel& channel);
 // Reads a SelfCheckRequest, and sends a SelfCheckResult.
 void run_self_check_job(JobChannel& channel);
-// Reads a unit's name, and sends its clues (site_clues.hpp) as one line of text.
-void run_clues_job(JobChannel& channel);
 
 // The parts of the self-check that have files of their own.
 // Call it before the path is examined.

@@ -4,9 +4,9 @@
 #include "agents/agent.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/os/log_lines.hpp"
+#include "clusterd/platform/os/service_logs.hpp"
 #include "clusterd/programs/agent/clients/trial_questions.hpp"
-#include "clusterd/programs/agent/starts/site_clues.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
 #include "clusterd/programs/agent/trial/file_recorder.hpp"
@@ -37,26 +37,6 @@ constexpr Duration least_start_patience = std::chrono::seconds(20);
 constexpr Duration answer_patience = std::chrono::seconds(6);
 constexpr Duration check_patience = std::chrono::seconds(10);  // For known servers, and at least for all others.
 constexpr Duration excused_check_patience = std::chrono::seconds(2);
-
-using LogSizes = std::map<std::string, std::uintmax_t>;
-
-// A server may report a failure, such as a key that does not match its certificate, only in a log that ends with the sandbox.
-LogSizes sizes_of_error_logs(Profile const& profile) {
-    LogSizes sizes;
-    for (std::string const& path : machine::expand_paths(profile.logs)) {
-        std::error_code error;
-        auto const size = std::filesystem::file_size(path, error);
-        if (!error && !std::filesystem::is_symlink(path, error)) sizes[path] = size;
-    }
-    return sizes;
-}
-
-std::string new_lines_of_error_logs(Profile const& profile, LogSizes before) {
-    std::string lines;
-    for (auto const& [path, size] : sizes_of_error_logs(profile))
-        if (size > before[path]) lines += file_text(path).erase(0, before[path]);
-    return lines;
-}
 
 // The values may be secret.
 std::string remark_on_drop_ins(std::string const& unit) {
@@ -162,10 +142,20 @@ private:
         return judge(fmt::format("'{}' failed: {}", command, last_words(errors)), excuse, trial_outcome::inconclusive);
     }
 
-    TrialStatus start_failure(std::string const& how) const {
-        std::string said = unit_.empty() ? SandboxGuard::output_of(resource_.name) : new_journal_output();
+    // A server may report a failure, such as a key that does not match its certificate, only in a log that ends with the sandbox.
+    os::LogSizes log_files() const { return os::log_files_of(unit_, candidate_.profile.logs); }
+
+    std::string const& output() {
+        if (unit_.empty()) return output_ = SandboxGuard::output_of(resource_.name);
+        return output_ += new_journal_output();
+    }
+
+    TrialStatus start_failure(std::string const& how) {
+        std::string said = output();
         std::string const warnings = unit_.empty() ? "" : warnings_about_unit(unit_);
-        std::string const logged = new_lines_of_error_logs(candidate_.profile, log_sizes_);
+        std::string const logged = os::text_added_to_logs(log_sizes_, log_files());
+        bool const has_only_logged = os::most_telling_line(said).empty() && !os::most_telling_line(logged).empty();
+        if (has_only_logged) said.clear();
         if (said.empty() || said.find("error log") != std::string::npos) said += (said.empty() ? "" : "\n") + logged;
         if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
         std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
@@ -246,16 +236,16 @@ private:
         return {};
     }
 
-    std::string with_clues(std::string const& message) const {
-        auto const clues = site_clues(unit_.empty() ? Profile{} : candidate_.profile);
-        return clues.empty() ? message : message + "; " + clues.back();
+    std::string with_logged_error(std::string const& message) {
+        std::string const error = os::most_telling_line(output() + "\n" + os::text_added_to_logs(log_sizes_, log_files()));
+        return error.empty() ? message : message + "; it has logged: " + error;
     }
 
-    // A health check may pass although a site or a zone is missing. Its files may be on a mount that the sandbox hides.
+    // A health check may pass although a site or a zone is missing. It may name files on a mount that the sandbox hides.
     std::string excuse_for_worse_answer(clients::WorseAnswer const& worse, std::uint64_t refused_before) {
         if (worse.may_need_back_end) return excuse_for_answer(symptoms(worse.text), true, refused_before);
-        auto const mount = std::ranges::find_if(around_.hidden, [](std::string const& path) {
-            return !is_within_any(path, {"/run", "/dev", "/boot", "/efi", "/etc", "/snap", "/tmp", "/var/lib"});
+        auto const mount = std::ranges::find_if(around_.hidden, [this](std::string const& point) {
+            return std::ranges::any_of(around_.plan.named, [&point](std::string const& path) { return is_within(path, point); });
         });
         made_.is_explained = lacks_storage_;
         if (lacks_storage_) return missing_;
@@ -272,14 +262,14 @@ private:
             auto const worst = std::ranges::min_element(worse, {}, &clients::WorseAnswer::may_need_back_end);
             std::string const excuse = excuse_for_worse_answer(*worst, refused);
             if (boot_now() - began > (made_.is_explained ? Duration{0} : answer_patience) || !how_it_ended().empty())
-                return judge(with_clues(worst->text), excuse, trial_outcome::started);
+                return judge(with_logged_error(worst->text), excuse, trial_outcome::started);
         }
     }
 
     // A back end on the machine itself, such as PHP or a database, may leave no other trace than the server's error.
-    std::string excuse_for_answer(Symptoms seen, bool may_need_back_end, std::uint64_t refused_before) {
-        if (may_need_back_end) seen.text = with_clues(seen.text);
+    std::string excuse_for_answer(Symptoms const& seen, bool may_need_back_end, std::uint64_t refused_before) {
         std::string excuse = excuse_for_check(seen, around_.hidden);
+        if (excuse.empty() && may_need_back_end) excuse = excuse_for_check({with_logged_error(seen.text)}, around_.hidden);
         if (excuse.empty()) excuse = missing_;
         made_.is_explained = !excuse.empty() || (may_need_back_end && refused_attempts() > refused_before);
         return excuse.empty() && may_need_back_end ? "other servers" : excuse;
@@ -306,7 +296,7 @@ private:
             if (outcome.result != Health::failed)
                 return status(trial_outcome::started,
                               fmt::format("its {} check could not be run: {}", check.type, outcome.message));
-            return judge(with_clues(fmt::format("its {} check failed: {}", check.type, outcome.message)), excuse,
+            return judge(with_logged_error(fmt::format("its {} check failed: {}", check.type, outcome.message)), excuse,
                          trial_outcome::started);
         }
     }
@@ -321,7 +311,8 @@ private:
     Instant const began_ = boot_now();
     TrialAttempt made_;
     std::uint64_t const undelivered_before_ = undelivered_attempts();
-    LogSizes const log_sizes_ = sizes_of_error_logs(candidate_.profile);
+    os::LogSizes const log_sizes_ = log_files();
+    std::string output_;
     DriverPtr driver_;
 };
 

@@ -50,7 +50,8 @@ public:
             if (input.kind != TrialInputKind::data) watch(std::filesystem::path(input.path).parent_path(), IN_CREATE | IN_MOVED_TO);
             return {.text = hex_text(sum_)};
         }
-        if (struct statvfs mount{}; ::statvfs(input.path.c_str(), &mount) == 0) sum_ += mount.f_flag & (ST_RDONLY | ST_NOEXEC);
+        if (struct statvfs mount{}; ::statvfs(input.path.c_str(), &mount) == 0)
+            sum_ += (mount.f_flag & (ST_RDONLY | ST_NOEXEC)) + (is_full(mount) ? 1024U : 0U);
         if (has_content) {
             add_content(input.path, status, input.kind == TrialInputKind::tree ? 32 : 1);
         } else {

@@ -2,15 +2,16 @@
 #include "clusterd/programs/agent/trial/inputs.hpp"
 
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/input_stamp.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/types.hpp"
 
 #include <sys/stat.h>
 #include <algorithm>
-#include <sstream>
 
 namespace clusterd::trial {
 namespace {
@@ -99,20 +100,14 @@ void Inputs::add_named_path(std::string path) {
     std::filesystem::path place = std::string(trim_end(std::filesystem::path(path).lexically_normal().native(), "/"));
     bool const is_content = !holds_state(place) && place.parent_path() != "/";
     if (!place.has_relative_path() || is_passing_place(place)) return;
+    std::error_code error;
+    named_.insert({place, std::filesystem::weakly_canonical(place, error)});
     if (::access(place.c_str(), F_OK) == 0) return add(place, is_content ? TrialInputKind::folder : TrialInputKind::place);
     if (::access(place.parent_path().c_str(), F_OK) == 0) add(place.parent_path(), TrialInputKind::place);
 }
 
-void Inputs::add_paths_in_text(std::string text) {
-    std::ranges::replace_if(
-        text, [](char sign) { return std::string_view("\"';,=:<>()").find(sign) != std::string_view::npos; }, ' ');
-    std::istringstream words(text);
-    for (std::string word; words >> word;) {
-        if (word.starts_with('#'))
-            std::getline(words, word);
-        else if (word.starts_with('/') && !word.starts_with("//"))
-            add_named_path(word);
-    }
+void Inputs::add_paths_in_text(std::string const& text) {
+    for (std::string const& path : os::absolute_paths_in(text)) add_named_path(path);
 }
 
 void Inputs::add_paths_named_in(std::string const& tree) {
@@ -125,7 +120,7 @@ void Inputs::add_paths_named_in(std::string const& tree) {
         if (!std::filesystem::is_regular_file(file, error)) continue;
         if (std::filesystem::is_symlink(file, error)) add_named_path(std::filesystem::canonical(file, error));
         if (auto text = os::read_file(file, largest_searched_file); text && text->find('\0') == std::string::npos)
-            add_paths_in_text(std::move(*text));
+            add_paths_in_text(*text);
     }
 }
 
@@ -148,6 +143,7 @@ void Inputs::add_expected() {
         Attributes const given(resource.attributes);
         if (!given.text("unit").empty()) add_unit(given.text("unit"));
         add_paths_in_text(given.text("command"));
+        if (descriptor_of(resource).mounts) named_.insert(given.text("mount"));
     }
     for (FilesSpec const& files : group_.files) add_paths_named_in(files.path);
 }

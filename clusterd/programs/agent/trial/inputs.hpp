@@ -5,6 +5,7 @@
 #include "clusterd/wire/trial_records.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -26,13 +27,15 @@ public:
     void add_expected();
     // A trial that did not pass has seen only a part, so the earlier paths are then kept.
     void add_observed(TrialResult const& result);
+    // All the paths that add_expected() has read, whether they exist or not.
+    std::set<std::string> const& named() const { return named_; }
     // Without stamps, the next trial is not skipped.
     void store(bool with_stamps) const;
 
 private:
     void add(std::string const& path, TrialInputKind kind);
     void add_named_path(std::string path);
-    void add_paths_in_text(std::string text);
+    void add_paths_in_text(std::string const& text);
     void add_paths_named_in(std::string const& tree);
     void add_unit(std::string const& unit);
     void add_used_file(std::string const& path, TrialInputKind kind);
@@ -42,6 +45,7 @@ private:
     int const inotify_fd_;
     std::string machine_, questions_;
     std::map<std::string, TrialInput> inputs_;  // By path.
+    std::set<std::string> named_;
     std::int64_t newest_change_ms_ = 0;
 };
 

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <sys/mount.h>
+#include <sys/statvfs.h>
 #include <cstdlib>
 #include <filesystem>
 #include <stdexcept>
@@ -37,6 +38,11 @@ inline std::string file_text(std::string const& path) {
 inline std::uint64_t number_after(std::string const& text, std::string_view label) {
     std::size_t const place = text.find(label);
     return place == std::string::npos ? 0 : std::strtoull(text.c_str() + place + label.size(), nullptr, 10);
+}
+
+inline bool is_full(struct statvfs const& space) {
+    return (space.f_flag & ST_RDONLY) == 0 &&
+           ((space.f_blocks != 0 && space.f_bavail == 0) || (space.f_files != 0 && space.f_favail == 0));
 }
 
 inline bool is_within(std::string_view path, std::string_view directory) {

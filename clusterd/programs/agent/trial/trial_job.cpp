@@ -1,6 +1,7 @@
 // See trial_job.hpp.
 #include "clusterd/programs/agent/trial/trial_job.hpp"
 
+#include "agents/text.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
@@ -82,6 +83,20 @@ std::vector<clients::Note> watched_notes(GroupSpec const& group, std::string con
     return stored ? std::move(stored->notes) : std::vector<clients::Note>();
 }
 
+// The sandbox keeps its writes in memory.
+void reject_full_filesystem(TrialResult& result) {
+    if (result.attempts.empty() || result.attempts.front().reach < TrialReach::started) return;
+    for (std::filesystem::path const path : result.written) {
+        struct statvfs space{};
+        if (::statvfs(path.parent_path().c_str(), &space) != 0 || !trial::is_full(space)) continue;
+        TrialAttempt& first = result.attempts.front();
+        first.reach = TrialReach::nothing;
+        first.status.outcome = trial_outcome::failed;
+        first.status.message = "the filesystem of " + one_line(path.parent_path().native()) + ", to which it writes, is full";
+        return;
+    }
+}
+
 TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
     if (package_manager_is_at_work()) return {.postponed = true};
     ParseResult const parsed = parse_config(task.order.xml, "cluster.xml", Standing::counts);
@@ -92,11 +107,12 @@ TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
     bool const has_changed = inputs.have_changed();
     std::vector<clients::Note> notes = watched_notes(*group, task.order.state_dir);
     bool const has_new_questions = inputs.take_questions(clients::questions_stamp(notes, group->name));
-    if (task.only_if_changed && !has_changed && !has_new_questions) return {};
+    if (task.only_looks) return {.has_changed = has_changed, .has_new_questions = has_new_questions};
     inputs.add_expected();
     inputs.have_changed();
     trial::TrialPlan plan = trial::plan_trial(*parsed.spec, *group, task.order, task.with_copies);
     plan.notes = std::move(notes);
+    plan.named = inputs.named();
     std::uint32_t const copies = stamp_of_copies(plan);
     TrialResult result = try_in_sandbox(plan, task, cancel_fd);
     if (package_manager_is_at_work()) return {.postponed = true, .has_changed = has_changed};
@@ -104,6 +120,7 @@ TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
     result.has_changed = has_changed || is_outdated;
     result.has_new_questions = has_new_questions;
     result.is_disturbed = is_outdated || copies != stamp_of_copies(plan);
+    reject_full_filesystem(result);
     inputs.add_observed(result);
     inputs.have_changed();
     inputs.store(!is_outdated);

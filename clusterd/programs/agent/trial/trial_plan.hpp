@@ -29,6 +29,7 @@ struct TrialPlan {
     std::vector<Candidate> candidates = {};          // Each comes after those that it needs.
     std::map<std::string, std::string> copies = {};  // The paths of the <data> that have a copy on this node, by resource.
     std::set<std::string> storage = {};              // The group's resources that hold files.
+    std::set<std::string> named = {};                // The paths that the group's configurations name.
 };
 
 TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const& order, bool with_copies = false);

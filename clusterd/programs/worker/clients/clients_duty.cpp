@@ -4,6 +4,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/clients/back_end_watch.hpp"
+#include "clusterd/programs/worker/clients/condition_watch.hpp"
 #include "clusterd/programs/worker/clients/inquirer.hpp"
 #include "clusterd/programs/worker/clients/survey_job.hpp"
 #include "clusterd/programs/worker/clients/verdicts.hpp"
@@ -18,6 +19,7 @@ using std::chrono::seconds;
 constexpr Duration calm_pause = seconds(36);  // With the time for confirming it, a fault is named within a minute.
 constexpr Duration usual_pause = seconds(20), calm_after = seconds(40);
 constexpr Duration short_pause = seconds(3);  // After a change, and while a problem is new.
+constexpr Duration unhealthy_pause = seconds(8);
 constexpr Duration problem_is_new_for = seconds(300), change_is_new_for = seconds(30);
 constexpr Duration step_patience = seconds(25);
 
@@ -45,6 +47,14 @@ bool is_healthy_here(Status const& status, Port const& port) {
            resource->report.health != Health::unknown;
 }
 
+bool fails_its_check(Status const& status, Service const& service) {
+    auto const group = std::ranges::find(status.groups, service.group, &GroupStatus::name);
+    return group != status.groups.end() && std::ranges::any_of(group->resources, [&service](ResourceStatus const& each) {
+               return each.name == service.resource &&
+                      (each.report.health == Health::failed || each.report.health == Health::degraded);
+           });
+}
+
 class ClientsDuty final : public Duty {
 public:
     ClientsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), job_(context_.jobs) {}
@@ -57,14 +67,22 @@ public:
         if (std::exchange(config_, context_.node.config()) != context_.node.config()) interfaces_.clear();
         owned_ = std::move(owned);
         plan_.reset();
+        unhealthy_.clear();
         changed_at_ = now();
         std::erase_if(summary_.ports, [this](PortSummary const& row) { return !had_peer_ || !owned_.contains(row.group); });
         suspicions_.drop_if([this](Finding const& finding) {
             bool const needs_peer = finding.cause == Cause::service_unreachable || finding.cause == Cause::standby_firewall;
             return (needs_peer && !had_peer_) || (!finding.group.empty() && !owned_.contains(finding.group));
         });
-        post_.report(suspicions_.findings());
+        post_.report(findings());
         task_.run_within(seconds(1));
+    }
+
+    void see(Event const& event) override {
+        auto const* const health = std::get_if<event::HealthResult>(&event);
+        if (health != nullptr && health->result != Health::ok && plan_ &&
+            std::ranges::count(plan_->survey.servers, health->resource, &Server::resource) > 0)
+            task_.run_within(unhealthy_pause);
     }
 
     void peer_connected() override {
@@ -98,6 +116,33 @@ public:
 private:
     Instant now() const { return context_.loop.now().mono; }
 
+    // A service that fails gets its possible cause, unless a finding about its condition has named one.
+    std::vector<Finding> findings() const {
+        std::vector<Finding> all = suspicions_.findings();
+        std::map<std::string, std::string> failing = unhealthy_;
+        for (Finding const& each : all)
+            if (each.cause == Cause::answer_changed || each.cause == Cause::http_status_changed)
+                failing[each.resource] = each.group;
+        for (Finding const& each : all)
+            if (each.cause == Cause::server_warning || each.cause == Cause::back_end_unreachable) failing.erase(each.resource);
+        for (auto const& [resource, group] : failing)
+            if (std::string const cause = conditions_.cause_for(resource, now()); !cause.empty())
+                all.push_back({.cause = Cause::resource_message,
+                               .message = "A possible cause for " + resource + " on " +
+                                          config_->spec.nodes[at(context_.self)].name + ": " + cause + ".",
+                               .group = group,
+                               .resource = resource});
+        return all;
+    }
+
+    void judge_conditions(Verdicts& verdicts, Status const& status, std::vector<Service> const& services) {
+        unhealthy_.clear();
+        for (Service const& service : services) {
+            conditions_.judge(verdicts, service, is_healthy_here(status, {service.group, service.resource}), now());
+            if (fails_its_check(status, service)) unhealthy_[service.resource] = service.group;
+        }
+    }
+
     void begin_round() {
         if (!config_) return task_.finish();
         if (!stored_ && !storing_) store();
@@ -112,6 +157,7 @@ private:
         }
         inquirer_.plan(*survey.inquiry, notes_, post_.has_peer() ? config_->spec.nodes[at(other(context_.self))].name : "", now());
         back_ends_.plan(*survey.inquiry, notes_, now());
+        conditions_.plan(*survey.inquiry);
         survey.network.drops = interfaces_;
         survey.network.clients = remembered_clients(notes_);
         survey.network.peer_macs = peer_macs_;
@@ -143,8 +189,10 @@ private:
         if (!plan_ || !stored_) return end_round(seconds(1));
         bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
         if (suspicions_.any_since(long_ago)) troubled_at_ = now();
-        if (is_starting || inquirer_.is_learning() || suspicions_.any_since(now() - problem_is_new_for))
+        if (is_starting || inquirer_.is_learning() || conditions_.is_curious(now()) ||
+            suspicions_.any_since(now() - problem_is_new_for))
             return end_round(short_pause);
+        if (!unhealthy_.empty()) return end_round(unhealthy_pause);
         Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
         end_round(has_addresses ? pause : pause + short_pause);  // The peer's visit then comes first.
     }
@@ -170,11 +218,11 @@ private:
     void round_failed(std::string const& why) {
         if (plan_) ++failures_;
         if (failures_ < 5) return end_round(short_pause);
-        auto findings = suspicions_.findings();
-        findings.push_back({Cause::other,
-                            config_->spec.nodes[at(context_.self)].name + " cannot test whether clients are served: " + why + ".",
-                            "See 'journalctl -u clusterd' on both nodes."});
-        post_.report(std::move(findings));
+        auto all = findings();
+        all.push_back({Cause::other,
+                       config_->spec.nodes[at(context_.self)].name + " cannot test whether clients are served: " + why + ".",
+                       "See 'journalctl -u clusterd' on both nodes."});
+        post_.report(std::move(all));
         end_round(usual_pause);
     }
 
@@ -195,13 +243,14 @@ private:
                               omitted_ports_ == 0;
         Inquiry inquiry = survey.inquiry.value_or(looked_);
         inquiry.services = std::exchange(looked_, {}).services;
-        bool const all_are_up = std::erase_if(inquiry.services, [&](Service const& service) {
-                                    return !is_healthy_here(status, {service.group, service.resource});
-                                }) == 0;
         with_control_ = std::ranges::any_of(survey.ports, needs_control);
         Verdicts verdicts{*plan_,        notes_,
                           context_.self, status.nodes[at(context_.self)].name,
                           peer.name,     peer.state == NodeState::up && !peer.paused && !peer.leaving};
+        judge_conditions(verdicts, status, inquiry.services);
+        bool const all_are_up = std::erase_if(inquiry.services, [&](Service const& service) {
+                                    return !is_healthy_here(status, {service.group, service.resource});
+                                }) == 0;
         summary_.ports = judge_ports(verdicts, survey.ports);
         inquirer_.judge(verdicts, inquiry, now(), context_.loop.now().wall_ms / 1000);
         back_ends_.judge(verdicts, inquiry, now());
@@ -210,7 +259,7 @@ private:
         interfaces_ = survey.network.drops;
         flaps_.judge(verdicts, interfaces_, is_heard ? peer.incarnation : 0, now());
         suspicions_.replace(verdicts.found, now());
-        post_.report(suspicions_.findings());
+        post_.report(findings());
         if (std::exchange(macs_, survey.network.macs) != survey.network.macs) share();
         store_and_share();
         return complete && all_are_up;
@@ -245,7 +294,7 @@ private:
         auto const group = parse_acceptance(request);
         if (!group) return group.failure();
         Summary const done{.accepted = suspicions_.accept(*group, notes_)};
-        post_.report(suspicions_.findings());
+        post_.report(findings());
         store_and_share();
         return summary_json(done);
     }
@@ -300,7 +349,9 @@ private:
     Summary summary_;
     Inquirer inquirer_;
     BackEndWatch back_ends_;
-    Inquiry looked_;  // What the step `look` of this round has found.
+    ConditionWatch conditions_;
+    std::map<std::string, std::string> unhealthy_;  // The groups of the services that fail their checks, by resource.
+    Inquiry looked_;                                // What the step `look` of this round has found.
     std::vector<std::string> macs_, peer_macs_;
 
     Notes notes_;

@@ -139,6 +139,12 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
     }
     std::vector<std::pair<Instant, Question>> due;
     bool owner_gets_worse = false;
+    // One refusal is enough for a finding. The rest of the budget is needed to see the repair.
+    auto const is_locked_out = [&known](Asker asker) {
+        return std::ranges::any_of(known.asked, [asker](auto const& entry) {
+            return entry.second.is_worse && entry.second.last.asker == asker && entry.second.last.answer.grade == Grade::refused;
+        });
+    };
     for (Question const& question : questions_at(known, listener, notes, peer)) {
         auto const [entry, is_new] = known.asked.try_emplace(answer_key(question, peer));
         Asked& asked = entry->second;
@@ -146,7 +152,8 @@ void Inquirer::plan_port(Known& known, Listener const& listener, Inquiry& inquir
             asked.pace.follow(Grade::refused, false, true, now);
         if (question.asker == Asker::owner)
             owner_gets_worse = owner_gets_worse || asked.is_worse;
-        else if (owner_gets_worse || budgets_[question.asker].is_spent(now))
+        else if (owner_gets_worse || budgets_[{question.resource, question.asker}].is_spent(now) ||
+                 (!asked.is_worse && is_locked_out(question.asker)))
             continue;
         if (now < asked.pace.due) continue;
         due.emplace_back(asked.is_worse || question.asker != Asker::owner ? long_ago : asked.pace.asked, question);
@@ -169,6 +176,13 @@ void Inquirer::plan(Inquiry& inquiry, Notes const& notes, std::string const& pee
     }
 }
 
+// Such a refusal is repeated too rarely to outlast what may have repaired it.
+void Inquirer::forget_refusals_from_afar(Known& known, Instant due) {
+    for (auto& [key, asked] : known.asked)
+        if (asked.is_worse && asked.last.asker != Asker::owner && asked.last.answer.grade == Grade::refused)
+            asked = {.last = {.asker = asked.last.asker}, .pace = {.due = due}};
+}
+
 // A port that a server opens for a single transfer must not get a question.
 void Inquirer::take_service(Service const& service, Notes const& notes, Instant now) {
     Known& known = known_[service.resource];
@@ -184,6 +198,7 @@ void Inquirer::take_service(Service const& service, Notes const& notes, Instant 
         for (auto& [key, asked] : known.asked)
             if (asked.is_worse || asked.pace.poor_answers == 0 || now - asked.pace.asked > pause_of_rare_questions)
                 asked.pace.asked = asked.pace.due = long_ago;
+        forget_refusals_from_afar(known, now + std::chrono::seconds(5));  // The reload may still be to come.
         for (auto& [key, check] : refused_checks_)
             check.pace.due = std::min(check.pace.due, check.pace.asked + std::chrono::seconds(20));
     }
@@ -208,11 +223,13 @@ void Inquirer::take_answer(Verdicts& verdicts, Question const& question, Instant
     asked.last = question;
     Answer const usual = noted_answer(verdicts.notes.get(key));
     if (rank_of(question.answer.grade) > rank_of(usual.grade)) verdicts.notes.set(key, answer_note(question.answer));
+    if (asked.is_worse && question.asker == Asker::owner && rank_of(question.answer.grade) >= rank_of(usual.grade))
+        forget_refusals_from_afar(known, now);
     asked.is_worse = rank_of(question.answer.grade) < rank_of(usual.grade);
     asked.pace.follow(question.answer.grade, asked.is_worse, question.asker != Asker::owner, now);
     if (auto const dialect = parse_dialect(question.dialect); dialect && dialect->protocol->is_rare && !asked.is_worse)
         asked.pace.due = now + pause_of_rare_questions;
-    if (question.answer.grade == Grade::refused) budgets_[question.asker].spend(now);
+    if (question.answer.grade == Grade::refused) budgets_[{question.resource, question.asker}].spend(now);
     if (question.asker == Asker::owner) note_certified_names(verdicts, question);
 }
 
@@ -276,7 +293,7 @@ void Inquirer::withhold_refused_checks(std::vector<Port>& ports, Instant now) {
         bool const was_refused = refused != refused_checks_.end();
         if (is_refusal_status(port.owner_status)) {
             port.check.clear();
-        } else if ((was_refused && now < refused->second.pace.due) || budgets_[Asker::standby].is_spent(now)) {
+        } else if ((was_refused && now < refused->second.pace.due) || budgets_[{port.resource, Asker::standby}].is_spent(now)) {
             port.check.clear();
             port.standby_status = was_refused ? refused->second.status : 0;
         }
@@ -293,7 +310,7 @@ void Inquirer::count_refused_checks(std::vector<Port> const& ports, Instant now)
         RefusedCheck& check = refused_checks_[check_key(port)];
         check.status = port.standby_status;
         check.pace.follow(Grade::refused, true, true, now);
-        budgets_[Asker::standby].spend(now);
+        budgets_[{port.resource, Asker::standby}].spend(now);
     }
 }
 

@@ -44,13 +44,14 @@ private:
     static bool wants_identifying(Known const& known, Question const& port, Notes const& notes, Instant now);
     void plan_port(Known& known, Listener const& listener, Inquiry& inquiry, Notes const& notes, std::string const& peer,
                    Instant now);
+    static void forget_refusals_from_afar(Known& known, Instant due);
     void take_service(Service const& service, Notes const& notes, Instant now);
     void take_dialect(Notes& notes, Question const& question, Instant now);
     void take_answer(Verdicts& verdicts, Question const& question, Instant now);
     void judge_service(Verdicts& verdicts, Known& known, Instant now, std::int64_t unix_time);
 
-    std::map<std::string, Known> known_;  // By resource.
-    std::map<Asker, RefusalBudget> budgets_;
+    std::map<std::string, Known> known_;                              // By resource.
+    std::map<std::pair<std::string, Asker>, RefusalBudget> budgets_;  // By resource, as each jail counts for itself.
     std::map<std::string, RefusedCheck> refused_checks_;
     bool is_learning_ = false, has_peer_ = false;
 };

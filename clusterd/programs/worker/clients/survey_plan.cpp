@@ -3,6 +3,7 @@
 
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
+#include "config/resource_types/data.hpp"
 #include "config/resource_types/udp_ports.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/words.hpp"
@@ -75,6 +76,8 @@ Service service_of(GroupSpec const& group, ResourceSpec const& resource, Address
     Service service{group.name, resource.name, given.text("unit"), command && !command->empty() ? command->front() : "", addresses};
     for (FilesSpec const& files : group.files)
         if (files.reload.empty() || files.reload == resource.name) service.paths.push_back(files.path);
+    for (ResourceSpec const& each : group.resources)
+        if (is_data(each)) service.data.push_back(data_path_of(each));
     std::ranges::copy(udp_ports_of(resource), std::back_inserter(service.udp_ports));
     for (HealthSpec const& check : resource.health)
         if (auto const url = parse_url(Attributes(check.attributes).text("url")); url && !parse_address(url->host))

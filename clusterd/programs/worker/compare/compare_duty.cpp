@@ -6,6 +6,7 @@
 #include "clusterd/diagnosis/machine_differences.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
+#include "clusterd/wire/trial.hpp"
 
 #include <fmt/format.h>
 
@@ -19,6 +20,7 @@ namespace {
 
 constexpr Duration first_survey_delay = std::chrono::seconds(15);
 constexpr Duration survey_interval = std::chrono::hours(1);
+constexpr Duration trial_result_pace = std::chrono::seconds(10);
 constexpr Duration survey_timeout = std::chrono::minutes(1);
 // It is longer than MachineChanges::reading_interval, so that a change that is made on both nodes at once is never reported.
 constexpr Duration difference_delay = std::chrono::seconds(25);
@@ -44,6 +46,12 @@ Finding finding_of_differences(std::vector<machine::Difference> const& differenc
             first.group,
             first.resource,
             standby};
+}
+
+// They are the second word of a unit's essence.
+std::string limits_in_unit(machine::Survey const& survey, std::string const& file) {
+    auto const fact = std::ranges::find(survey.facts, file, &machine::Fact::name);
+    return fact == survey.facts.end() ? "" : fact->essence.substr(std::min(fact->essence.find(' '), fact->essence.size()));
 }
 
 class CompareDuty final : public Duty {
@@ -192,8 +200,28 @@ private:
         bool const first = at(context_.self) == 0;
         auto found =
             machine::compare_surveys(first ? *own_ : *peer_, first ? *peer_ : *own_, context_.node.config()->spec, *decision);
+        if (excuse_tried_units(found.differences)) judge_after(trial_result_pace);
         report(found.differences, without_delay);
         return found;
+    }
+
+    // Returns whether a difference remains that a later trial may cover.
+    bool excuse_tried_units(std::vector<machine::Difference>& differences) const {
+        std::optional<Status> status;
+        bool remains = false;
+        for (machine::Difference& each : differences) {
+            if (each.kind != machine::FactKind::unit || !needs_attention(each)) continue;
+            if (limits_in_unit(*own_, each.name) != limits_in_unit(*peer_, each.name)) continue;
+            if (!status) status = context_.status();
+            auto const group = std::ranges::find(status->groups, each.group, &GroupStatus::name);
+            each.affects_takeover =
+                group == status->groups.end() || std::ranges::none_of(group->trials, [&each](TrialStatus const& trial) {
+                    return trial.resource == each.resource && trial.outcome == trial_outcome::passed;
+                });
+            if (!each.affects_takeover) each.next.clear();
+            remains = remains || each.affects_takeover;
+        }
+        return remains;
     }
 
     void report(std::vector<machine::Difference> const& differences, bool without_delay) {

@@ -52,7 +52,6 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"comparisons", make_comparisons_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
-    all.push_back({"clues", make_clues_duty});
     all.push_back({"self-check", make_self_check_duty});
     all.push_back({"compare", make_compare_duty});
     all.push_back({"space", make_space_duty});

@@ -8,6 +8,7 @@
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/wire/trial.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 
@@ -33,6 +34,11 @@ TrialOrder order_to_test_on_owner(View const& view, Arrival const& arrival) {
     return order;
 }
 
+bool has_automatic_trials(GroupSpec const* group) {
+    return group != nullptr &&
+           std::ranges::any_of(group->resources, [](ResourceSpec const& each) { return Attributes(each.attributes).yes("trial"); });
+}
+
 }  // namespace
 
 View view_for_duty(DutyContext const& context, Status const& status) {
@@ -50,6 +56,10 @@ void EvidenceChecks::run(View const& view, std::vector<Arrival> arrivals, bool f
     for (Arrival const& arrival : check.arrivals)
         if (TrialOrder const order = order_to_test_on_owner(view, arrival); !order.resources.empty())
             ask(check, arrival.node, {"moves", "test", trial_order_json(order)});
+    for (Arrival const& arrival : check.arrivals)
+        for (std::string const& group : arrival.groups)
+            if (has_automatic_trials(find_group(view.spec, group)))
+                ask(check, arrival.node, {"trials", "settle", trial_order_json({.node = arrival.node, .group = group})});
     std::set<std::string> tried;
     for (Finding const& failure : known.failures) {
         if (failure.cause == Cause::trial_failed && tried.insert(failure.node).second)

@@ -48,6 +48,7 @@ public:
     int watches() const { return inotify_.get(); }
     // While this is off, events of files wake nobody. An owner's files may change all the time.
     void listen_to_files(bool wanted);
+    bool has_untold_events() const { return first_event_ != forever; }
     void read_now() { reading_.run_within(Duration{0}); }
 
 private:

@@ -11,7 +11,5 @@ std::unique_ptr<Duty> make_failed_starts_duty(DutyContext const& context, DutyPo
 std::unique_ptr<Duty> make_preflight_duty(DutyContext const& context, DutyPost& post);
 // Watches what clusterd needs for its own next start, the programs of running servers, and the ports of the peer's servers.
 std::unique_ptr<Duty> make_self_check_duty(DutyContext const& context, DutyPost& post);
-// Says why a web server on this node may be failing its clients.
-std::unique_ptr<Duty> make_clues_duty(DutyContext const& context, DutyPost& post);
 
 }  // namespace clusterd

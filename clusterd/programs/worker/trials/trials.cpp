@@ -31,11 +31,12 @@ constexpr Duration run_review_delay = std::chrono::milliseconds(500);
 constexpr std::int64_t just_run_ms = 120'000;
 
 // Each includes the resources of the previous one.
-enum class TrialRequest : std::uint8_t { none, usual, all };
+enum class TrialRequest : std::uint8_t { none, if_changed, usual, all };
 
 struct TriedGroup {
     Instant due = forever;
-    bool is_suspect = false;  // A file may have changed. The job finds out.
+    Instant suspected = forever;  // Since then, a file may have changed. A look finds out.
+    bool is_outdated = false;     // A look has found a change, and its trial has not ended.
     bool with_copies = false;
     TrialRequest request = TrialRequest::none;
     // A real start can fail for a reason that the sandbox hides, so a pass disproves that failure only after a change.
@@ -106,6 +107,7 @@ public:
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb == "settle") return settle(request.body, reply);
         if (request.verb != "run" && request.verb != "now" && request.verb != "repeat") return Duty::answer(request, reply);
         follow();
         interrupt();  // A trial in progress may have read the files before the administrator's last change.
@@ -129,6 +131,22 @@ public:
 private:
     Instant now() const { return context_.loop.now().mono; }
     std::int64_t wall_ms() const { return context_.loop.now().wall_ms; }
+
+    void suspect(TriedGroup& state) const { state.suspected = std::min(state.suspected, now()); }
+
+    void settle(std::string const& body, DutyReply const& reply) {
+        auto const order = read_trial_order(body);
+        auto const tried = order ? groups_.find(order->group) : groups_.end();
+        if (tried == groups_.end() || tried->second.verdicts.empty()) return reply(std::string("{}"));
+        TriedGroup& state = tried->second;
+        bool const is_its_turn = job_ && task_.order.group == tried->first;
+        if (context_.standby.changes().has_untold_events()) suspect(state);
+        if (state.suspected == forever && !state.is_outdated && !(is_its_turn && task_.only_looks)) return reply(std::string("{}"));
+        if (!is_its_turn || state.suspected != forever) interrupt();
+        state.request = std::max(state.request, TrialRequest::if_changed);
+        waiting_.push_back(reply);
+        schedule();
+    }
 
     GroupRecords load_records() {
         auto stored = parse_trial_document<GroupRecords>(file_.load());
@@ -194,13 +212,13 @@ private:
             state = {.with_copies = with_copies, .request = state.request, .changed = reconfigured};
             is_due = true;
         }
-        state.is_suspect = state.is_suspect || reconfigured;
-        bool const is_being_tried = job_ && task_.order.group == group.name && !task_.only_if_changed;
+        if (reconfigured) suspect(state);
+        bool const is_being_tried = job_ && task_.order.group == group.name && !task_.only_looks;
         if (is_due && !is_being_tried) state.due = std::min(state.due, now() + trial_quiet_time);
     }
 
     void suspect_changes() {
-        for (auto& [name, state] : groups_) state.is_suspect = true;
+        for (auto& [name, state] : groups_) suspect(state);
         if (is_patient_) interrupt();
         schedule();
     }
@@ -215,20 +233,24 @@ private:
         job_.reset();
         trying_.finish();
         if (auto const tried = groups_.find(task_.order.group); tried != groups_.end()) {
-            tried->second.is_suspect = true;
-            if (!task_.only_if_changed) tried->second.due = now() + trial_quiet_time;
+            suspect(tried->second);
+            if (!task_.only_looks) tried->second.due = now() + trial_quiet_time;
         }
         schedule();
     }
 
-    Instant start_for(TriedGroup const& state) const {
+    // The groups take turns in the order in which their needs arose, so that a busy one keeps no other waiting.
+    static Instant turn_of(TriedGroup const& state) {
         if (state.request != TrialRequest::none) return long_ago;
-        return std::max(not_before_,
-                        std::min(state.due, state.is_suspect ? state.credit_used_until - trial_round_credit : forever));
+        return state.is_outdated ? state.due : std::min(state.due, state.suspected);
+    }
+
+    Instant start_for(TriedGroup const& state) const {
+        return state.request != TrialRequest::none ? long_ago : std::max(not_before_, turn_of(state));
     }
 
     std::map<std::string, TriedGroup>::iterator next_group() {
-        return std::ranges::min_element(groups_, {}, [this](auto const& entry) { return start_for(entry.second); });
+        return std::ranges::min_element(groups_, {}, [](auto const& entry) { return turn_of(entry.second); });
     }
 
     void schedule() {
@@ -261,15 +283,16 @@ private:
                            .group = name,
                            .resources = resources_to_try(*find_group(config_->spec, name), state),
                            .state_dir = context_.options.state_dir},
-                 .only_if_changed = state.request == TrialRequest::none && state.due > now(),
+                 .only_looks = state.request <= TrialRequest::if_changed && state.due > now() && !state.is_outdated,
                  .with_copies = state.with_copies,
                  .baselines = records_.of(name).baselines};
-        state.is_suspect = false;
+        state.suspected = forever;
         // A start that has become slow only seems to hang.
-        is_patient_ = state.failures > 0 && state.request == TrialRequest::none && !task_.only_if_changed && !state.was_patient;
+        is_patient_ = state.failures > 0 && state.request == TrialRequest::none && !task_.only_looks && !state.is_outdated &&
+                      !state.was_patient;
         state.was_patient = state.failures > 0 && (state.was_patient || is_patient_);
         for (TrialBaseline& baseline : task_.baselines) baseline.start_ms = is_patient_ ? 0 : baseline.start_ms;
-        if (!task_.only_if_changed) state.due = forever;
+        if (!task_.only_looks) state.due = forever;
         if (task_.order.resources.empty()) {
             state.request = TrialRequest::none;
             return;
@@ -292,15 +315,26 @@ private:
             result.attempts.push_back({{resource, trial_outcome::not_run, answer.error()}});
         if (result.postponed) {
             not_before_ = now() + std::chrono::seconds(5);
-            state.is_suspect = true;
-            if (!task_.only_if_changed) state.due = not_before_;
+            suspect(state);
+            if (!task_.only_looks) state.due = not_before_;
             reply_to_all(Error{"packages are being installed. Try again afterwards"});
-        } else if (!result.attempts.empty()) {
-            if (task_.only_if_changed) state.credit_used_until = std::max(state.credit_used_until, now()) + trial_round_cost;
+        } else if (result.attempts.empty()) {
+            take_look(state, result);
+        } else {
             take_trial(state, result);
-            publish();
         }
+        publish();
         schedule();
+    }
+
+    void take_look(TriedGroup& state, TrialResult const& result) {
+        if (result.has_changed || result.has_new_questions) {
+            state.is_outdated = true;
+            state.due = std::min(state.due, std::max(now(), state.credit_used_until - trial_round_credit));
+            state.credit_used_until = std::max(state.credit_used_until, now()) + trial_round_cost;
+        } else if (state.request == TrialRequest::if_changed) {
+            state.request = TrialRequest::none;
+        }
     }
 
     // The first look after a run has no stamps from before it, so it goes by the times of the files.
@@ -355,7 +389,7 @@ private:
         if (state.failures > 0) pause = std::chrono::seconds(10) * std::min(state.failures, 6);
         state.due = now() + (state.with_copies && !task_.with_copies ? trial_quiet_time : pause);
         state.request = TrialRequest::none;
-        state.changed = false;
+        state.changed = state.is_outdated = false;
         state.verdicts = std::move(verdicts);
     }
 
@@ -375,8 +409,9 @@ private:
     }
 
     StandbyReport report() const {
-        StandbyReport all{.runs = std::vector<GroupRun>(), .since_ms = records_.since_ms()};
+        StandbyReport all{.runs = std::vector<GroupRun>(), .since_ms = records_.since_ms(), .outdated = std::vector<std::string>()};
         for (auto const& [name, state] : groups_) {
+            if (state.is_outdated && !state.verdicts.empty()) all.outdated->push_back(name);
             if (!state.verdicts.empty()) all.groups.push_back({name});
             for (TrialVerdict const& verdict : state.verdicts) all.groups.back().trials.push_back(verdict.status);
         }
