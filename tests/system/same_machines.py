@@ -136,7 +136,7 @@ def web_content(world):
 
 def other_kinds(world):
     drop_in = "/etc/systemd/system/haproxy.service.d/limits.conf"
-    world["alpha"].write(drop_in, "[Service]\nLimitNOFILE=9000\n")
+    world["alpha"].write(drop_in, "[Service]\nMemoryMax=2G\n")
     changes = f"ip route add 10.9.0.0/16 via {CLIENT}; sysctl -q net.ipv4.ip_nonlocal_bind=1; usermod -aG mail www-data"
     world.shell("alpha", changes + "; sysctl -q net.core.somaxconn=999\n"
                 "nft 'add table inet site; add chain inet site web; add rule inet site web tcp dport 80 accept'\n"

@@ -161,7 +161,7 @@ std::string converse(Question& question, Dialect const& dialect, Duration patien
         question.answer = *failure;
         return {};
     }
-    if (protocol.name == "tcp" && call.is_dismissed() && (call.heard.empty() || question.name == sign_of_life)) {
+    if (question.name == sign_of_life && call.is_dismissed()) {
         question.answer = {Grade::garbled, "a connection that is closed at once"};
         return {};
     }

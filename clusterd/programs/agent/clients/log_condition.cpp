@@ -34,11 +34,11 @@ bool is_services_own(Service const& service, os::LogLine const& line, std::strin
     return path.starts_with("/etc/") && trial::is_within_any(path, service.reading.files);
 }
 
-// It is empty if the line is no complaint.
+// It is empty if the line is no complaint. A directory stands for its files, whose names may differ in each line.
 std::string subject_of(Service const& service, os::LogLine const& line) {
     if (line.kind < os::LogKind::missing_file || line.kind == os::LogKind::exhaustion) return std::string(line.cause);
     for (std::string const& path : os::absolute_paths_in(line.text))
-        if (is_services_own(service, line, path)) return path;
+        if (is_services_own(service, line, path)) return path.substr(0, path.rfind('/') + 1);
     return {};
 }
 

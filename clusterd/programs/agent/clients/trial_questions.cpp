@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include <ctime>
+
 namespace clusterd::clients {
 namespace {
 
@@ -19,6 +21,11 @@ std::vector<Question> questions_for_trial(std::vector<Note> const& notes, std::s
                each.dialect != noted(notes, dialect_key(each));
     });
     return questions;
+}
+
+bool has_newly_expired(Question const& question, std::vector<Note> const& notes) {
+    std::int64_t const until = question.credentials.valid_until;
+    return until != 0 && until <= std::time(nullptr) && !noted(notes, "unexpired, " + merits_key(question)).empty();
 }
 
 }  // namespace
@@ -45,6 +52,8 @@ std::vector<WorseAnswer> worse_answers(std::vector<Note> const& notes, std::stri
                              !is_own_fault});
         else if (std::string const loss = lost_merit_text(now.credentials, noted(notes, merits_key(now))); !loss.empty())
             worse.push_back({request_text(now) + " " + loss, false});
+        else if (has_newly_expired(now, notes))
+            worse.push_back({request_text(now) + " gets a certificate that has expired", false});
     }
     return worse;
 }

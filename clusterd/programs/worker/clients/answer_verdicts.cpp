@@ -110,6 +110,7 @@ void judge_certificates(Verdicts& verdicts, Service const& service, std::vector<
         // A short-lived certificate is usually renewed when a third of its life is left.
         std::int64_t const notice = std::min(two_weeks, (until - question.credentials.valid_from) / 5);
         bool const expired = until <= unix_time;
+        verdicts.notes.set("unexpired, " + merits_key(question), expired ? "" : "yes");  // For trials.
         std::string const key = fmt::format("certificate: {} {} {}", service.group, until, expired ? "expired" : "expiring");
         if (!verdicts.notes.is_open(key, expired || until - unix_time < notice)) continue;
         Suspicion& found =

@@ -85,6 +85,16 @@ std::vector<Question> questions_from_afar(std::vector<Question> const& own, Note
     return all;
 }
 
+// A server that always hangs up would seem to listen whenever it is slow, and to have become worse afterwards.
+Question with_usual_dismissal(Question question, Notes const& notes) {
+    if (question.name != sign_of_life || question.answer.grade != Grade::garbled) return question;
+    bool const usually_answers = std::ranges::any_of(usual_questions(notes.all(), question.resource), [&](Question const& each) {
+        return each.port == question.port && each.answer.grade == Grade::refused;
+    });
+    if (!usually_answers) question.answer = {Grade::good, "a reaction"};
+    return question;
+}
+
 bool is_refusal_status(int status) {
     return status == 401 || status == 403;
 }
@@ -268,7 +278,7 @@ void Inquirer::judge(Verdicts& verdicts, Inquiry const& inquiry, Instant now, st
         if (question.is_identification)
             take_dialect(verdicts.notes, question, now);
         else
-            take_answer(verdicts, question, now);
+            take_answer(verdicts, with_usual_dismissal(question, verdicts.notes), now);
     }
     for (Service const& service : inquiry.services) take_service(service, verdicts.notes, now);
     for (auto& [resource, known] : known_) {
