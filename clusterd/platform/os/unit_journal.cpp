@@ -63,7 +63,7 @@ std::string last_messages_in_journal(std::string const& unit, std::chrono::syste
 std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since) {
     std::string const journal = last_messages_in_journal(unit, since);
     std::string const logged = most_telling_line(journal).empty() ? error_in_log_files(unit, since) : "";
-    return logged.empty() ? journal : logged;
+    return journal + (journal.empty() || logged.empty() ? "" : " | ") + logged;
 }
 
 }  // namespace clusterd::os
