@@ -11,7 +11,7 @@
   <reload closes-connections="yes"/>
   <log path="/var/log/apache2/*error*log"/>
   <log path="/var/log/httpd/*error*log"/>
-  <site directive="DocumentRoot" files="/etc/apache2/sites-enabled/* /etc/apache2/conf.d/* /etc/httpd/sites-enabled/* /etc/httpd/conf.d/*"/>
+  <site directive="DocumentRoot"/>
   <!-- a2enmod and a2ensite keep their records here. -->
   <files path="/var/lib/apache2"/>
   <local path="/var/cache/apache2"/>

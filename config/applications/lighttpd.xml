@@ -5,7 +5,7 @@
   <health type="http" url="http://{address}/" status="200-599" selects-port="no"
           note="Any response counts as healthy. To be stricter, change the URL and the status."/>
   <log path="/var/log/lighttpd/error.log"/>
-  <site directive="server.document-root" files="/etc/lighttpd/lighttpd.conf /etc/lighttpd/conf-enabled/*" placeholder="index.lighttpd.html"/>
+  <site directive="server.document-root" placeholder="index.lighttpd.html"/>
   <local path="/var/cache/lighttpd"/>
   <names after="host" protocol="http"/>
 </application>

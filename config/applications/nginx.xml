@@ -9,7 +9,7 @@
   <stop signal="TERM"/>
   <reload closes-connections="yes" signal="HUP"/>
   <log path="/var/log/nginx/error.log"/>
-  <site directive="root" files="/etc/nginx/sites-enabled/* /etc/nginx/conf.d/*" placeholder="index.nginx-debian.html"/>
+  <site directive="root" placeholder="index.nginx-debian.html"/>
   <local path="/var/lib/nginx"/>
   <names after="server_name" protocol="http"/>
   <back-end after="proxy_pass fastcgi_pass uwsgi_pass grpc_pass"/>

@@ -32,9 +32,8 @@ struct ProfileTest {
 };
 
 struct ProfileSite {
-    std::string directive = {};           // It names a document root.
-    std::vector<std::string> files = {};  // Those that define the enabled sites.
-    std::string placeholder = {};         // The name of the package's own index page.
+    std::string directive = {};    // It names a document root.
+    std::string placeholder = {};  // The name of the package's own index page.
 };
 
 // The server relies on Unix accounts that come and go.

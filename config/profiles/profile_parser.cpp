@@ -191,9 +191,9 @@ private:
 
     void read_site(Element& element) {
         allow_once(element);
-        auto const given = attributes_of(element, {profile_row("directive", Kind::text, true), profile_row("files", Kind::path),
-                                                   profile_row("placeholder", Kind::text)});
-        profile_.site = ProfileSite{given.text("directive"), split_blanks(given.text("files")), given.text("placeholder")};
+        auto const given =
+            attributes_of(element, {profile_row("directive", Kind::text, true), profile_row("placeholder", Kind::text)});
+        profile_.site = ProfileSite{given.text("directive"), given.text("placeholder")};
     }
 
     void read_test(Element& element) {
