@@ -1,6 +1,7 @@
 #include "clusterd/adapters/quorum/disk_file.hpp"
 
 #include "clusterd/adapters/quorum/refusal.hpp"
+#include "clusterd/adapters/quorum/reused_buffers.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
@@ -146,9 +147,9 @@ BlockBuffer::BlockBuffer(std::size_t bytes)
 BlockBuffer::BlockBuffer(std::string_view content) : BlockBuffer(content.size()) { std::copy(content.begin(), content.end(), data_.get()); }
 
 Result<Done> DiskFile::test_write(std::uint64_t offset, std::string const& content) {
-    BlockBuffer const block(content);
+    BlockBuffer const& block = ReusedBuffers::for_writing(content);
     if (auto const written = write(offset, block); !written) return written;
-    BlockBuffer back(block.size());
+    BlockBuffer& back = ReusedBuffers::for_reading(block.size());
     if (auto const got = read(offset, back); !got) return got;
     return back.view() == block.view() ? Result<Done>(Done{}) : Error{"the device acknowledged the write, but did not store it"};
 }

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/disk_process.hpp"
 
+#include "clusterd/adapters/quorum/reused_buffers.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 
@@ -180,19 +181,12 @@ DiskOpener in_own_process(std::string program, std::function<int()> lock) {
 int serve_disk(int socket) {
     std::unique_ptr<DiskFile> file;
     std::map<std::string, int> locks;
-    BlockBuffer read_buffer(std::size_t{0});
-    BlockBuffer write_buffer(std::size_t{0});
     for (Ask ask; receive_all(socket, &ask, sizeof ask);) {
         std::string text;
         Answer answer;
         if (ask.speaks != language || ask.size > most_bytes) return 1;
         if (ask.what != What::read && ask.what != What::close && !receive_text(socket, text, ask.size)) return 0;
-        // aligned_alloc() does not reuse a freed buffer of the same size, so the regular requests would spread over hundreds of KiB.
-        BlockBuffer& block = ask.what == What::write ? write_buffer : read_buffer;
-        if (ask.what == What::read || ask.what == What::write) {
-            if (block.size() != ask.size) block = BlockBuffer(static_cast<std::size_t>(ask.size));
-            std::fill(std::copy(text.begin(), text.end(), block.data()), block.data() + block.size(), '\0');
-        }
+        BlockBuffer& block = ReusedBuffers::for_reading(ask.what == What::read ? static_cast<std::size_t>(ask.size) : 0);
         if (ask.what == What::open) {
             std::string const path = std::move(text);
             answer = opened(ask, path, file, text);
@@ -207,7 +201,7 @@ int serve_disk(int socket) {
         } else if (!file) {
             text = "no disk is open";
         } else {
-            auto const done = ask.what == What::read ? file->read(ask.offset, block) : file->write(ask.offset, block);
+            auto const done = ask.what == What::read ? file->read(ask.offset, block) : file->write(ask.offset, ReusedBuffers::for_writing(text));
             answer.done = bool(done);
             text = done ? "" : done.error();
         }

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/quorum/session.hpp"
 
 #include "clusterd/adapters/quorum/refusal.hpp"
+#include "clusterd/adapters/quorum/reused_buffers.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/wire/config_hash.hpp"
@@ -67,7 +68,7 @@ Result<Done> DiskSession::check_header(std::string_view block) {
 }
 
 Result<DiskSession::Slots> DiskSession::read_front_once() {
-    BlockBuffer front(disk_front_bytes);
+    BlockBuffer& front = ReusedBuffers::for_reading(disk_front_bytes);
     fault_ = DiskFault::unreachable;
     went_back_ = write_failed_last_ = false;
     if (auto const got = file_->read(0, front); !got) return note_failure(about(got.failure()));
@@ -204,7 +205,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     if (seen_[at(settings_.self)].of != header_.disk)  // a new process, or a new disk: my own slot is read before it is written
         if (auto const front = read_front(); !front) return front.failure();
     if (auto const allowed = may_write(mine); !allowed) return allowed.failure();
-    BlockBuffer const block(encode_slot(mine, header_.binding(), settings_.self, keys_.key));
+    BlockBuffer const& block = ReusedBuffers::for_writing(encode_slot(mine, header_.binding(), settings_.self, keys_.key));
     attempted_ = Seen{header_.disk, mine.incarnation, mine.beat, mine.alone_term};
     started = settings_.clock();  // the permit counts from here
     if (auto const written = file_->write(header_.geometry.slot(settings_.self), block); !written) {

@@ -9,10 +9,12 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <array>
 #include <cerrno>
 #include <condition_variable>
 #include <cstring>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <thread>
 
@@ -51,14 +53,17 @@ struct GuardClient::Impl {
     bool closed = false;
     std::thread reader;
 
+    // A packet is not initialised, so only the pages that a message reaches take memory.
+    using Packet = std::array<char, guard::max_packet>;
+
     // A request being put together; `fits` is false once it is too large.
     struct Request {
-        std::vector<char> buffer = std::vector<char>(guard::max_packet);
-        Packer p{buffer.data(), buffer.size()};
+        std::unique_ptr<Packet> buffer = std::make_unique_for_overwrite<Packet>();
+        Packer p{buffer->data(), buffer->size()};
     };
 
     bool send(Request const& request, int pass_fd, bool may_wait = true) {
-        iovec io{const_cast<char*>(request.buffer.data()), request.p.size};
+        iovec io{request.buffer->data(), request.p.size};
         msghdr message{};
         message.msg_iov = &io;
         message.msg_iovlen = 1;
@@ -181,7 +186,7 @@ struct GuardClient::Impl {
     }
 
     // False: the guard is gone.
-    bool read_one(std::vector<char>& buffer) {
+    bool read_one(Packet& buffer) {
         iovec io{buffer.data(), buffer.size()};
         alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
         msghdr message{};
@@ -209,7 +214,7 @@ struct GuardClient::Impl {
     }
 
     void read_all() {
-        std::vector<char> buffer(guard::max_packet);
+        auto const buffer = std::make_unique_for_overwrite<Packet>();
         for (;;) {
             pollfd both[2] = {{fd, POLLIN, 0}, {stop_fd, POLLIN, 0}};
             if (poll(both, 2, -1) < 0 && errno != EINTR) break;
@@ -217,7 +222,7 @@ struct GuardClient::Impl {
                 close_all();
                 return;
             }
-            if (both[0].revents && !read_one(buffer)) break;
+            if (both[0].revents && !read_one(*buffer)) break;
         }
         close_all();
         on_event({});  // closed

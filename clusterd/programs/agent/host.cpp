@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <malloc.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -216,6 +217,7 @@ void AgentHost::on(host::Look const& m) {
         } catch (std::exception const& e) {
             found.lacks.push_back({.message = fmt::format("the readiness check failed with an internal error: {}", e.what())});
         }
+        malloc_trim(0);  // An inspection reads whole tables of the machine.
         post([this, name = spec->name, found = std::move(found)]() mutable {
             looking_.erase(name);
             auto const r = resources_.find(name);

@@ -30,7 +30,7 @@ bool can_be_open_for_writing(std::string const& root, std::string const& path) {
 Watcher::Watcher(FilesSpec files) : files_(std::move(files)), inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {}
 
 void Watcher::read_events() {
-    alignas(inotify_event) std::array<char, 32768> buffer{};
+    alignas(inotify_event) std::array<char, 32768> buffer;  // Only the pages that events reach take memory.
     ssize_t const count = ::read(inotify_.get(), buffer.data(), buffer.size());
     for (ssize_t offset = 0; offset < count;) {
         auto const* const event = reinterpret_cast<inotify_event const*>(buffer.data() + offset);

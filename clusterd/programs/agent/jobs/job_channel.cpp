@@ -19,7 +19,7 @@
 namespace clusterd {
 
 std::optional<std::string> JobChannel::try_receive() {
-    for (std::array<char, 32768> piece{};;) {
+    for (std::array<char, 32768> piece;;) {  // Only the pages that a line reaches take memory.
         if (auto line = lines_.next()) return line;
         ssize_t const count = ::recv(fd_, piece.data(), piece.size(), MSG_DONTWAIT);
         if (count < 0 && (errno == EAGAIN || errno == EINTR)) return std::nullopt;
