@@ -6,6 +6,7 @@
 #include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/guard_events.hpp"
+#include "clusterd/platform/os/relocation_tables.hpp"
 #include "clusterd/programs/agent/host.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/memory.hpp"
@@ -37,6 +38,7 @@ int fd_from(char const* variable) {
 
 int main(int argc, char** argv) {
     using namespace clusterd;
+    os::release_relocation_tables();
     clear_libpq_environment();
     if (std::string const mode = argc > 1 ? argv[1] : ""; mode == "--try" || mode == "--try-json")
         return try_agent({argv + 2, argv + argc}, mode == "--try-json");

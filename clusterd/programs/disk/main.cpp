@@ -1,6 +1,7 @@
 // clusterd-disk: opens, reads and writes the quorum disk for clusterd-worker (quorum/disk_process.hpp says why). Started by that one only, with its
 // socket as descriptor 3 and its quorum.lock as 4. Ends when nobody asks any more.
 #include "clusterd/adapters/quorum/disk_process.hpp"
+#include "clusterd/platform/os/relocation_tables.hpp"
 
 #include <cstdio>
 #include <exception>
@@ -26,6 +27,7 @@ int main(int count, char** words) {
         std::fprintf(stderr, "clusterd-disk is started by clusterd-worker. Do not run clusterd-disk manually\n");
         return 2;
     }
+    clusterd::os::release_relocation_tables();
     // As prompt as the worker that waits for it. What isn't granted, that one has said.
     lock_memory();
     sched_param const priority{.sched_priority = 10};

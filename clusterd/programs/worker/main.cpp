@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/key_file.hpp"
+#include "clusterd/platform/os/relocation_tables.hpp"
 #include "clusterd/programs/worker/farewell/run.hpp"
 #include "clusterd/programs/worker/history/log.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
@@ -85,6 +86,7 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
 // on a busy machine.
 void claim_promptness(std::vector<Reason>& warnings, bool quiet) {
     mallopt(M_ARENA_MAX, 1);
+    os::release_relocation_tables();
     if (!lock_memory() && !quiet) warnings.push_back(reasons::memory_not_locked());
     sched_param const priority{.sched_priority = 10};
     if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) != 0 && !quiet)
