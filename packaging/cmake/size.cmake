@@ -9,7 +9,8 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE AND NOT CLUSTERD_
       list(APPEND size_options -Wno-error=${warning})
     endforeach()
   endif()
-  foreach(target worker agenthost resources agents wire operations diagnosis api metrics quorum machine applications actions)
+  foreach(target worker agenthost resources agents wire operations diagnosis api metrics quorum machine applications actions
+                 os net guardclient databases accounts connections store)
     target_compile_options(${target} PRIVATE ${size_options})
   endforeach()
 
