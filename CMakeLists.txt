@@ -163,6 +163,7 @@ if(NOT CLUSTERD_CORE_ONLY)
 endif()
 
 include(packaging/cmake/size.cmake)
+include(packaging/cmake/on_demand.cmake)
 
 if(NOT CLUSTERD_CORE_ONLY)
   add_subdirectory(packaging)

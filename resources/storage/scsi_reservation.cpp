@@ -1,6 +1,8 @@
 // See scsi_reservation.hpp.
 #include "resources/storage/scsi_reservation.hpp"
 
+#include "clusterd/platform/os/lazy_library.hpp"
+
 #include <scsi/sg_cmds_basic.h>
 #include <scsi/sg_cmds_extra.h>
 #include <scsi/sg_lib.h>
@@ -10,6 +12,10 @@
 
 namespace clusterd::scsi {
 namespace {
+
+CLUSTERD_LAZY_FUNCTION(CLUSTERD_SGUTILS_FILE, sg_ll_test_unit_ready);
+CLUSTERD_LAZY_FUNCTION(CLUSTERD_SGUTILS_FILE, sg_ll_persistent_reserve_in);
+CLUSTERD_LAZY_FUNCTION(CLUSTERD_SGUTILS_FILE, sg_ll_persistent_reserve_out);
 
 enum In : int { read_keys = 0, read_reservation = 1 };
 enum Out : int { register_from_key = 0, register_whatever_was = 6 };

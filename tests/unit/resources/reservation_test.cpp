@@ -1,6 +1,7 @@
 // Who may write to a shared disk: the disk driver of two nodes on a disk that keeps reservations (tests/lab/faultdisk.cpp), and what SCSI disks answer.
 //
 // With CLUSTERD_SCSI_DISKS="/dev/sda /dev/sdb", one disk as each of two nodes sees it, the same is tried on that: tests/vm does so.
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "resources/storage/disk.hpp"
 #include "resources/storage/multipath.hpp"
 #include "resources/storage/reservation.hpp"
@@ -11,6 +12,8 @@
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
+#include <fcntl.h>
+#include <link.h>
 #include <array>
 #include <atomic>
 #include <random>
@@ -364,6 +367,15 @@ TEST(ScsiReservation, AnswersAreReadAsTheStandardSays) {
     EXPECT_EQ(none.holder, 0u);
     EXPECT_TRUE(scsi::parse_reservations("", "").keys.empty());
     EXPECT_EQ(scsi::parse_reservations(keys.substr(0, 20), held.substr(0, 20)).keys.size(), 1u);
+}
+
+TEST(ScsiLibrary, IsLoadedByTheFirstCommand) {
+    UniqueFd const no_disk(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    EXPECT_FALSE(scsi::answers(no_disk.get()));
+    auto const is_sgutils = [](dl_phdr_info* object, std::size_t, void*) {
+        return std::string_view(object->dlpi_name).find("libsgutils2") == std::string_view::npos ? 0 : 1;
+    };
+    EXPECT_EQ(::dl_iterate_phdr(is_sgutils, nullptr), 1);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/copies/model/file_blocks.hpp"
 
 #include "clusterd/adapters/files/disk/disk.hpp"
+#include "clusterd/platform/os/lazy_library.hpp"
 #include "config/resource_types/data_layout.hpp"
 
 #include <fmt/format.h>
@@ -11,6 +12,8 @@
 
 namespace clusterd::copying {
 namespace {
+
+CLUSTERD_LAZY_FUNCTION("libxxhash.so.0", XXH3_64bits_withSeed);
 
 constexpr std::size_t piece_size = 32 * block_size;  // It fits into the processor's cache.
 
@@ -24,6 +27,8 @@ std::uint64_t next_data(int fd, std::uint64_t offset, std::uint64_t size) {
 }  // namespace
 
 std::uint64_t digest_of(std::string_view bytes, std::uint64_t seed) {
+    if (!XXH3_64bits_withSeed.available())
+        throw files::Failure("libxxhash.so.0 cannot be loaded. Install clusterd's package again");
     return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed) | 1U;
 }
 
