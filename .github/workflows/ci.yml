@@ -83,7 +83,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - run: .github/in-debian sh -ec "packaging/install-deps --package; packaging/build-release --arch $ARCH"
+      - run: sudo apt-get install -y debootstrap debian-archive-keyring
+      - run: sudo packaging/build-release --arch "$ARCH"
         env:
           ARCH: ${{ matrix.arch }}
       - uses: actions/upload-artifact@v4
