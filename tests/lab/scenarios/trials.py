@@ -60,7 +60,7 @@ def status_gives_its_evidence(run):
 
 @scenario(fresh=True, **config.PATIENT)
 def trial_asks_for_each_zone(run):
-    """BIND starts and passes its check on the standby, but cannot load a zone there. The trial asks what the owner answers."""
+    """BIND passes its check on the standby, but cannot load a zone there. The trial asks what the owner answers."""
     zone = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 192.0.2.1\n"
     settings = ('options { directory "/run/lab"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; };\n'
                 'controls { };\nzone "site.test" { type primary; notify no; file "/srv/db.site"; };\n')
@@ -72,7 +72,7 @@ def trial_asks_for_each_zone(run):
               'depends="web-ip"/></group>')
     run.lab.write_config(run.lab.xml.replace("</group>", server, 1))
     run.start_both()
-    wait_for("the question to be shared", lambda: run.beta.run(["grep", "-q", "site.test", "/run/lab/state/clients.json"]), limit=60)
+    wait_for("the shared question", lambda: run.beta.run(["grep", "-q", "site.test", "/run/lab/state/clients.json"]), limit=60)
     run.alpha.ctl("check-standby")
     run.expect(outcome(run.alpha) == ["passed"], status_text(run.alpha))
     run.beta.run(["rm", "/srv/db.site"])
