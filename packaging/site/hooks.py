@@ -32,10 +32,12 @@ def anchor(heading: str, separator: str) -> str:
 
 
 def navigation() -> list[dict[str, Any]]:
-    """The rows of the table in docs/README.md, and the two folders."""
+    """The list of jobs and the rows of the table in docs/README.md, and the two folders."""
     first = [{"Contents": "README.md"}, {"Tutorial": "tutorial.md"}, "concepts.md", "limits.md"]
-    sections: list[dict[str, Any]] = [{"Start here": first}]
-    for subject, cell in re.findall(r"^\| (.+?) \| (\[.+) \|$", (DOCS / "README.md").read_text("utf-8"), re.MULTILINE):
+    index = (DOCS / "README.md").read_text("utf-8")
+    jobs = [{title: path} for title, path in re.findall(r"^\* \[(.+?)\]\((.+?)\)", index, re.MULTILINE)]
+    sections: list[dict[str, Any]] = [{"Start here": first}, {"Your job": jobs}]
+    for subject, cell in re.findall(r"^\| (.+?) \| (\[.+) \|$", index, re.MULTILINE):
         sections.append({subject: [{text[0].upper() + text[1:]: place_in_site((DOCS / path).resolve())}
                                    for text, path, fragment in LINK.findall(cell) if path.endswith(".md") and not fragment]})
     for subject, folder in (("Resource types", "types"), ("Recipes", "recipes")):
