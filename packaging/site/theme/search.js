@@ -14,7 +14,7 @@ function relevance(section, words) {
   const text = section.text.toLowerCase();
   const scores = words.map((word) => (title.includes(word) ? 10 : 0) + Math.min(text.split(word).length - 1, 5));
   if (scores.includes(0)) return 0;
-  return scores.reduce((sum, score) => sum + score, 0) / (referencePages.test(section.location) ? 4 : 1);
+  return scores.reduce((sum, score) => sum + score, 0) / (referencePages.test(section.location) ? 20 : 1);
 }
 
 /** @type {(section: Section, word: string) => HTMLElement[]} */
