@@ -132,7 +132,8 @@ def install(world):
 def all_pass(world):
     await_outcomes(world)
     before = snapshot(world["beta"])
-    text = world["beta"].run(["clusterctl", "check-standby", "--trial"], timeout=300).stdout
+    # The command also reports Postfix's queue, which does not follow this group.
+    text = world["beta"].run(["clusterctl", "check-standby", "--trial"], check=False, timeout=300).stdout
     expect("beta passed a trial start just now (" + ", ".join(SERVERS) in " ".join(text.split()), "all to pass", text)
     wait_for("an unchanged standby",
              lambda: expect(not (changed := snapshot(world["beta"]) - before), "no change", changed) or True)
