@@ -112,6 +112,9 @@ TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
     EXPECT_EQ(proposed_timing({1ms, 3ms, 1ms, 200ms}, facts, ThirdVote::witness).choice, "wan");
     facts[1].hypervisor = "kvm";
     EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::disk).choice, "vm");
+    EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::disk, true).choice, "default");
+    EXPECT_EQ(proposed_timing({1ms, 50ms, 1ms, 1ms}, facts, ThirdVote::disk, true).choice, "2s");
+    EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::etcd, true).choice, "5s");
     for (char const* const choice : {"vm", "default", "fast", "wan", "1s", "2.5s", "1min"}) {
         Plan plan = sample_plan();
         plan.timing = *parse_timing_choice(choice);

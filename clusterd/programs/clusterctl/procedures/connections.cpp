@@ -2,9 +2,10 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/procedures/helper_machine.hpp"
+#include "clusterd/programs/clusterctl/procedures/ssh_login.hpp"
+#include "clusterd/programs/clusterctl/procedures/sudo_caller.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
@@ -21,68 +22,6 @@ namespace {
 
 constexpr std::chrono::seconds join_handshake_limit{10};
 constexpr int join_port_beside_daemon = 7783;
-
-struct StartedHelper {
-    std::unique_ptr<HelperMachine> machine;  // It is null if the program ended without a greeting.
-    int exit_code = -1;
-    std::string last_error;
-    bool host_key_changed = false;
-};
-
-// Ctrl-C reaches every process of the terminal, but ssh must live on to carry the requests that undo the changes.
-os::ChildProcess start_ignoring_the_terminal(os::ChildOptions options) {
-    std::map<int, struct sigaction> saved;
-    struct sigaction ignore{};
-    ignore.sa_handler = SIG_IGN;
-    for (int const signal : {SIGINT, SIGQUIT, SIGHUP}) ::sigaction(signal, &ignore, &saved[signal]);
-    options.inherit_signals = true;
-    auto process = os::ChildProcess::start(options);
-    for (auto const& [signal, action] : saved) ::sigaction(signal, &action, nullptr);
-    if (!process) throw Stop{exit_failed, fmt::format("{} cannot be run: {}", options.argv.front(), process.error())};
-    return std::move(*process);
-}
-
-StartedHelper start_helper(os::ChildOptions options, std::string const& label) {
-    std::array<int, 2> ends{};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) throw Stop{exit_failed, errno_text()};
-    auto channel = std::make_unique<Channel>(UniqueFd(ends[0]));
-    UniqueFd helper_end(ends[1]);
-    UniqueFd const errors = value_or_stop(os::memory_file("setup-errors"));
-    options.descriptors = {{STDIN_FILENO, ends[1]}, {STDOUT_FILENO, ends[1]}, {STDERR_FILENO, errors.get()}};
-    os::ChildProcess process = start_ignoring_the_terminal(std::move(options));
-    helper_end.reset();
-    // The user may have to type a password first.
-    Instant const deadline = boot_now() + std::chrono::minutes(3);
-    while (!channel->has_ended() && !interrupted && boot_now() < deadline) {
-        auto const line = channel->receive(std::chrono::milliseconds(100));
-        if (line && line->ends_with(helper_greeting))
-            return {std::make_unique<HelperMachine>(label, std::move(channel), std::move(process))};
-    }
-    // SIGTERM lets ssh restore the terminal after its password prompt.
-    if (interrupted || !process.wait_for(std::chrono::seconds(2))) process.kill(SIGTERM);
-    if (!process.wait_for(std::chrono::seconds(2))) process.kill();
-    int const code = process.reap().code;
-    if (interrupted) throw Stop{exit_interrupted, "setup was interrupted"};
-    ::lseek(errors.get(), 0, SEEK_SET);
-    std::string const text(trim_end(value_or_stop(os::read_up_to(errors.get(), 64U << 10U)), ". \r\n"));
-    return {nullptr, code, text.empty() ? "there was no response" : text.substr(text.rfind('\n') + 1, 300),
-            text.find("REMOTE HOST IDENTIFICATION HAS CHANGED") != std::string::npos};
-}
-
-// The remote shell sees only constant words. The host has passed check_host().
-StartedHelper start_over_ssh(std::string const& host, bool may_prompt) {
-    std::vector<std::string> command{"ssh", "-T", "-oConnectTimeout=10", "-oServerAliveInterval=5", "-oServerAliveCountMax=3"};
-    if (!may_prompt) command.emplace_back("-oBatchMode=yes");
-    command.insert(command.end(), {"--", host});
-    if (host.find('@') != std::string::npos && !host.starts_with("root@")) command.insert(command.end(), {"sudo", "-n"});
-    command.insert(command.end(), {"clusterctl", std::string(helper_argument)});
-    try {
-        return start_helper({.argv = std::move(command)}, host_without_user(host));
-    } catch (Stop const& stop) {
-        if (stop.code == exit_interrupted) throw;
-        return {nullptr, -1, stop.message};
-    }
-}
 
 // The kernel ends the connection if the other machine does not respond for 20 s.
 void tune_join_socket(int fd) {
@@ -125,34 +64,34 @@ std::unique_ptr<HelperMachine> wait_for_join(std::string const& host, ConnectOpt
 
 std::unique_ptr<HelperMachine> reach_helper(std::string const& host, ConnectOptions const& options, Dialog const& dialog) {
     if (options.join) return wait_for_join(host_without_user(host), options, dialog);
-    bool const attended = ::isatty(STDIN_FILENO) == 1;
-    StartedHelper started = start_over_ssh(host, attended);
+    StartedHelper started = start_over_ssh(host, options, dialog);
     if (started.machine) return std::move(started.machine);
-    constexpr int command_not_found = 127;
-    if (started.exit_code == command_not_found)
-        throw Stop{exit_failed, fmt::format("the command cannot be run on {} ({}). Install the clusterd package there", host,
-                                            started.last_error)};
     if (started.exit_code == exit_usage)
         throw Stop{exit_failed, host + " has an older version of clusterd. Install the same package on all machines"};
-    std::string const failure = fmt::format("ssh to {} failed ({})", host, started.last_error);
-    if (started.host_key_changed && !dialog.asks())
+    constexpr int ssh_has_failed = 255;
+    bool const has_logged_in = started.exit_code > 0 && started.exit_code != ssh_has_failed;
+    std::string const failure = has_logged_in ? fmt::format("the login on {} cannot become root ({})", host, started.last_error())
+                                              : fmt::format("ssh to {} failed ({})", host, started.last_error());
+    if (started.errors.find("REMOTE HOST IDENTIFICATION HAS CHANGED") != std::string::npos && !dialog.asks())
         throw Stop{exit_refused,
                    fmt::format("the ssh host key of {0} has changed. If that machine was reinstalled, run 'ssh-keygen -R "
                                "{0}', and accept the new key with 'ssh {1} true'. Or add --join to connect without ssh",
                                host_without_user(host), host)};
-    if (!dialog.asks())
-        throw Stop{exit_failed,
-                   fmt::format("{}. Make 'ssh {} true' work for root, or add --join to connect without ssh", failure, host)};
-    dialog.say(failure + ", so setup connects without ssh.");
+    std::string const caller = sudo_caller();
+    std::string const remedy = has_logged_in
+                                   ? "Use a user who may run sudo there. Its password can be typed only on a terminal. Or"
+                                   : fmt::format("Make 'ssh {} true' work for {}, or", host, caller.empty() ? "root" : caller);
+    if (!dialog.asks()) throw Stop{exit_failed, fmt::format("{}. {} add --join to connect without ssh", failure, remedy)};
+    dialog.say(fmt::format("Setup connects without ssh, because {}.", failure));
     return wait_for_join(host_without_user(host), options, dialog);
 }
 
 }  // namespace
 
 std::unique_ptr<HelperMachine> connect_locally() {
-    StartedHelper started =
-        start_helper({.argv = {own_program(), std::string(helper_argument)}, .own_process_group = true}, "this machine");
-    if (!started.machine) throw Stop{exit_failed, "setup's helper process did not start: " + started.last_error};
+    StartedHelper started = StartingHelper({.argv = {own_program(), std::string(helper_argument)}, .own_process_group = true})
+                                .await_greeting("this machine");
+    if (!started.machine) throw Stop{exit_failed, "setup's helper process did not start: " + started.last_error()};
     return std::move(started.machine);
 }
 

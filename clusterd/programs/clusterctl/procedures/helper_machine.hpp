@@ -40,6 +40,9 @@ struct ConnectOptions {
     bool join = false;  // ssh is not tried.
     Duration join_timeout{};
     bool beside_daemon = false;  // clusterd may have the links' port, so `clusterctl join` needs another one.
+    std::string package = {};    // This file is installed, without a question, on a machine that lacks clusterd.
+    bool dry_run = false;
+    std::shared_ptr<Texts> installed_on = std::make_shared<Texts>();  // The hosts that have got the package.
 };
 // Tries ssh. If ssh cannot log in and a user is there to run `clusterctl join`, it prints that command and waits.
 std::unique_ptr<HelperMachine> connect_to(std::string const& host, ConnectOptions const& options, Dialog const& dialog);

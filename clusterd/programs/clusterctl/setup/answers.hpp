@@ -40,6 +40,8 @@ struct Answers {
     std::vector<std::string> protect = {}, with = {}, without = {};
     std::string storage = {};
 
+    std::string package = {};
+
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.
 };

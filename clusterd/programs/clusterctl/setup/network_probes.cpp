@@ -154,6 +154,13 @@ Duration probe_link(std::string const& own_address, std::string const& peer_addr
     return worst;
 }
 
+void send_mark(std::string const& from, std::string const& to, std::string const& mark) {
+    UniqueFd const fd = bound_socket(from, 0, SOCK_DGRAM);
+    Endpoint const target = checked_endpoint(to, link_port);
+    if (::sendto(fd.get(), mark.data(), mark.size(), 0, as_sockaddr(target.address), target.size) < 0)
+        throw Stop{exit_failed, fmt::format("{} cannot be reached from {}: {}", to, from, errno_text())};
+}
+
 void require_unused_address(std::string const& address, std::string const& interface) {
     auto const link = value_or_stop(net::find_link(interface));
     if (!link) throw Stop{exit_failed, "the interface " + interface + " no longer exists"};

@@ -26,6 +26,9 @@ private:
 // Tests UDP, TCP and packets of `mtu` bytes against the peer's LinkEcho. Returns the worst round trip.
 Duration probe_link(std::string const& own_address, std::string const& peer_address, int mtu);
 
+// Sends one UDP packet to the links' port.
+void send_mark(std::string const& from, std::string const& to, std::string const& mark);
+
 void require_unused_address(std::string const& address, std::string const& interface);
 // The MAC address of another host that has the address. It is empty if none responds, or if the interface cannot ask.
 std::string other_holder_of(std::string const& address, std::string const& interface);

@@ -99,8 +99,10 @@ bool timing_is_enough(Timing const& timing, Delays const& delays);
 struct TimingProposal {
     std::string choice;  // As for --timing.
     std::string reason;
+    std::string drawback = {};
 };
-TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote);
+// If `failovers_are_cheap`, the timing need not ride out the pause of a virtual machine.
+TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote, bool failovers_are_cheap = false);
 
 // Sets the plan's fence parameters, and adds the files that hold the secret ones.
 Result<Done> plan_fence_devices(Answers const& answers, Plan& plan);

@@ -124,6 +124,16 @@ bool has_link(Spec const& spec, std::string const& text) {
     return false;
 }
 
+TimingProposal shortest_safe_timing(Delays const& delays, ThirdVote vote) {
+    if (vote == ThirdVote::etcd && timing_is_enough(*parse_timing_choice("5s"), delays))
+        return {"5s", "etcd does not respond for 1 to 2 s while it elects a leader, and this permit outlasts an election."};
+    if (timing_is_enough(*parse_timing_choice("default"), delays)) return {"default", "The measured delays leave a wide margin."};
+    for (char const* const permit : {"2s", "3s", "5s"})
+        if (timing_is_enough(*parse_timing_choice(permit), delays))
+            return {permit, "The measured delays are too long for the profile 'default'."};
+    return {"wan", "The measured delays are too long for a shorter permit."};
+}
+
 }  // namespace
 
 std::string proposed_cluster_name(PairFacts const& facts) {
@@ -149,20 +159,21 @@ bool timing_is_enough(Timing const& timing, Delays const& delays) {
            timing_safety_factor * arbitration < timing.permit - timing.suspect - timing.heartbeat - timing.kill;
 }
 
-TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote) {
-    for (MachineFacts const& machine : facts)
-        if (!machine.hypervisor.empty() && timing_is_enough(*parse_timing_choice("vm"), delays))
-            return {"vm", fmt::format("{} runs on a virtual machine ({}). This timing rides out a pause of 4 s for a snapshot or a "
-                                      "live migration, and a failover takes about 6 s. If your machines are never paused, choose "
-                                      "'default' for a failover in about 1 s.",
-                                      machine.name, machine.hypervisor)};
-    if (vote == ThirdVote::etcd && timing_is_enough(*parse_timing_choice("5s"), delays))
-        return {"5s", "etcd does not respond for 1 to 2 s while it elects a leader, and this permit outlasts an election."};
-    if (timing_is_enough(*parse_timing_choice("default"), delays)) return {"default", "The measured delays leave a wide margin."};
-    for (char const* const permit : {"2s", "3s", "5s"})
-        if (timing_is_enough(*parse_timing_choice(permit), delays))
-            return {permit, "The measured delays are too long for the profile 'default'."};
-    return {"wan", "The measured delays are too long for a shorter permit."};
+TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote, bool failovers_are_cheap) {
+    TimingProposal shortest = shortest_safe_timing(delays, vote);
+    MachineFacts const& guest = facts[0].hypervisor.empty() ? facts[1] : facts[0];
+    if (guest.hypervisor.empty() || !timing_is_enough(*parse_timing_choice("vm"), delays)) return shortest;
+    if (Duration const permit = parse_timing_choice(shortest.choice)->permit;
+        failovers_are_cheap && permit < parse_timing_choice("vm")->permit)
+        return {shortest.choice,
+                vote == ThirdVote::etcd
+                    ? shortest.reason
+                    : fmt::format("The measured delays allow a failover in about {} s.", permit / std::chrono::seconds(1)),
+                "Pausing a virtual machine then causes a failover, which is cheap without data. 'vm' waits 6 s."};
+    return {"vm", fmt::format("{} runs on a virtual machine ({}). This timing rides out a pause of 4 s for a snapshot or a live "
+                              "migration, and a failover takes about 6 s. If your machines are never paused, choose 'default' for "
+                              "a failover in about 1 s.",
+                              guest.name, guest.hypervisor)};
 }
 
 Result<Done> plan_fence_devices(Answers const& answers, Plan& plan) {

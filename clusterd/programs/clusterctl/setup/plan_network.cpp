@@ -74,8 +74,9 @@ Result<Done> place_address(std::string const& address, PairFacts const& facts, P
         for (OwnAddress const& own : facts[node].addresses)
             if (subnet_contains(own, text) && (best == nullptr || own.prefix > best->prefix)) best = &own;
         if (best == nullptr)
-            return Error{fmt::format("{} is in no subnet of {}, which has {}. Choose an address in a subnet of both machines", text,
-                                     facts[node].name, networks_of(facts[node]))};
+            return Error{fmt::format("{} is in no subnet of {}, which has {}. Choose an address in a subnet of both machines{}",
+                                     text, facts[node].name, networks_of(facts[node]),
+                                     facts[node].hypervisor.empty() ? "" : ". A cloud's floating address needs an <api-address>")};
         plan.interfaces[node] = best->interface;
         if (plan.address.length == 0) plan.address.length = best->prefix;
     }

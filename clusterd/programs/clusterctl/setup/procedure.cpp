@@ -7,8 +7,11 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cutover/command.hpp"
+#include "clusterd/programs/clusterctl/procedures/own_package.hpp"
+#include "clusterd/programs/clusterctl/procedures/sudo_caller.hpp"
 #include "clusterd/programs/clusterctl/protect/review.hpp"
 #include "clusterd/programs/clusterctl/setup/application.hpp"
+#include "clusterd/programs/clusterctl/setup/caller_access.hpp"
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
@@ -43,6 +46,7 @@ void print_plan(Session& session) {
     for (PlanRow const& row : describe_plan(session.plan)) dialog.say(row.text, fmt::format("{:<12}", row.label));
     dialog.print("\nSetup will make these changes:\n");
     Texts changes = changes_of(setup_procedure(session.order, session.group));
+    if (std::string access = describe_access(session); !access.empty()) changes.push_back(std::move(access));
     changes.insert(changes.end(), session.plan.adoption.begin(), session.plan.adoption.end());
     if (!session.answers.protect.empty()) changes.emplace_back("Protect the application, as follows.");
     session.list(changes);
@@ -104,7 +108,10 @@ void print_result(Session const& session, std::optional<protect::Outcome> const&
             plan.group + "' tests that.");
     dialog.say(promise_of(plan));
     print_warnings(dialog, session.order.warnings);
-    dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");
+    dialog.say(fmt::format("'{0}clusterctl status' shows the cluster, and '{0}clusterctl edit' changes it.",
+                           sudo_caller().empty() ? "" : "sudo "));
+    if (!session.operators[session.peer_is_first ? 1 : 0].empty())
+        dialog.say("From your next login on, 'clusterctl status' and 'clusterctl move' work without sudo.");
 }
 
 Session open_session(Options const& options, std::string const& command, Answers answers) {
@@ -115,7 +122,20 @@ Session open_session(Options const& options, std::string const& command, Answers
     if (!options.remote.empty())
         throw Stop{exit_usage, fmt::format("{0} does not work with --remote. Run {0} on one of the two machines", command)};
     if (::geteuid() != 0) throw Stop{exit_refused, command + " changes both machines, so it needs root. Run the command with sudo"};
+    if (!answers.package.empty())
+        if (auto const package = read_package_file(answers.package); !package)
+            throw Stop{exit_usage, fmt::format("--package '{}' {}", answers.package, package.error())};
     return {options, command, std::move(answers)};
+}
+
+void prepare_session(Session& session, std::function<void()> const& work) {
+    try {
+        prepare_procedure(session, session.command, work);
+    } catch (Stop& stop) {
+        if (Texts const& hosts = *session.connect_options.installed_on; !hosts.empty())
+            stop.message += fmt::format(" Only the new clusterd package remains on {}.", listed(hosts));
+        throw;
+    }
 }
 
 void inspect_this_machine(Session& session) {
@@ -179,6 +199,7 @@ std::optional<std::string> make_plan(Session& session, std::optional<protect::Pr
     survey(session);
     session.step.clear();
     protection = plan_protection(session);
+    offer_access(session);
     order_pair(session);
     order_first_group(session);
     print_plan(session);
@@ -212,7 +233,7 @@ int begin_cutover(Options const& options, Answers const& answers) {
     if (auto const error = check_cutover_answers(answers)) throw Stop{exit_usage, error->message};
     Session session = open_session(options, "setup", answers);
     read_fence_secrets(session.answers);
-    prepare_procedure(session, session.command, [&] { inspect_this_machine(session); });
+    prepare_session(session, [&] { inspect_this_machine(session); });
     return run_cutover(session);
 }
 
@@ -222,7 +243,7 @@ int run_replace_node(Options const& options, std::string const& node, Answers an
     if (auto const error = check_host(answers.peer); error && !answers.peer.empty())
         throw Stop{exit_usage, fmt::format("--host '{}' {}", answers.peer, error->message)};
     Session session = open_session(options, "replace-node", std::move(answers));
-    prepare_procedure(session, session.command, [&] { connect_to_replacement(session, node); });
+    prepare_session(session, [&] { connect_to_replacement(session, node); });
     return session.completed == replacement_kind ? report_replacement(session) : replace_peer(session);
 }
 
@@ -231,7 +252,7 @@ int run_witness_connect(Options const& options, Answers answers) {
     if (auto const error = check_name(answers.name)) throw Stop{exit_usage, "'" + answers.name + "' " + error->message};
     answers.yes = true;
     Session session = open_session(options, "witness connect", std::move(answers));
-    prepare_procedure(session, session.command, [&] { plan_witness_credentials(session); });
+    prepare_session(session, [&] { plan_witness_credentials(session); });
     run_procedure(session, witness_procedure(session.order));
     session.plan.vote_target = session.order.place.path;
     Plan const& plan = session.plan;
@@ -261,7 +282,7 @@ int run_setup(Options const& options, Answers answers) {
         if (existing || session.replaces_node || session.answers.dry_run) return;
         protection ? confirm_with_protection(session, *protection) : session.confirm();
     };
-    prepare_procedure(session, session.command, plan_and_confirm);
+    prepare_session(session, plan_and_confirm);
     if (session.completed == replacement_kind) return report_replacement(session);
     if (session.replaces_node) return replace_peer(session);
     if (existing) return complete_existing_cluster(options, session, *existing);
@@ -273,6 +294,7 @@ int run_setup(Options const& options, Answers answers) {
     } else {
         clear_witness(session, session.order.stored);
         run_procedure(session, procedure);
+        grant_access(session);
         adopt_into_pair(options, session);
         if (protection) application = protect_in_pair(options, session, &*protection);
         print_result(session, application);

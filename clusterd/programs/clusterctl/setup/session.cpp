@@ -95,7 +95,7 @@ bool settle_as_stored(Session& session, JournalHead const& head, StoredSetup con
 Session::Session(Options const& given, std::string verb, Answers chosen)
     : TerminalPair(given, chosen.yes),
       answers(std::move(chosen)),
-      connect_options{answers.join, given.timeout},
+      connect_options{.join = answers.join, .join_timeout = given.timeout, .package = answers.package, .dry_run = answers.dry_run},
       command(std::move(verb)) {
     options.socket = Options().socket;
     if (options.reason.empty()) options.reason = "cut-over by clusterctl setup";

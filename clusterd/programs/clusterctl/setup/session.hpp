@@ -23,8 +23,9 @@ struct Session final : TerminalPair {
     PairFacts facts = {};
     Delays delays = {};
     Plan plan = {};
-    editing::Addition database = {};  // See database.hpp.
-    Texts state_left_behind = {};     // Of the services. It forbids the test.
+    editing::Addition database = {};            // See database.hpp.
+    Texts state_left_behind = {};               // Of the services. It forbids the test.
+    std::array<std::string, 2> operators = {};  // See caller_access.hpp. Each node has a user's name, or an empty text.
     std::string command;
     bool peer_is_first = false;
     bool replaces_node = false;     // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
@@ -58,6 +59,9 @@ void inspect_nodes(Session& session, std::vector<std::string> const& units);
 void survey(Session& session);
 // The same without a service.
 void survey_pair(Session& session);
+
+// survey_address.cpp. Each node has the virtual address for a moment. With --no-test, a fault is only a warning.
+void survey_address(Session& session);
 
 // survey_vote.cpp. Sets the plan's vote, and tests the vote from both nodes.
 void survey_vote(Session& session);

@@ -42,6 +42,11 @@ int join_setup(Options const& options, std::string const& host, int port, std::s
     return exit_done;
 }
 
+void add_package_option(Syntax const& verb, Answers& answers) {
+    verb.add_option("--package", answers.package, "Install this .deb or .rpm file over ssh on each machine that lacks clusterd")
+        .type_name("FILE");
+}
+
 void add_vote_options(Syntax const& verb, Answers& answers) {
     verb.add_option("--witness", answers.witness,
                     "Third vote: set up a witness on this third machine, which needs the clusterd package")
@@ -129,6 +134,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
                     "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
+    add_package_option(verb, *answers);
     verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--no-files", answers->no_files, "Do not keep the service's configuration files equal on both nodes");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
@@ -166,6 +172,7 @@ void add_replace_node(Syntax const& app, Options const& options, Chosen& chosen)
     verb.add_option("--host", answers->peer, "The new machine, as HOST or USER@HOST for ssh (default: the node's first link)")
         .type_name("HOST");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the new machine");
+    add_package_option(verb, *answers);
     verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--keep-key", answers->keep_key,
                   "Do not rotate the key. This is safe only if the old machine can never start again");
@@ -183,6 +190,7 @@ void add_witness_connect(Syntax const& witness, Options const& options, Chosen& 
     verb.add_option("HOST", answers->witness, "The witness's machine, as HOST or USER@HOST for ssh").required();
     verb.add_option("PAIR", answers->name, "The pair's name, usually the cluster's name").required();
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the witness's machine");
+    add_package_option(verb, *answers);
     verb.callback(
         [&options, &chosen, answers] { chosen = [&options, answers] { return run_witness_connect(options, *answers); }; });
 }

@@ -1,4 +1,5 @@
 // Tests the two machines and the network between them, and completes the plan. See session.hpp.
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "clusterd/programs/clusterctl/setup/database.hpp"
@@ -110,6 +111,13 @@ void choose_port(Session& session) {
                                 "could reach at the virtual address. If it will, name the port with --port.");
 }
 
+// A script gets the cautious timing, because nobody reads the reason for the proposal.
+bool accepts_needless_failovers(Session const& session) {
+    Answers const& answers = session.answers;
+    return session.dialog.asks() && !session.plan.shares_data && answers.database.empty() && answers.protect.empty() &&
+           answers.from.empty() && session.state_left_behind.empty();
+}
+
 void choose_timing(Session& session) {
     Delays& delays = session.delays;
     for (auto const& node : session.nodes) {
@@ -122,8 +130,10 @@ void choose_timing(Session& session) {
                                    in_milliseconds(delays.disk_sync), in_milliseconds(delays.scheduling), vote));
     std::string choice = session.answers.timing;
     if (choice.empty()) {
-        TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
+        TimingProposal const proposal =
+            proposed_timing(delays, session.facts, session.plan.vote, accepts_needless_failovers(session));
         session.dialog.say(fmt::format("Setup proposes the timing '{}'. {}", proposal.choice, proposal.reason));
+        if (!proposal.drawback.empty()) session.dialog.say(proposal.drawback);
         choice =
             session.dialog.ask("Timing (default, fast, ultra, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
     }
@@ -161,7 +171,20 @@ void put_running_node_first(Session& session) {
     session.peer_is_first = true;
 }
 
+void warn_about_selinux(Session& session) {
+    Texts enforcing;
+    for (auto const& node : session.nodes)
+        if (node->perform(RunProgram{{"getenforce"}}).output.starts_with("Enforcing")) enforcing.push_back(node->name);
+    if (enforcing.empty()) return;
+    session.plan.warnings.push_back(fmt::format(
+        "SELinux is enforcing on {}, and clusterd has no policy for it. Replicated databases and trial starts run unconfined. A "
+        "mirror may stop all writes when a node is lost, so run 'semanage permissive -a drbd_t' on both nodes before you add one. "
+        "After a drill, 'ausearch -m avc -ts recent' lists what SELinux has denied.",
+        listed(enforcing)));
+}
+
 void test_pair(Session& session, ClockSample const& first_clocks) {
+    warn_about_selinux(session);
     session.step = "test the links";
     test_links(session);
     session.step = "check the third vote";
@@ -212,6 +235,7 @@ void survey(Session& session) {
     session.step = "check the virtual IP address";
     value_or_stop(place_address(answers.address, session.facts, plan));
     session.nodes[0]->perform(RequireUnusedAddress{format_address(plan.address.address), plan.interfaces[0]});
+    survey_address(session);
     choose_port(session);
     plan.group = answers.group.empty() ? proposed_group_name(plan, answers.protect) : answers.group;
     plan.cluster = answers.name.empty()

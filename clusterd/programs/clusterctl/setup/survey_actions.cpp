@@ -8,6 +8,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/importing/local_files.hpp"
+#include "clusterd/programs/clusterctl/setup/address_trial.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/software.hpp"
 #include "clusterd/wire/mirror_step.hpp"
@@ -55,6 +56,15 @@ void offer_inspections(Performer& performer) {
     });
 }
 
+void offer_address_trial(Performer& performer) {
+    auto const trial = std::make_shared<std::optional<AddressTrial>>();
+    performer.offer<BeginAddressTrial>([trial](auto const& action) { trial->emplace(action.address, action.interface); });
+    performer.offer<HoldTrialAddress>([trial](auto const&) { trial->value().hold(); });
+    performer.offer<SendMark>([](auto const& action) { send_mark(action.from, action.to, action.mark); });
+    performer.offer<AwaitMark>([trial](auto const& action) { return AwaitMark::Reply{trial->value().has_seen(action.mark)}; });
+    performer.offer<EndAddressTrial>([trial](auto const&) { trial->reset(); });
+}
+
 void offer_network_probes(Performer& performer) {
     auto const echoes = std::make_shared<std::list<LinkEcho>>();
     performer.offer<StartEcho>([echoes](auto const& action) { echoes->emplace_back(action.own, action.peer); });
@@ -74,6 +84,7 @@ namespace clusterd::procedures {
 
 void offer_survey_actions(Performer& performer) {
     tool::setup::offer_inspections(performer);
+    tool::setup::offer_address_trial(performer);
     tool::setup::offer_network_probes(performer);
 }
 

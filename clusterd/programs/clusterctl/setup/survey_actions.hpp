@@ -84,7 +84,38 @@ struct ReadClocks {
     using Reply = ClockReading;
 };
 
+// address_trial.hpp describes the next four.
+struct BeginAddressTrial {
+    static constexpr char const* name = "begin_address_trial";
+    using Reply = NoReply;
+    std::string address, interface;
+};
+
+struct HoldTrialAddress {
+    static constexpr char const* name = "hold_trial_address";
+    using Reply = NoReply;
+};
+
+struct AwaitMark {
+    static constexpr char const* name = "await_mark";
+    struct Reply {
+        bool seen = false;
+    };
+    std::string mark;
+};
+
+struct EndAddressTrial {
+    static constexpr char const* name = "end_address_trial";
+    using Reply = NoReply;
+};
+
 // network_probes.hpp describes the rest.
+struct SendMark {
+    static constexpr char const* name = "send_mark";
+    using Reply = NoReply;
+    std::string from, to, mark;
+};
+
 struct StartEcho {
     static constexpr char const* name = "start_echo";
     using Reply = NoReply;
