@@ -4,6 +4,7 @@
 #include "config/attributes.hpp"
 #include "config/export/postgres_script.hpp"
 #include "config/export/unit_file.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/types.hpp"
 
 #include <fmt/format.h>
@@ -174,9 +175,10 @@ PostgresSetup postgres_setup(PrimitiveBuilder& b) {
     while (setup.data.ends_with('/')) setup.data.pop_back();
     setup.configuration = setup.data;
     if (setup.cluster.empty()) return setup;
-    setup.data = "/var/lib/postgresql/" + setup.cluster;
-    setup.configuration = "/etc/postgresql/" + setup.cluster;
-    if (setup.programs.empty()) setup.programs = "/usr/lib/postgresql/" + setup.cluster.substr(0, setup.cluster.find('/')) + "/bin";
+    auto const cluster = layouts::DebianCluster::named(setup.cluster);
+    setup.data = cluster.usual_data();
+    setup.configuration = cluster.configuration();
+    if (setup.programs.empty()) setup.programs = cluster.programs();
     return setup;
 }
 

@@ -7,6 +7,7 @@
 #include "config/attributes.hpp"
 #include "config/builder/depends.hpp"
 #include "config/file_sets.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
@@ -54,7 +55,8 @@ void validate_data(ElementValidation const& element) {
 std::string directory_claimed_by(ResourceSpec const& resource) {
     Attributes const given(resource.attributes);
     if (is_data(resource)) return given.text("path");
-    if (resource.type == "postgres" && !given.text("cluster").empty()) return "/var/lib/postgresql/" + given.text("cluster");
+    if (resource.type == "postgres" && !given.text("cluster").empty())
+        return layouts::DebianCluster::named(given.text("cluster")).usual_data();
     return given.text(resource.traits.replicated ? "data" : "mount");
 }
 

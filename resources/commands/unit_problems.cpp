@@ -2,6 +2,7 @@
 #include "resources/commands/unit_problems.hpp"
 
 #include "clusterd/platform/machine/profiles.hpp"
+#include "config/profiles/layouts.hpp"
 #include "resources/commands/triggered_unit.hpp"
 
 #include <fmt/format.h>
@@ -61,8 +62,8 @@ std::string how_to_disable_unit(UnitState const& state) {
     if (state.file != "enabled-runtime") return "systemctl disable " + state.id;
     // Debian's generator enables these again at each reload of systemd.
     if (std::string const wrapper = wrapper_of_instance(state); !wrapper.empty()) return "systemctl disable " + wrapper;
-    if (state.id.starts_with("postgresql@"))
-        return "echo manual >/etc/postgresql/VERSION/CLUSTER/start.conf; systemctl daemon-reload";
+    if (auto const cluster = layouts::DebianCluster::of_unit(state.id))
+        return "echo manual >" + cluster->configuration() + "/start.conf; systemctl daemon-reload";
     return "systemctl disable --runtime " + state.id;
 }
 

@@ -1,12 +1,12 @@
 #include "resources/replication/packaged_units.hpp"
 
+#include "clusterd/platform/machine/databases/postgres_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/resource_types/server_instance.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/replication/postgres/formats.hpp"
 #include "resources/replication/redis/settings.hpp"
-
-#include <fmt/format.h>
 
 #include <set>
 
@@ -22,19 +22,17 @@ bool is_same_path(std::filesystem::path const& one, std::filesystem::path const&
 std::vector<PackagedUnit> postgres_units(Attributes const& given) {
     std::string const data = given.text("data");
     std::vector<PackagedUnit> units;
-    for (auto const& version : unit_files::entries_of_directory("/etc/postgresql")) {
+    for (auto const& version : unit_files::entries_of_directory(layouts::DebianCluster::configurations)) {
         for (auto const& cluster : unit_files::entries_of_directory(version)) {
             std::string const text = read_inspected_file(cluster / "postgresql.conf").value_or("");
             bool const is_named = version.filename() / cluster.filename() == given.text("cluster");
-            units.push_back({fmt::format("postgresql@{}-{}.service", version.filename().string(), cluster.filename().string()),
+            units.push_back({layouts::DebianCluster{version.filename(), cluster.filename()}.unit(),
                              is_named || is_same_path(postgres::setting_in(text, "data_directory").value_or(""), data),
                              postgres::setting_in(text, "port") == given.text("port")});
         }
     }
-    // On Debian, postgresql.service stands for all clusters. The RPM packages have one unit for each data directory.
-    if (units.empty()) units.push_back({"postgresql.service", is_same_path("/var/lib/pgsql/data", data)});
-    for (auto const& version : unit_files::entries_of_directory("/var/lib/pgsql"))
-        units.push_back({"postgresql-" + version.filename().string() + ".service", is_same_path(version / "data", data)});
+    if (data.empty()) return units;
+    for (machine::PostgresUnit const& unit : machine::postgres_units()) units.push_back({unit.name, is_same_path(unit.data, data)});
     return units;
 }
 
@@ -87,8 +85,7 @@ std::vector<PackagedUnit> redis_units(redis::Settings const& settings) {
         bool const same_port = installed.value("port", instance.empty() ? "6379" : "") == std::to_string(settings.port);
         bool const same_data =
             settings.has_directory_of(installed) && (same_port || (own && is_same_path(own->path, installed.path)));
-        for (char const* const ending : {"-server", ""})
-            units.push_back({fmt::format("{}{}{}.service", product, ending, instance), same_data, same_port});
+        for (std::string const& unit : layouts::redis_units(product, instance)) units.push_back({unit, same_data, same_port});
     }
     return units;
 }

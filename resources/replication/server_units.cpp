@@ -1,6 +1,7 @@
 #include "resources/replication/server_units.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/resource_types/server_instance.hpp"
 
 #include <fmt/format.h>
@@ -83,8 +84,8 @@ Result<Done> ServerUnits::install_conditions(SystemdManager& systemd) {
         if (!changed) return changed.failure();
         reload_due_ = reload_due_ || *changed;
     }
-    if (std::ranges::any_of(services_, [](std::string const& unit) { return unit.starts_with("postgresql@"); })) {
-        auto const changed = condition_.forward_reload("postgresql.service");
+    if (std::ranges::any_of(services_, [](std::string const& unit) { return layouts::DebianCluster::of_unit(unit).has_value(); })) {
+        auto const changed = condition_.forward_reload(layouts::DebianCluster::parent_unit);
         if (!changed) return changed.failure();
         reload_due_ = reload_due_ || *changed;
     }

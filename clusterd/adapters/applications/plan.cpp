@@ -6,6 +6,7 @@
 #include "config/attributes.hpp"
 #include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
@@ -247,8 +248,8 @@ Texts places_that_follow(Spec const& spec) {
         for (ResourceSpec const& resource : group.resources) {
             Attributes const given(resource.attributes);
             std::string const cluster = resource.type == "postgres" ? given.text("cluster") : "";
-            std::string const place =
-                given.text(resource.traits.replicated ? "data" : "mount", cluster.empty() ? "" : "/var/lib/postgresql/" + cluster);
+            std::string const place = given.text(resource.traits.replicated ? "data" : "mount",
+                                                 cluster.empty() ? "" : layouts::DebianCluster::named(cluster).usual_data());
             if (place.starts_with('/')) places.push_back(place);
         }
     return places;

@@ -1,6 +1,7 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "config/profiles/layouts.hpp"
 
 #include <glob.h>
 #include <strings.h>
@@ -109,8 +110,7 @@ Result<RedisConfiguration> read_redis_configuration(std::string const& path) {
 std::vector<RedisConfiguration> installed_redis_configurations() {
     std::vector<RedisConfiguration> installed;
     std::set<std::string> seen;
-    for (char const* pattern :
-         {"/etc/redis/redis.conf", "/etc/redis.conf", "/etc/valkey/valkey.conf", "/etc/redis/*.conf", "/etc/valkey/*.conf"}) {
+    for (char const* pattern : layouts::redis_configurations) {
         for (std::string const& path : redis_files_matching(pattern)) {
             if (!seen.insert(path).second) continue;
             auto found = read_redis_configuration(path);

@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/machine/unit_command.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 #include "config/text/words.hpp"
@@ -31,16 +32,6 @@ void add_arguments(Footprint& found, Words const& words) {
         if (path.starts_with(extensions.contains(std::filesystem::path(path).extension()) ? "/" : "/etc/"))
             found.named.insert(path);
     }
-}
-
-Words with_variables(Words const& command, Words const& assignments) {
-    std::map<std::string, std::string> variables;
-    for (std::string const& line : assignments) variables[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
-    Words expanded;
-    for (std::string const& word : command)
-        for (std::string& part : words_between(word.starts_with('$') ? variables[std::string(trim(word, "${}"))] : word, " \"'"))
-            expanded.push_back(std::move(part));
-    return expanded;
 }
 
 // In `sh -c 'nginx -c FILE'`, the first option is not the server's.
@@ -70,26 +61,13 @@ void add_profile(Footprint& found, Profile const& profile, Words const& command)
     found.validation_needs_root = known.needs_root;
 }
 
-// systemd prints a command as "{ path=/bin/a ; argv[]=/bin/a b ; ... }".
-Words command_in(std::string const& property) {
-    std::size_t const start = property.find("argv[]=");
-    if (start == std::string::npos) return {};
-    return words_between(property.substr(start + 7, property.find(" ; ", start) - start - 7), " ");
-}
-
 void add_unit(Footprint& found, std::string const& unit) {
-    auto const shown =
-        output_of({"systemctl", "show", "-p",
-                   "FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles,User,DynamicUser,CanReload", "--", unit});
+    auto shown = show_unit(unit, "FragmentPath,DropInPaths,User,DynamicUser,CanReload");
     if (!shown) {
         found.is_complete = false;
         return;
     }
-    std::map<std::string, std::string> properties;
-    for (std::string const& line : words_between(*shown, "\n")) {
-        std::string& value = properties[line.substr(0, line.find('='))];
-        value += (value.empty() ? "" : " ") + line.substr(line.find('=') + 1);
-    }
+    std::map<std::string, std::string>& properties = shown->properties;
     found.units.insert(unit);
     // A drop-in that systemd has not loaded yet takes effect with the next reload.
     Words files = paths_matching("/etc/systemd/system/" + unit + ".d/*.conf");
@@ -99,14 +77,8 @@ void add_unit(Footprint& found, std::string const& unit) {
         if (file.find("/zzz-clusterd") == std::string::npos) found.unit_files.insert(file);
     if (properties["DynamicUser"] != "yes") found.users.insert(properties["User"]);
     found.reloads = properties["CanReload"] == "yes";
-    auto const environment = split_words(properties["Environment"]);
-    Words assignments = environment ? *environment : Words();
-    for (std::string const& file : words_between(properties["EnvironmentFiles"], " ")) {
-        if (!file.starts_with('/')) continue;
-        found.named.insert(file);
-        for (std::string& line : effective_lines(file, text_of_file(file))) assignments.push_back(std::move(line));
-    }
-    Words const command = with_variables(command_in(properties["ExecStart"]), assignments);
+    found.named.insert(shown->environment_files.begin(), shown->environment_files.end());
+    Words const& command = shown->command;
     if (!command.empty()) add_program(found, command[0]);
     add_arguments(found, command);
     add_profile(found, unit_profile(unit), command);
@@ -124,10 +96,18 @@ void add_archiver(Footprint& found, std::string const& settings_file) {
     }
 }
 
+std::string postgres_programs(std::string const& version) {
+    auto const directories = layouts::postgres_program_directories(version);
+    for (std::string const& directory : {directories[0], directories[1], std::string("/usr/bin")})
+        if (!paths_matching(directory + "/postgres").empty()) return directory;
+    return directories[0];
+}
+
 void add_postgres(Footprint& found, Attributes const& attributes) {
     std::string const cluster = attributes.text("cluster");
-    std::string const directory = "/etc/postgresql/" + cluster;
-    std::string data = attributes.text("data", "/var/lib/postgresql/" + cluster);
+    auto const debian = layouts::DebianCluster::named(cluster);
+    std::string const directory = debian.configuration();
+    std::string data = attributes.text("data", debian.usual_data());
     for (std::string const& line : effective_lines("", text_of_file(directory + "/postgresql.conf")))
         if (Words const words = words_between(line, " \t='"); words.size() > 1 && words[0] == "data_directory") data = words[1];
     std::string version(trim(text_of_file(data + "/PG_VERSION")));
@@ -138,9 +118,9 @@ void add_postgres(Footprint& found, Attributes const& attributes) {
     add_archiver(found, data + "/postgresql.auto.conf");
     add_archiver(found, (cluster.empty() ? data : directory) + "/postgresql.conf");
     for (std::string const& file : paths_matching(directory + "/conf.d/*.conf")) add_archiver(found, file);
-    if (!cluster.empty()) version = cluster.substr(0, cluster.find('/'));
+    if (!cluster.empty()) version = debian.version;
     found.is_complete = !version.empty();
-    std::string const program = attributes.text("programs", "/usr/lib/postgresql/" + version + "/bin") + "/postgres";
+    std::string const program = attributes.text("programs", postgres_programs(version)) + "/postgres";
     add_program(found, program);
     found.extensions = "postgresql-" + version + "-";
     found.reloads = true;
@@ -175,8 +155,8 @@ void add_commands(Footprint& found, Attributes const& attributes) {
 
 void add_default_configuration(Footprint& found, std::string const& type, Attributes const& attributes) {
     if (type == "mariadb") {
-        found.configuration = {"/etc/mysql", "/etc/my.cnf", "/etc/my.cnf.d"};
-        found.local = {"/etc/mysql/debian.cnf"};
+        found.configuration = {layouts::mariadb_configuration.begin(), layouts::mariadb_configuration.end()};
+        found.local = {layouts::mariadb_maintenance_login};
         found.extensions = "mariadb-plugin-";
     }
     if (type == "print-queue") add_profile(found, program_profile("cupsd"), {});

@@ -53,7 +53,7 @@ std::set<std::string> paths_to_copy(ConfigurationWalk const& walk, std::vector<s
 // A test runs as root only for a set that root alone can write. PostgreSQL's test must not run as root, and reads no certificate.
 // A profile says whether its test also works as the one other user who can write to the set.
 bool can_be_tested(std::string const& path, std::string const& type, Footprint const& footprint) {
-    if (type == "postgres") return path.starts_with("/etc/postgresql/");
+    if (type == "postgres") return lies_within(path, layouts::DebianCluster::configurations);
     std::vector<std::string> read(footprint.configuration.begin(), footprint.configuration.end());
     read.push_back(path);
     auto const writers = find_other_writers(read);

@@ -26,10 +26,16 @@ std::string other_usr_name(std::string const& path) {
 
 }  // namespace
 
+layouts::Family distribution_family() {
+    return program_path("apt-get").empty() ? layouts::Family::red_hat : layouts::Family::debian;
+}
+
 std::string program_path(std::string const& name) {
     if (name.empty() || name.starts_with('/')) return name;
     for (char const* const directory : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"})
         if (::access((directory + name).c_str(), X_OK) == 0) return directory + name;
+    for (std::string path : layouts::hidden_programs)
+        if (path.ends_with("/" + name) && ::access(path.c_str(), X_OK) == 0) return path;
     return {};
 }
 

@@ -1,6 +1,8 @@
 // Questions to this machine's package manager and other tools. All functions block.
 #pragma once
 
+#include "config/profiles/layouts.hpp"
+
 #include <map>
 #include <optional>
 #include <set>
@@ -8,6 +10,9 @@
 #include <vector>
 
 namespace clusterd::machine {
+
+// By the package manager that is installed.
+layouts::Family distribution_family();
 
 // The path of an installed program, or an empty text.
 std::string program_path(std::string const& name);

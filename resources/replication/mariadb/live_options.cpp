@@ -1,5 +1,6 @@
 #include "resources/replication/mariadb/live_options.hpp"
 
+#include "config/profiles/layouts.hpp"
 #include "resources/replication/mariadb/answers.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 
@@ -40,7 +41,8 @@ std::string sql_for_option(std::string const& value, std::string const& type) {
 }  // namespace
 
 std::string LiveOptions::present_stamp() const {
-    return stamp_of_files({settings_.config, "/etc/mysql", "/etc/my.cnf", "/etc/my.cnf.d"});
+    auto const& [first, second, third] = layouts::mariadb_configuration;
+    return stamp_of_files({settings_.config, first, second, third});
 }
 
 void LiveOptions::note_start(ServerOptions const& options) {

@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
+#include "config/profiles/layouts.hpp"
 
 #include <fmt/format.h>
 
@@ -20,8 +21,7 @@ constexpr std::uint64_t newest_conceivable_version = 40;
 std::string packaged_programs(std::uint64_t version) {
     std::uint64_t const lowest = version != 0 ? version : oldest_version;
     for (std::uint64_t tried = version != 0 ? version : newest_conceivable_version; tried >= lowest; --tried) {
-        for (std::string const& directory :
-             {fmt::format("/usr/lib/postgresql/{}/bin", tried), fmt::format("/usr/pgsql-{}/bin", tried)})
+        for (std::string const& directory : layouts::postgres_program_directories(std::to_string(tried)))
             if (access((directory + "/postgres").c_str(), X_OK) == 0) return directory;
     }
     return access("/usr/bin/postgres", X_OK) == 0 ? "/usr/bin" : "";
@@ -88,8 +88,7 @@ std::uint64_t Installation::version() const {
 
 std::string Installation::log_file() const {
     if (cluster.empty()) return work.path() + "/server.log";
-    return "/var/log/postgresql/postgresql-" + cluster.substr(0, cluster.find('/')) + "-" + cluster.substr(cluster.find('/') + 1) +
-           ".log";
+    return layouts::DebianCluster::named(cluster).log();
 }
 
 std::vector<std::string> Installation::server_arguments(DataDirectory const& directory) const {
@@ -129,7 +128,7 @@ Result<Installation> find_installation(ResourceSpec const& resource) {
     found.slot_limit_mib = given.number("slot-limit", 4096);
     found.password_file = given.text("password-file");
     found.cluster = given.text("cluster");
-    if (!found.cluster.empty()) found.configuration = "/etc/postgresql/" + found.cluster;
+    if (!found.cluster.empty()) found.configuration = layouts::DebianCluster::named(found.cluster).configuration();
     auto const owner = find_account(given.text("user", "postgres"));
     if (!owner) return owner.failure();
     auto path = found.cluster.empty() ? Result<std::string>(given.text("data")) : debian_data_path(found, *owner);

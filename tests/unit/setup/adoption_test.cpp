@@ -67,6 +67,30 @@ TEST(DatabaseAdoptionWish, ValkeyDoesNotMeanRedis) {
     EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis-server.service"}, wish));
 }
 
+TEST(DatabaseAdoptionWish, RedHatsUnitsAreRecognised) {
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey.service"}, adoption_wish("valkey", "", "")));
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_wish("redis-server", "", "")));
+    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_wish("valkey", "", "")));
+    EXPECT_EQ(database_type_of("postgresql-16.service"), "postgres");
+    EXPECT_EQ(database_type_of("postgresql-exporter"), "");
+}
+
+TEST(DatabaseVersions, AreComparedAsNumbers) {
+    for (auto const& [type, series] : {std::pair("postgres", "9.6"), {"postgres", "14"}, {"mariadb", "10.6"}, {"redis", "6.2"}})
+        EXPECT_NE(obstacle_in_version(type, series), "") << series;
+    for (auto const& [type, series] : {std::pair("postgres", "15"), {"mariadb", "10.11"}, {"mariadb", "11.4"}, {"redis", "7.0"}})
+        EXPECT_EQ(obstacle_in_version(type, series), "") << series;
+}
+
+TEST_F(DatabaseAdoptionPlan, AMissingServerIsNamedByItsRpmPackage) {
+    PackagedDatabase& server = add(0, DatabaseContent::data);
+    wish_.family = layouts::Family::red_hat;
+    server.program = "/usr/pgsql-15/bin";
+    EXPECT_TRUE(is_refused_with("dnf install postgresql15-server"));
+    server.program = "/usr/bin";
+    EXPECT_TRUE(is_refused_with("dnf install postgresql-server"));
+}
+
 TEST_F(DatabaseAdoptionPlan, SeveralServersNeedAChoice) {
     add(0, DatabaseContent::data);
     add(0, DatabaseContent::data, "shop");

@@ -3,6 +3,7 @@
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/machine/unit_command.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
@@ -22,8 +23,9 @@ ToolCall mariadb_login(PackagedDatabase const& server, std::string const& user, 
 
 // The last attempt uses the logins that the machine's own scripts have, in debian.cnf and ~/.my.cnf.
 std::optional<ToolCall> mariadb_root_login(PackagedDatabase const& server, std::string const& password) {
-    ToolCall const stored{{"mariadb", "--defaults-extra-file=/etc/mysql/debian.cnf", "--host=localhost", "--protocol=socket",
-                           "--socket=" + server.socket, "-BN"}};
+    ToolCall stored{{"mariadb", "--host=localhost", "--protocol=socket", "--socket=" + server.socket, "-BN"}};
+    if (std::filesystem::exists(layouts::mariadb_maintenance_login))
+        stored.argv.insert(stored.argv.begin() + 1, std::string("--defaults-extra-file=") + layouts::mariadb_maintenance_login);
     for (ToolCall const& login : {mariadb_login(server, "root", password), stored})
         if (try_database_tool(login).success()) return login;
     return std::nullopt;
@@ -69,18 +71,45 @@ void examine_running_mariadb(PackagedDatabase& server, std::string const& passwo
         server.obstacle = "it replicates from another server. End that with STOP SLAVE and RESET SLAVE ALL, or turn Galera off";
 }
 
+std::map<std::string, std::string> options_printed_by(std::vector<std::string> const& command) {
+    std::map<std::string, std::string> options{
+        {"--datadir", "/var/lib/mysql"}, {"--port", "3306"}, {"--socket", "/run/mysqld/mysqld.sock"}, {"--user", "mysql"}};
+    for (std::string const& line : words_between(run_database_tool({command}), "\n"))
+        options[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
+    return options;
+}
+
+std::string mariadb_configuration_directory() {
+    for (char const* const path : layouts::mariadb_configuration)
+        if (std::filesystem::is_directory(path)) return path;
+    return layouts::mariadb_configuration.front();
+}
+
 }  // namespace
+
+DatabaseReply find_mysql_server() {
+    std::string const program = program_path("mysqld");
+    if (program.empty() || run_database_tool({{program, "--version"}}).find("MariaDB") != std::string::npos) return {};
+    for (std::string const unit : layouts::mysql_units) {
+        auto shown = show_unit(unit, "Id");
+        if (!shown || shown->command.empty() || shown->properties["Id"] != unit) continue;
+        PackagedDatabase const server{.type = "mysql",
+                                      .unit = unit,
+                                      .series = series_of_program(program),
+                                      .data = plain_path(options_printed_by({"my_print_defaults", "mysqld"})["--datadir"]),
+                                      .running = database_unit_runs(unit)};
+        return {.servers = {server}};
+    }
+    return {};
+}
 
 DatabaseReply find_mariadb_server(std::string const& root_password) {
     if (program_path("mariadbd").empty()) return {};
-    std::map<std::string, std::string> options{
-        {"--datadir", "/var/lib/mysql"}, {"--port", "3306"}, {"--socket", "/run/mysqld/mysqld.sock"}, {"--user", "mysql"}};
-    for (std::string const& line : words_between(run_database_tool({{"my_print_defaults", "--mysqld"}}), "\n"))
-        options[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
+    auto options = options_printed_by({"my_print_defaults", "--mysqld"});
     PackagedDatabase server{.type = "mariadb",
                             .unit = "mariadb.service",
-                            .series = series_of_program("mariadbd"),
-                            .config = "/etc/mysql",
+                            .series = series_of_program(program_path("mariadbd")),
+                            .config = mariadb_configuration_directory(),
                             .data = plain_path(options["--datadir"]),
                             .port = options["--port"],
                             .socket = options["--socket"],
@@ -91,7 +120,12 @@ DatabaseReply find_mariadb_server(std::string const& root_password) {
         server.directories.push_back(std::filesystem::path(options[log]).parent_path());
     for (std::string& path : words_between(options["--tmpdir"], ":")) server.directories.push_back(std::move(path));
     examine_running_mariadb(server, root_password);
-    if (program_path("mariadb-backup").empty()) server.missing_package = "mariadb-backup";
+    bool const lacks_backup = program_path("mariadb-backup").empty();
+    if (lacks_backup && distribution_family() == layouts::Family::debian) server.missing_package = "mariadb-backup";
+    if (lacks_backup && !server.missing_package)
+        server.warnings.emplace_back(
+            "The replica is built from a dump, which is slower and blocks schema changes. To avoid that, first install the package "
+            "mariadb-backup on both nodes.");
     return {.servers = {server}, .installed_series = {server.series}};
 }
 

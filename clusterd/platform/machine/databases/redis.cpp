@@ -1,4 +1,4 @@
-// The instances of Debian's redis-server and valkey-server. See servers.hpp.
+// The packaged instances of Redis and Valkey. See servers.hpp.
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/platform/machine/databases/programs.hpp"
 #include "clusterd/platform/machine/databases/servers.hpp"
@@ -75,8 +75,14 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
     std::string const program = product + "-server";
     if ((product != "redis" && product != "valkey") || !own.value("dir").starts_with('/') || program_path(program).empty())
         return std::nullopt;
+    auto const units = layouts::redis_units(product, name == product ? "" : "@" + name.substr(product.size() + 1));
+    auto const is_installed = [](std::string const& unit) {
+        return try_database_tool({{"systemctl", "cat", "--", unit}}).success();
+    };
+    auto const* const unit = std::ranges::find_if(units, is_installed);
+    if (unit == units.end()) return std::nullopt;
     PackagedDatabase server{.type = "redis",
-                            .unit = program + (name == product ? "" : "@" + name.substr(product.size() + 1)) + ".service",
+                            .unit = *unit,
                             .series = series_of_program(program),
                             .config = own.path,
                             .data = plain_path(own.value("dir")),
@@ -84,7 +90,6 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
                             .user = product,
                             .program = program,
                             .content = has_saved_redis_keys(own) ? DatabaseContent::data : DatabaseContent::empty};
-    if (!try_database_tool({{"systemctl", "cat", "--", server.unit}}).success()) return std::nullopt;
     server.directories.push_back(std::filesystem::path(own.value("logfile")).parent_path());
     bool const has_users = !own.value("user").empty() || !own.value("aclfile").empty();
     server.running = database_unit_runs(server.unit);

@@ -14,6 +14,8 @@ void retire_postgres(PackagedDatabase const& server);
 std::string release_postgres(PackagedDatabase const& server);
 
 DatabaseReply find_mariadb_server(std::string const& root_password);
+// MySQL is only recognised, and never adopted.
+DatabaseReply find_mysql_server();
 // A call of the client that logs in as root, or with the password in `password_file` as clusterd's account.
 std::optional<ToolCall> mariadb_administrator(PackagedDatabase const& server, std::string const& root_password,
                                               std::string const& password_file);

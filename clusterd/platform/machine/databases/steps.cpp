@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/databases/programs.hpp"
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "config/profiles/database_type.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/chrono.h>
@@ -17,10 +18,18 @@
 namespace clusterd::machine {
 namespace {
 
-DatabaseReply find_database_servers(DatabaseRequest const& request) {
+DatabaseReply find_servers_of_type(DatabaseRequest const& request) {
     if (request.server.type == "postgres") return find_postgres_servers();
     if (request.server.type == "mariadb") return find_mariadb_server(request.root_password);
+    if (request.server.type == "mysql") return find_mysql_server();
     return request.server.type == "redis" ? find_redis_servers() : DatabaseReply{};
+}
+
+DatabaseReply find_database_servers(DatabaseRequest const& request) {
+    DatabaseReply found = find_servers_of_type(request);
+    for (PackagedDatabase& server : found.servers)
+        if (std::string age = obstacle_in_version(server.type, server.series); !age.empty()) server.obstacle = std::move(age);
+    return found;
 }
 
 void order_database_units(char const* verb, PackagedDatabase const& server) {

@@ -6,6 +6,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 #include "config/attributes.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/data.hpp"
 #include "config/text/interfaces.hpp"
@@ -38,13 +39,10 @@ bool only_root_can_write(std::filesystem::path const& tree) {
 std::vector<std::string> test_of_database(std::string const& unit) {
     std::string const name = std::filesystem::path(unit).stem();
     if (name == "mariadb") return {"sh", "-c", "mariadbd --help --verbose --user=mysql >/dev/null"};
-    constexpr std::string_view postgres = "postgresql@";
-    std::size_t const dash = name.find('-');
-    if (!name.starts_with(postgres) || dash == std::string::npos) return {};
-    std::string const version = name.substr(postgres.size(), dash - postgres.size());
+    auto const cluster = layouts::DebianCluster::of_unit(name);
+    if (!cluster) return {};
     // To print one setting, the server has to read them all.
-    return {"/usr/lib/postgresql/" + version + "/bin/postgres", "-C", "port", "-D",
-            "/etc/postgresql/" + version + "/" + name.substr(dash + 1)};
+    return {cluster->programs() + "/postgres", "-C", "port", "-D", cluster->configuration()};
 }
 
 std::vector<std::string> test_of_unit(std::string const& unit, Profile const& profile) {

@@ -216,8 +216,8 @@ int add_resource(Options const& options, EditRequest request) {
     if (std::string const type = database_type_of(addition.subject); addition.kind == Addition::Kind::service && !type.empty())
         fmt::print(stderr,
                    "clusterctl: note: a service's data is not replicated. Unless it is on a shared or mirrored disk, use "
-                   "'clusterctl add database {}'.\n",
-                   type);
+                   "'clusterctl add database {}' or 'clusterctl add data'.\n",
+                   addition.subject.starts_with("mysql") ? "mysql" : type);
     if (addition.kind == Addition::Kind::address)
         return edit_configuration(options, request,
                                   [&](std::string const& xml, Spec const& spec) { return with_addition(xml, spec, addition); });

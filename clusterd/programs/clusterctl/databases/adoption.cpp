@@ -12,6 +12,7 @@
 #include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
+#include "clusterd/programs/clusterctl/databases/data_offer.hpp"
 #include "clusterd/programs/clusterctl/databases/database_files.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -85,7 +86,11 @@ public:
         pair_.require_revision(order_.choices.revision);
         AskAboutDatabase const ask = ask_through(pair_);
         std::optional<AdoptionPlan> plan = survey_databases(wish, nodes, ask);
+        auto const on_mirror = [this](AdoptionPlan const& refused) {
+            return mirror_command_for(refused.server, order_.addition.address);
+        };
         if (!plan) {
+            refuse_mysql(wish, nodes, ask, on_mirror);
             require_complete_description(wish);
             return std::nullopt;
         }
@@ -96,6 +101,7 @@ public:
             accept_adopted(plan->server);
             return std::nullopt;
         }
+        if (!resource) refuse_old_server(*plan, on_mirror);
         require_adoptable(*plan, wish, ask, pair_.dialog);
         if (!resource) return add(*plan, active, status.origin.revision);
         audit(*plan, {});

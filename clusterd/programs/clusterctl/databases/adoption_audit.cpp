@@ -2,7 +2,7 @@
 
 #include "clusterd/diagnosis/database_findings.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/programs/clusterctl/protect/request.hpp"
+#include "clusterd/programs/clusterctl/databases/data_offer.hpp"
 #include "config/file_sets.hpp"
 
 #include <fmt/format.h>
@@ -40,10 +40,7 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
     }
     std::string offer;
     if (std::ranges::any_of(findings, &AuditFinding::suits_mirror)) {
-        offer = fmt::format(
-            "If the database must stay as it is, keep its data on a mirror instead. A move is then an ordinary restart, and a "
-            "failover is like a power cut. On {}, run: {}",
-            plan.primary, mirror_command);
+        offer = mirror_offer(plan.primary, mirror_command);
         plan.warnings.push_back(offer);
     }
     if (obstacles.empty()) return;
@@ -56,12 +53,6 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
 }
 
 }  // namespace
-
-std::string mirror_command_for(PackagedDatabase const& server, std::string const& address) {
-    std::vector<std::string> words{"clusterctl", "protect", server.unit, "--with", server.data, "--storage", "mirror"};
-    if (!address.empty()) words.insert(words.end(), {"--address", address});
-    return protect::command_line_of(words);
-}
 
 AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy, bool copies_files,
                              std::string mirror_command) {

@@ -12,8 +12,6 @@ struct AuditScope {
     std::string mirror_command;
 };
 
-// `address` may be empty.
-std::string mirror_command_for(PackagedDatabase const& server, std::string const& address);
 AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy, bool copies_files,
                              std::string mirror_command);
 

@@ -18,9 +18,15 @@ struct AdoptionCandidate {
     std::pair<DatabaseContent, bool> rank() const { return {server->content, server->running}; }
 };
 
-std::string database_packages(PackagedDatabase const& server) {
-    if (server.type == "postgres") return "postgresql-" + server.series;
-    return server.type == "mariadb" ? "mariadb-server mariadb-backup" : server.program;
+std::string database_packages(PackagedDatabase const& server, layouts::Family family) {
+    if (server.type == "postgres") return layouts::postgres_package(family, server.series, server.program);
+    return server.type == "mariadb" ? layouts::mariadb_packages : layouts::redis_package(family, server.user);
+}
+
+// Redis and Valkey have two names for the same unit.
+bool is_unit_of_wish(PackagedDatabase const& server, AdoptionWish const& wish) {
+    auto const names = layouts::redis_units(server.unit.substr(0, server.unit.find_first_of("-@.")));
+    return wish.unit.empty() || wish.unit == server.unit || (wish.unit == names[0] && server.unit == names[1]);
 }
 
 std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish, DatabaseReply const& on_replica) {
@@ -42,8 +48,8 @@ std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish,
             plan.primary, plan.replica);
     if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
     if (std::ranges::count(on_replica.installed_series, server.series) == 0)
-        return fmt::format("{} does not have {}. Install that version there: apt install {}", plan.replica,
-                           procedures::database_title(server), database_packages(server));
+        return fmt::format("{} does not have {}. Install that version there: {}", plan.replica, procedures::database_title(server),
+                           layouts::install_command(wish.family, database_packages(server, wish.family)));
     for (PackagedDatabase const& other : on_replica.servers)
         if (other.running && other.port == server.port && other.unit != server.unit)
             return fmt::format("{} uses port {} on {}. Stop and disable it, or give it another port", other.unit, other.port,
@@ -58,6 +64,8 @@ editing::Attributes unusual_attributes_of(PackagedDatabase const& server) {
     };
     if (server.type == "postgres") {
         add("cluster", server.cluster);
+        if (server.cluster.empty()) add("data", server.data);
+        add("programs", server.program);
         add("port", server.port, "5432");
         add("user", server.user, "postgres");
     } else if (server.type == "mariadb") {
@@ -84,7 +92,7 @@ bool AdoptionPlan::sets_data_aside() const {
 }
 
 bool is_wanted_server(PackagedDatabase const& server, AdoptionWish const& wish) {
-    if (!wish.unit.empty() && wish.unit != server.unit) return false;
+    if (!is_unit_of_wish(server, wish)) return false;
     // For PostgreSQL, `data` means a directory with its own configuration.
     std::map<std::string, std::string> const own{{"cluster", server.cluster},
                                                  {"port", server.port},

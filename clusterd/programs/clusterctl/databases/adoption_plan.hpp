@@ -6,6 +6,7 @@
 #include "clusterd/wire/database_step.hpp"
 #include "config/edit/edits.hpp"
 #include "config/profiles/database_type.hpp"
+#include "config/profiles/layouts.hpp"
 
 #include <array>
 #include <map>
@@ -19,6 +20,7 @@ struct AdoptionWish {
     std::map<std::string, std::string> attributes = {};
     std::string primary = {};
     std::string root_password = {};
+    layouts::Family family = layouts::Family::debian;
 };
 
 // In both arrays, the node on which the command runs comes first.

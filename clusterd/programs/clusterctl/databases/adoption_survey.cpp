@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/edit/edits.hpp"
@@ -27,9 +28,9 @@ bool manages_packaged_servers(procedures::MachinePair const& pair, std::string c
 }
 
 AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file) {
-    AdoptionWish wish{.type = database_type_of(name), .primary = primary};
+    AdoptionWish wish{.type = database_type_of(name), .primary = primary, .family = machine::distribution_family()};
     if (name.find_first_of("@-") != std::string::npos) wish.unit = editing::unit_name(name);
-    if (name == "valkey" || name == "valkey.service") wish.unit = "valkey-server.service";
+    if (name == "valkey" || name == "valkey.service") wish.unit = layouts::redis_units("valkey").front();
     if (root_password_file.empty()) return wish;
     auto const secret = read_secret_file(root_password_file);
     // The user may have typed the password itself, so the message must not repeat the name.

@@ -1,7 +1,9 @@
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
+#include "clusterd/programs/clusterctl/databases/data_offer.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 #include "clusterd/programs/clusterctl/protect/request.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
@@ -22,8 +24,8 @@ namespace {
 std::string setup_on_mirror(Session const& session, AdoptionPlan const& adoption) {
     static std::set<std::string> const replaced{"--database", "--service", "--primary", "--root-password-file", "--storage"};
     PackagedDatabase const& server = adoption.server;
-    if (adoption.primary != session.plan.nodes[0])
-        return mirror_command_for(server, session.answers.address) + " (after a setup without the database)";
+    if (adoption.primary != session.plan.nodes[0] || machine::distribution_family() != layouts::Family::debian)
+        return "'clusterctl setup' without the database, and then: " + mirror_command_for(server, session.answers.address);
     Texts words{"clusterctl"};
     std::ifstream line("/proc/self/cmdline");
     std::string previous;
@@ -49,6 +51,11 @@ void survey_database(Session& session) {
     };
     AdoptionWish wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
     std::optional<AdoptionPlan> adoption = survey_databases(wish, plan.nodes, ask);
+    auto const on_mirror = [&session](AdoptionPlan const& refused) { return setup_on_mirror(session, refused); };
+    if (adoption)
+        refuse_old_server(*adoption, on_mirror);
+    else
+        refuse_mysql(wish, plan.nodes, ask, on_mirror);
     if (!adoption)
         throw Stop{exit_failed,
                    fmt::format("no packaged server matches '{}'. Install it on both machines. For another layout, set up the "

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "config/credential_files.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/text/values.hpp"
 #include "config/text/words.hpp"
 #include "config/types.hpp"
@@ -30,7 +31,7 @@ std::vector<std::string> programs_of_driver(ResourceSpec const& resource) {
     auto const given = [&](char const* name) { return attribute_or_empty(resource.attributes, name); };
     std::string agent = given("agent");
     std::replace(agent.begin(), agent.end(), ':', '/');
-    std::string const version = given("cluster").substr(0, given("cluster").find('/'));
+    std::string const cluster_programs = layouts::DebianCluster::named(given("cluster")).programs();
     std::string const nfs_server = given("server") == "ganesha" ? "ganesha.nfsd" : "exportfs";
     std::map<std::string, std::vector<std::string>> programs{
         {"container", {given("engine")}},
@@ -42,8 +43,7 @@ std::vector<std::string> programs_of_driver(ResourceSpec const& resource) {
         {"mirror", {"drbdadm"}},
         {"network-name", {"nsupdate", given("gss-keytab").empty() ? "" : "kinit"}},
         {"ocf", {"/usr/lib/ocf/resource.d/" + agent}},
-        {"postgres",
-         {"postgres", "pg_ctlcluster", given("programs") + "/postgres", "/usr/lib/postgresql/" + version + "/bin/postgres"}},
+        {"postgres", {"postgres", "pg_ctlcluster", given("programs") + "/postgres", cluster_programs + "/postgres"}},
         {"print-queue", {"cupsd", "lpadmin"}},
         {"redis", {given("program")}},
         {"vm", {"virsh", "libvirtd"}},

@@ -60,7 +60,7 @@ constexpr AuditRule replication_filters{"replication-filters", AuditWeight::obst
                                         "Remove them from the configuration files, and undo any SET GLOBAL.", true};
 constexpr AuditRule inner_secrets{"keys-in-data-directory", AuditWeight::obstacle,
                                   "These files are in the data directory, where a rebuild of the replica does not keep them",
-                                  "Move them to /etc/mysql, and correct the options."};
+                                  "Move them beside the server's configuration in /etc, and correct the options."};
 constexpr AuditRule unsaved_options{"unsaved-options", AuditWeight::obstacle,
                                     "The running server has these values, but its configuration files have others",
                                     "Put them into the files. clusterd does not use the options in the server's unit."};

@@ -124,7 +124,8 @@ private:
             "-c lock_timeout=5s -c max_parallel_workers_per_gather=0 -c log_statement=none -c log_min_duration_statement=-1 "
             "-c standard_conforming_strings=on -c quote_all_identifiers=off -c default_transaction_isolation=read\\ committed";
         if (auto const major = parse_integer(server_.series); major && *major >= 17) options += " -c event_triggers=off";
-        std::string const programs = server_.program.empty() ? "/usr/lib/postgresql/" + server_.series + "/bin" : server_.program;
+        std::string const programs =
+            server_.program.empty() ? layouts::DebianCluster{server_.series, ""}.programs() : server_.program;
         return {.argv = {programs + "/psql", "-XqAtwz0", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"},
                 .user = server_.user,
                 .input = statements,

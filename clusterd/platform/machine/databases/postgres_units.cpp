@@ -1,0 +1,53 @@
+#include "clusterd/platform/machine/databases/postgres_units.hpp"
+
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/machine/unit_command.hpp"
+#include "config/file_sets.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::machine {
+namespace {
+
+// A disabled unit is only a file, and an instance of a template has none.
+std::set<std::string> units_named_postgres() {
+    std::set<std::string> names;
+    for (char const* const verb : {"list-unit-files", "list-units"}) {
+        auto const listing = output_of({"systemctl", verb, "--all", "--plain", "--no-legend", "postgres*.service"}, 1);
+        for (std::string const& line : words_between(listing.value_or(""), "\n"))
+            if (std::string name = line.substr(0, line.find(' ')); !name.ends_with("@.service")) names.insert(std::move(name));
+    }
+    return names;
+}
+
+std::optional<PostgresUnit> postgres_unit_called(std::string const& name) {
+    auto shown = show_unit(name, "Id,User");
+    if (!shown || shown->properties["Id"] != name || shown->command.empty()) return std::nullopt;
+    std::vector<std::string> const& command = shown->command;
+    std::filesystem::path const program = command.front();
+    bool const is_server = program.filename() == "postgres" || program.filename() == "postmaster";
+    if (!program.is_absolute() || (!is_server && program.filename() != "pg_ctl")) return std::nullopt;
+    auto const option = std::ranges::find(command, "-D");
+    bool const names_data = option != command.end() && option + 1 != command.end();
+    std::string const data = names_data ? option[1] : shown->variables["PGDATA"];
+    if (!data.starts_with('/') || shown->properties["User"].empty()) return std::nullopt;
+    return PostgresUnit{.name = name,
+                        .data = plain_path(data),
+                        .programs = program.parent_path(),
+                        .user = shown->properties["User"],
+                        .port = shown->variables["PGPORT"],
+                        .has_options = is_server ? command.size() > (names_data ? 3U : 1U) : std::ranges::count(command, "-o") > 0};
+}
+
+}  // namespace
+
+std::vector<PostgresUnit> postgres_units() {
+    std::vector<PostgresUnit> units;
+    for (std::string const& name : units_named_postgres())
+        if (auto unit = postgres_unit_called(name)) units.push_back(std::move(*unit));
+    return units;
+}
+
+}  // namespace clusterd::machine
