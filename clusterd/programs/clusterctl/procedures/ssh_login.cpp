@@ -1,6 +1,7 @@
 #include "clusterd/programs/clusterctl/procedures/ssh_login.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/programs/clusterctl/procedures/own_package.hpp"
 #include "clusterd/programs/clusterctl/procedures/sudo_caller.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"

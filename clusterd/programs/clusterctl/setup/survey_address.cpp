@@ -1,6 +1,7 @@
 // Tests whether the network lets each machine use the virtual address. See session.hpp.
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
 
