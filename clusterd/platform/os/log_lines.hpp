@@ -51,7 +51,7 @@ inline std::string_view exhaustion_in(std::string_view lower) {
                              "max_connections exce", "connections are not",   "reached maxrequestworkers",
                              "reached pm.max_child", "process_limit (",       "maximum number of connections reached",
                              "start new thread",     "connection limit reac", "database is locked",
-                             "readonly database",    "image is malformed"});
+                             "readonly database",    "image is malformed",    "address already in use"});
 }
 
 inline LogKind kind_of_log_line(std::string_view lower) {

@@ -11,7 +11,7 @@
 namespace clusterd::os {
 namespace {
 
-constexpr int most_journal_messages = 3;
+constexpr int most_journal_messages = 3, most_searched_messages = 20;
 constexpr std::size_t longest_journal_message = 198;
 
 std::string current_journal_message(sd_journal* journal) {
@@ -50,10 +50,15 @@ std::string last_messages_in_journal(std::string const& unit, std::chrono::syste
     if (sd_journal_add_match(opened, match.data(), match.size()) < 0 || sd_journal_seek_tail(opened) < 0) return {};
     auto const since_us = std::chrono::duration_cast<std::chrono::microseconds>(since.time_since_epoch()).count();
     std::string text;
-    for (int count = 0; count < most_journal_messages && sd_journal_previous(opened) > 0; ++count) {
+    LogKind best = LogKind::error;
+    for (int count = 0; count < most_searched_messages && sd_journal_previous(opened) > 0; ++count) {
         std::uint64_t logged_us = 0;
         if (sd_journal_get_realtime_usec(opened, &logged_us) < 0 || static_cast<std::int64_t>(logged_us) < since_us) break;
-        text.insert(0, current_journal_message(opened) + (text.empty() ? "" : " | "));
+        // A server and its start script often log their giving up after the cause.
+        std::string const message = current_journal_message(opened);
+        LogKind const kind = read_log_line(message).kind;
+        if (count < most_journal_messages || kind > best) text.insert(0, message + (text.empty() ? "" : " | "));
+        best = std::max(best, kind);
     }
     return text;
 }

@@ -49,6 +49,18 @@ TEST_F(Conditions, AnUncertainTroubleIsOnlyACause) {
     EXPECT_EQ(watch.cause_for("mail", now), "its user can no longer read /etc/key");
 }
 
+TEST_F(Conditions, OneComplaintMakesALostFileCertainUntilItIsBack) {
+    round(0);
+    std::vector<Trouble> const lost{{"/etc/mail/users", "its user can no longer read /etc/mail/users", "", false}};
+    service.condition.troubles = lost;
+    round(1);
+    EXPECT_THAT(round(0, 600), testing::ElementsAre("mail on alpha: its user can no longer read /etc/mail/users."));
+    service.condition.troubles.clear();
+    EXPECT_THAT(round(0), testing::IsEmpty());
+    service.condition.troubles = lost;
+    EXPECT_THAT(round(0), testing::IsEmpty());
+}
+
 TEST(LogLines, TellTheServersTroublesFromThoseOfItsClients) {
     auto const nginx = os::read_log_line(R"(2026/01/02 03:04:05 [error] 7#7: *9 open() "/var/www/a" failed (2: No such file or )"
                                          R"(directory), client: 10.0.0.9, request: "GET /a HTTP/1.1")");

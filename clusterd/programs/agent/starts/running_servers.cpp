@@ -89,10 +89,13 @@ void claim_listeners(std::string const& resource, int pid, std::map<std::string,
 
 bool has_rival_listener(ServerPort const& port, std::map<std::string, ServerPort> const& listeners) {
     auto const is_wildcard = [](ServerPort const& each) { return each.address.find_first_not_of('0') == std::string::npos; };
+    // IPv6's wildcard, which is the longer text, normally takes the port for IPv4 too.
+    auto const covers = [&](ServerPort const& one, ServerPort const& other) {
+        return one.address == other.address || (is_wildcard(one) && one.address.size() >= other.address.size());
+    };
     return std::ranges::any_of(listeners, [&](auto const& entry) {
         ServerPort const& rival = entry.second;
-        return rival.port == port.port && rival.resource != port.resource && rival.address.size() == port.address.size() &&
-               (rival.address == port.address || is_wildcard(rival) || is_wildcard(port));
+        return rival.port == port.port && rival.resource != port.resource && (covers(rival, port) || covers(port, rival));
     });
 }
 

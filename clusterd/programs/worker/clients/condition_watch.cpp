@@ -37,12 +37,13 @@ std::string complaint_key(Service const& service, std::string const& subject) {
 }
 
 // An acceptance ends with its trouble. Each node has troubles of its own.
-void judge_troubles(Verdicts& verdicts, Service const& service) {
+void judge_troubles(Verdicts& verdicts, Service const& service, std::set<std::string> const& confirmed) {
     std::string const prefix = fmt::format("trouble on {}: {} ", verdicts.node, service.resource);
     std::set<std::string> present;
     for (Trouble const& trouble : service.condition.troubles) {
         std::string const key = prefix + trouble.subject;
-        if (trouble.is_certain && present.insert(key).second && verdicts.notes.is_open(key, true))
+        if ((trouble.is_certain || confirmed.contains(trouble.subject)) && present.insert(key).second &&
+            verdicts.notes.is_open(key, true))
             suspect_condition(verdicts, service, key, trouble.text, trouble.next);
     }
     for (Note const& note : verdicts.notes.starting_with(prefix)) verdicts.notes.is_open(note.key, present.contains(note.key));
@@ -55,6 +56,17 @@ void ConditionWatch::plan(Inquiry& inquiry) {
         return std::ranges::count(inquiry.services, entry.first, &Service::resource) == 0;
     });
     for (Service& service : inquiry.services) service.condition = known_[service.resource].condition;
+}
+
+// A file that the service has lost may be unused. One complaint about it shows that it is not.
+void ConditionWatch::confirm_troubles(Known& known) {
+    std::set<std::string> confirmed;
+    for (Trouble const& trouble : known.condition.troubles) {
+        auto const names_it = [&](Complaint const& each) { return each.text.find(trouble.subject) != std::string::npos; };
+        if (known.confirmed.contains(trouble.subject) || std::ranges::any_of(known.condition.complaints, names_it))
+            confirmed.insert(trouble.subject);
+    }
+    known.confirmed = std::move(confirmed);
 }
 
 // The first wording stays, so that a message does not change with each client's address.
@@ -85,8 +97,9 @@ void ConditionWatch::judge(Verdicts& verdicts, Service const& service, bool is_h
             if (each.subject.starts_with('/') && each.lines >= least_complaint_lines)
                 verdicts.notes.set(complaint_key(service, each.subject), "usual");
     }
+    confirm_troubles(known);
     if (!is_healthy) return;
-    judge_troubles(verdicts, service);
+    judge_troubles(verdicts, service, known.confirmed);
     for (auto const& [subject, repeated] : known.complaints) {
         std::string const key = complaint_key(service, subject);
         if (repeated.lines < least_complaint_lines || repeated.last - repeated.first < least_complaint_span ||

@@ -4,6 +4,7 @@
 #include "clusterd/programs/worker/clients/verdicts.hpp"
 
 #include <map>
+#include <set>
 
 namespace clusterd::clients {
 
@@ -30,10 +31,12 @@ private:
         std::uint32_t stamp = 0;  // Of the configuration that the complaints belong to.
         bool is_new = true;
         std::map<std::string, Repeated> complaints = {};  // By subject.
+        std::set<std::string> confirmed = {};             // The subjects of the troubles that the service has logged itself.
         std::string error = {};
         Instant error_at = long_ago, curious_at = long_ago;
     };
 
+    static void confirm_troubles(Known& known);
     static void take_log(Known& known, Instant now);
 
     std::map<std::string, Known> known_;  // By resource.
