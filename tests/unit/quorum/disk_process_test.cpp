@@ -31,7 +31,8 @@ pid_t child_of(pid_t parent) {
     for (auto const& entry : std::filesystem::directory_iterator("/proc")) {
         if (std::atoi(entry.path().filename().c_str()) == 0) continue;
         std::ifstream in(entry.path() / "stat");
-        std::string text((std::istreambuf_iterator<char>(in)), {});
+        std::string text;
+        std::getline(in, text);  // An iterator would throw if the process exits meanwhile.
         pid_t its = 0;
         char state = 0;
         auto const end = text.rfind(')');
