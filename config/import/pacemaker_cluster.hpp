@@ -128,6 +128,7 @@ private:
     void read_relation(Statement& constraint, bool is_order);
     std::size_t representative(std::size_t index);
     void join(std::size_t one, std::size_t other);
+    bool confine_following_clone(Relation const& relation);
     void confine_following_clones();
     void form_groups();
     void join_related();

@@ -121,32 +121,34 @@ void PacemakerCluster::join(std::size_t one, std::size_t other) {
     primitives_[other].joined = one;
 }
 
-// A clone that must run with a single resource has only one instance, so it becomes an ordinary resource.
-void PacemakerCluster::confine_following_clones() {
+// A clone that must run with a single resource has only one instance, so it becomes an ordinary resource. Returns true if it did.
+bool PacemakerCluster::confine_following_clone(Relation const& relation) {
     auto const is_everywhere = [&](Reference const& side) { return !primitives_[side.primitives[0]].element.get("runs").empty(); };
-    auto const is_single = [&](Reference const& side) {
-        return primitives_[side.primitives[0]].promotable ? !is_one_of(side.qualifier, "started") && !side.qualifier.empty()
-                                                          : !is_everywhere(side);
-    };
+    if (relation.is_order || relation.score != infinite_score) return false;
+    // Within one set, each resource follows the one before it.
+    Reference const& follower = relation.first_follows ? relation.first : relation.second;
+    Reference const& leader = relation.first_follows ? relation.second : relation.first;
+    if (!relation.first_follows && relation.statement->take_all("resource_set").size() != 1) {
+        if (is_everywhere(follower) != is_everywhere(leader))
+            draft_.remark(*relation.statement, Level::differs,
+                          "the clone gets runs=\"both\". Remove that if the clone follows the other sets");
+        return false;
+    }
+    bool const names_role = !leader.qualifier.empty() && leader.qualifier != "started";
+    bool const leader_is_single = primitives_[leader.primitives[0]].promotable ? names_role : !is_everywhere(leader);
+    if (!is_everywhere(follower) || !leader_is_single) return false;
+    for (std::size_t const index : follower.primitives) {
+        primitives_[index].cloned = false;
+        primitives_[index].element.set("runs", "");
+    }
+    draft_.remark(*relation.statement, Level::note, "the clone follows a single resource, so it runs only on that node");
+    return true;
+}
+
+void PacemakerCluster::confine_following_clones() {
     for (bool changed = true; std::exchange(changed, false);) {
         draft_.spend(relations_.size());
-        for (Relation const& relation : relations_) {
-            if (relation.is_order || relation.score != infinite_score) continue;
-            // Within one set, each resource follows the one before it.
-            Reference const& follower = relation.first_follows ? relation.first : relation.second;
-            Reference const& leader = relation.first_follows ? relation.second : relation.first;
-            bool const is_clear = relation.first_follows || relation.statement->take_all("resource_set").size() == 1;
-            if (!is_clear && is_everywhere(follower) != is_everywhere(leader))
-                draft_.remark(*relation.statement, Level::differs,
-                              "the clone gets runs=\"both\". Remove that if the clone follows the other sets");
-            if (!is_clear || !is_everywhere(follower) || !is_single(leader)) continue;
-            for (std::size_t const index : follower.primitives) {
-                primitives_[index].cloned = false;
-                primitives_[index].element.set("runs", "");
-            }
-            draft_.remark(*relation.statement, Level::note, "the clone follows a single resource, so it runs only on that node");
-            changed = true;
-        }
+        for (Relation const& relation : relations_) changed = confine_following_clone(relation) || changed;
     }
 }
 
