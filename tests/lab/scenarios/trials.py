@@ -79,5 +79,6 @@ def trial_asks_for_each_zone(run):
     wait_for("status to name the zone", lambda: "site.test" in status_text(run.alpha), limit=60, every=0.5)
     run.step(status_text(run.alpha))
     run.expect("A trial start of names" in status_text(run.alpha), "the trial should have found it")
+    run.alpha.ctl("remove", "names", "--yes", check=True)  # The final audit knows only the lab's own servers.
     for node in (run.alpha, run.beta):
         node.run(["umount", "--lazy", "/srv"])
