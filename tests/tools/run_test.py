@@ -27,7 +27,7 @@ class Run(unittest.TestCase):
         for name in ("tests/run", "tests/suites.txt", "tests/tools/summary.py"):
             shutil.copy(TOP / name, self.tree / name)
         (self.tree / "tests/expected-skips").write_text("# A comment.\nunit/expected*\n")
-        trees = {"release": "release", "ci": "release", "asan": "asan"}
+        trees = {"release": "release", "ci": "release", "demo": "demo", "asan": "asan"}
         (self.tree / "CMakePresets.json").write_text(json.dumps({
             "version": 6,
             "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
@@ -48,7 +48,7 @@ class Run(unittest.TestCase):
         for name, command in self.tests.items():
             folder = name.split("/")[0]
             label = {"asan": "sim", "upgrade": "lab"}.get(folder, folder)
-            lines += [f'if(CMAKE_BINARY_DIR MATCHES "/{"asan" if folder == "asan" else "release"}$")',
+            lines += [f'if(CMAKE_BINARY_DIR MATCHES "/{"asan" if folder == "asan" else "(release|demo)"}$")',
                       f"add_test(NAME {name} COMMAND {self.tree}/{name})",
                       f"set_tests_properties({name} PROPERTIES LABELS {label} SKIP_RETURN_CODE 77)", "endif()"]
             if command is not None:
@@ -73,6 +73,13 @@ class Run(unittest.TestCase):
         self.assert_passes(self.run_script(ci="true"), "\n2 passed, 0 failed, 0 skipped\n")
         self.assertFalse((self.tree / "build/release/older").is_symlink())
         self.assert_passes(self.run_script("--ci", ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
+
+    def test_a_basic_suite_uses_the_quick_build_unless_the_release_is_wanted(self):
+        for options, ci, tree in ((["unit"], "", "demo"), (["unit", "--release"], "", "release"), (["unit"], "true", "release"),
+                                  (["unit", "protocol"], "", "release")):
+            self.assert_passes(self.run_script(*options, ci=ci), " passed, 0 failed")
+            self.assertEqual({path.name for path in (self.tree / "build").iterdir()}, {"reports", tree})
+            shutil.rmtree(self.tree / "build")
 
     def test_a_unit_test_that_fails_once_fails_the_run(self):
         self.tests["unit/once"] = FAILS_ONCE
