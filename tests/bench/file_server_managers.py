@@ -2,10 +2,10 @@
 import concurrent.futures
 from xml.etree import ElementTree
 
-from applications import shell
-from cutover_world import COROSYNC
-from package import ADDRESSES, QUORUM
-from protect_steps import INSTALL, settle
+from harness.application import shell
+from harness.cutover_world import COROSYNC
+from harness.package_world import ADDRESSES, QUORUM
+from harness.protect_steps import INSTALL, settle
 from tools import wait_for
 
 PACKAGES = ("e2fsprogs", "samba", "nfs-ganesha", "nfs-ganesha-vfs")

@@ -10,9 +10,9 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))
 
-import containers  # noqa: E402
-from machine import BRIDGE, Loop, Machine  # noqa: E402
-from probe import expect  # noqa: E402
+from harness import container_world  # noqa: E402
+from harness.machine import BRIDGE, Loop, Machine  # noqa: E402
+from harness.probe import expect  # noqa: E402
 from tools import PATH, LabError, run, wait_for  # noqa: E402
 
 
@@ -21,7 +21,7 @@ class InstalledMachine(Machine):
 
     def make_disk_from(self, installed):
         super().make_disk_from(installed)
-        self.write("/var/lib/web/nginx.conf", containers.nginx_conf(self.name))
+        self.write("/var/lib/web/nginx.conf", container_world.nginx_conf(self.name))
         os.mkdir(self.root + "/var/lib/web/tmp")
 
     def run(self, arguments, **options):
@@ -29,7 +29,7 @@ class InstalledMachine(Machine):
         return super().run(["env", f"PATH={PATH}", *arguments], **options)
 
 
-class InstalledPair(containers.World):
+class InstalledPair(container_world.World):
     def __init__(self, roots):
         super().__init__(bin_dir=roots[0])
         self.roots = roots
@@ -38,10 +38,10 @@ class InstalledPair(containers.World):
         os.mkdir(self.base, mode=0o700)
         run(["mount", "-t", "tmpfs", "-o", "mode=755", self.run_name, self.base])
         run(["ip", "-batch", "-"], input=f"link add {BRIDGE} address 02:79:00:00:00:fe type bridge\n"
-            f"address add {containers.CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
+            f"address add {container_world.CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
         image = os.path.join(self.base, "quorum.img")
         run(["truncate", "--size=16M", image])
-        for number, name in enumerate(containers.NODES, 1):
+        for number, name in enumerate(container_world.NODES, 1):
             self.loops.append(Loop(image))
             self.nodes[name] = InstalledMachine(self.base, self.run_name, name, number, self.loops[-1].device)
             self.nodes[name].make_disk_from(self.roots[number - 1])
@@ -49,7 +49,7 @@ class InstalledPair(containers.World):
 
 def responding_node():
     """Requests the web page from the cluster's address. The page contains the name of the node that serves it."""
-    connection = http.client.HTTPConnection(containers.ADDRESS, timeout=0.5)
+    connection = http.client.HTTPConnection(container_world.ADDRESS, timeout=0.5)
     try:
         connection.request("GET", "/")
         return connection.getresponse().read().decode().strip()
@@ -61,7 +61,7 @@ def responding_node():
 
 def wait_until_served_by(name):
     wait_for(f"the client to be served by {name}", lambda: responding_node() == name, limit=60)
-    containers.say(f"The client is served by {name}.")
+    container_world.say(f"The client is served by {name}.")
 
 
 def set_up(pair):
@@ -71,13 +71,13 @@ def set_up(pair):
         expect(os.path.isdir(node.root + "/etc/clusterd"), "the installation creates /etc/clusterd", "it is missing")
         node.run(["getent", "group", "clusterd", "clusterd-admin"])
         node.write("/etc/clusterd/cluster.xml", pair.cluster)
-        containers.say(node.run(["sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(command -v clusterd)"']).stdout.strip())
+        container_world.say(node.run(["sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(command -v clusterd)"']).stdout.strip())
     alpha.run(["clusterctl", "key", "new"])
     beta.write("/etc/clusterd/key", alpha.run(["cat", "/etc/clusterd/key"]).stdout, 0o600)
     alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
     for node in (alpha, beta):
         node.systemctl("enable", "--now", "clusterd")
-    containers.settled(pair, "alpha")
+    container_world.settled(pair, "alpha")
     wait_until_served_by("alpha")
 
 
@@ -88,13 +88,13 @@ def cut_power(pair):
 
 def restore_power(pair):
     pair["alpha"].boot()
-    containers.settled(pair, "beta")
+    container_world.settled(pair, "beta")
     wait_until_served_by("beta")
 
 
 def move_back(pair):
     pair["beta"].run(["clusterctl", "move", "web", "--to", "alpha"])
-    containers.settled(pair, "alpha")
+    container_world.settled(pair, "alpha")
     wait_until_served_by("alpha")
 
 
@@ -103,7 +103,7 @@ def reload(pair):
     workers, servers = alpha.pids("clusterd-worker"), alpha.pids("nginx")
     alpha.systemctl("reload", "clusterd")
     wait_for("a new worker", lambda: alpha.pids("clusterd-worker") not in ([], workers))
-    containers.settled(pair, "alpha")
+    container_world.settled(pair, "alpha")
     expect(alpha.pids("nginx") == servers, f"the web server keeps its processes {servers}", alpha.pids("nginx"))
     wait_until_served_by("alpha")
 
@@ -120,8 +120,8 @@ STEPS = [
 def main(alpha_root, beta_root, logs=None):
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
-    containers.remove_leftovers()
-    return containers.in_a_world(InstalledPair([alpha_root, beta_root]), STEPS, logs)
+    container_world.remove_leftovers()
+    return container_world.in_a_world(InstalledPair([alpha_root, beta_root]), STEPS, logs)
 
 
 if __name__ == "__main__":

@@ -6,9 +6,9 @@ import glob
 import os
 import time
 
-from containers import say
+from harness.container_world import say
+from harness.probe import expect
 from office import set_ports
-from probe import expect
 from tools import LabError, wait_for
 
 RIDE_OUT, PERMIT = 2.0, 1.0  # Seconds, as in office.xml.

@@ -5,8 +5,8 @@ import os
 import shutil
 import struct
 
-import containers
-from machine import BRIDGE, Loop, Machine
+from harness import container_world
+from harness.machine import BRIDGE, Loop, Machine
 from tools import run, wait_for
 
 HEARTBEAT_BRIDGE = "br1"
@@ -64,7 +64,7 @@ def set_ports(ports, state):
     run(["ip", "-batch", "-"], input="".join(f"link set {port} {state}\n" for port in ports))
 
 
-class Office(containers.World):
+class Office(container_world.World):
     def __init__(self, package, root):
         super().__init__(bin_dir=".")
         self.package, self.system_root = package, root
@@ -76,13 +76,13 @@ class Office(containers.World):
         os.mkdir(self.base, mode=0o700)
         run(["mount", "-t", "tmpfs", "-o", "mode=755", self.run_name, self.base])
         run(["ip", "-batch", "-"], input=f"link set lo up\nlink add {BRIDGE} address 02:79:00:00:00:fe type bridge\n"
-            f"address add {containers.CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n"
+            f"address add {container_world.CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n"
             f"link add {HEARTBEAT_BRIDGE} type bridge\nlink set {HEARTBEAT_BRIDGE} up\n"
             # A port that stays up keeps the client's own carrier.
             f"link add uplink type veth peer name router\nlink set uplink master {BRIDGE} up\nlink set router up\n")
         for name in ("quorum", *DISKS):
             run(["truncate", "--size=16M" if name == "quorum" else "--size=512M", self.image(name)])
-        for number, name in enumerate(containers.NODES, 1):
+        for number, name in enumerate(container_world.NODES, 1):
             node = self.nodes[name] = Server(self.base, self.run_name, name, number, self.attach("quorum"))
             node.devices.update({f"/dev/{disk}": self.attach(disk) for disk in DISKS})
             node.install_system(self.system_root)
@@ -111,7 +111,7 @@ class Office(containers.World):
                     for group in self.groups(node).values() or [{"state": "?", "owner": "?", "resources": [{}]}]
                     for each in group["resources"]}
             if len(seen) != 1 or next(iter(seen))[::2] != ("online", False):
-                raise containers.LabError(f"the nodes see {seen}")
+                raise container_world.LabError(f"the nodes see {seen}")
             return self.nodes[next(iter(seen))[1]]
         return wait_for("all groups to be online and healthy on one node", look, limit=180, every=0.3)
 

@@ -10,12 +10,12 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "../system"), os.path.join(HERE, "../lab")]
 
-import containers  # noqa: E402
 import faults  # noqa: E402
 from clients import RESPONSE_TIMEOUT, start_clients  # noqa: E402
+from harness import container_world  # noqa: E402
+from harness.probe import expect  # noqa: E402
 from installation import install  # noqa: E402
 from office import Office  # noqa: E402
-from probe import expect  # noqa: E402
 from tools import wait_for  # noqa: E402
 
 # The title, the fault, and whether the short form plays it.
@@ -79,7 +79,8 @@ def play(fault, limit_gaps, office):
     wait_until_served(office)
     for name, client in office.clients.items():
         gap, own = client.longest_gap_since(began), own_time(office, owner, name, known, began)
-        containers.say(f"{name}: longest gap {gap:.1f} s; the fault took {lasted:.1f} s, and its own stop and start {own:.1f} s")
+        container_world.say(f"{name}: longest gap {gap:.1f} s; the fault took {lasted:.1f} s, "
+                            f"and its own stop and start {own:.1f} s")
         lost = wait_for(f"the rows of {name}", lambda: [client.lost_rows()])[0]
         expect(not lost, f"every acknowledged row of {name}", f"these are missing: {lost}")
         expect(not limit_gaps or gap <= lasted + own + CLIENT_DELAY, f"no longer gap for {name} than those two", f"{gap:.1f} s")
@@ -108,13 +109,13 @@ def main():
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
-    containers.remove_leftovers()
+    container_world.remove_leftovers()
     full = options.root is not None
     steps = [(title, functools.partial(play, fault, full)) for title, fault, short in WEEK if full or short]
     if options.keep:
         steps = [("The pair runs until you press Ctrl-C", keep_running)]
     steps.insert(0, ("The servers and the cluster are set up", first_day))
-    return containers.in_a_world(Office(options.package, options.root), steps, options.logs)
+    return container_world.in_a_world(Office(options.package, options.root), steps, options.logs)
 
 
 if __name__ == "__main__":

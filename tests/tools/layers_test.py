@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""Checks that no #include of the product runs upward or sideways through the layers, and that no two types have one name."""
+"""Checks that no #include of the product runs upward or sideways through the layers, that no two types have one name, and that the
+harness of the system tests imports no scenario."""
+import ast
 import collections
 import pathlib
 import re
@@ -63,6 +65,15 @@ def types_defined(text):
             yield "::".join([*scopes, defined[1]])
 
 
+def packages_imported(path):
+    """The first part of each name that a Python file imports. A name that leads out of the file's package gives ".."."""
+    for node in ast.walk(ast.parse(path.read_text())):
+        if isinstance(node, ast.Import):
+            yield from (alias.name.split(".")[0] for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.level != 1:
+            yield ".." if node.level else node.module.split(".")[0]
+
+
 class Layers(unittest.TestCase):
     maxDiff = None
 
@@ -83,6 +94,13 @@ class Layers(unittest.TestCase):
                 files[name].append(path)
         self.assertIn("clusterd::Membership", files)
         self.assertEqual({name: paths for name, paths in files.items() if len(paths) > 1}, {})
+
+    def test_the_harness_imports_no_scenario(self):
+        system = ROOT / "tests/system"
+        self.assertEqual([path.name for path in system.glob("*.py")], ["containers.py"], "Modules belong in harness or scenarios.")
+        imports = [(path.name, name) for path in (system / "harness").rglob("*.py") for name in packages_imported(path)]
+        self.assertIn(("probe.py", "harness"), imports)
+        self.assertEqual([(file, name) for file, name in imports if name in ("scenarios", "containers", "..")], [])
 
     def test_upward_and_sideways_includes_are_found(self):
         self.assertTrue(violation("clusterd/core/model/ids.hpp", "clusterd/wire/bytes.hpp"))

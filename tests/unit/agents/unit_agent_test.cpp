@@ -1,4 +1,4 @@
-// The agent unit, against a systemd of the test's own. The real one is met in containers: tests/system/examples.py.
+// The agent unit, against a systemd of the test's own. The real one is met in containers: tests/system/scenarios/containers/examples.py.
 #include "agents/agent.hpp"
 #include "tests/unit/agents/servers.hpp"
 #include "tests/unit/resources/fake_systemd.hpp"

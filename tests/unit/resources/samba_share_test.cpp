@@ -1,5 +1,5 @@
 // The driver file-share with a real Samba of the test's own: smbd in a folder, on a port of its own. Moves, faults and clients on another host are
-// met in containers (tests/system/fileserver.py).
+// met in containers (tests/system/scenarios/containers/fileserver.py).
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/inspected.hpp"
 #include "tests/unit/resources/programs.hpp"

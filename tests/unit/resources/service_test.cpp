@@ -1,4 +1,4 @@
-// The driver `service` against a systemd of the test's own. The real one is met in containers: tests/system/services.py.
+// The driver `service` against a systemd of the test's own. The real one is met in containers: tests/system/scenarios/containers/services.py.
 #include "tests/unit/resources/fake_guard.hpp"
 #include "tests/unit/resources/fake_systemd.hpp"
 

@@ -1,0 +1,210 @@
+"""Two nodes with podman, Docker and libvirt, and a client of each guest. guest_pair.py has the steps.
+
+Each guest holds a lock on a file that both nodes see. A guest that finds its lock taken notes that in the file `overlaps`, so no
+overlap is too short to be noticed.
+"""
+import http.client
+import os
+import shutil
+import threading
+import time
+
+from harness import TOP
+from harness.container_world import NET, World
+from harness.machine import Loop
+from tools import run, wait_for
+
+GUESTS = ("podman", "docker", "machine")
+SERVERS = {"podman": (f"{NET}.100", 8080), "docker": (f"{NET}.101", 8080)}
+VOLUMES = "--volume /srv/shared:/shared --volume /srv/node:/node"
+CLUSTER = f"""<cluster name="system" version="1">
+  <node name="alpha"> <link address="{NET}.1"/> </node>
+  <node name="beta">  <link address="{NET}.2"/> </node>
+  <quorum disk="/dev/quorum"/>
+  <timing profile="default"/>
+  <group name="podman-group" preferred="alpha" failback="never">
+    <ip-address name="podman-ip" address="{NET}.100/24" interface="host0"/>
+    <filesystem name="podman-data" device="/dev/data" mount="/srv/data" type="ext4" protection="permit"/>
+    <container name="podman" engine="podman" image="localhost/tiny" command="/serve podman" depends="podman-ip podman-data"
+               options="--publish {NET}.100:8080:80 --volume /srv/data:/data {VOLUMES}"/>
+  </group>
+  <group name="docker-group" preferred="alpha" failback="never">
+    <ip-address name="docker-ip" address="{NET}.101/24" interface="host0"/>
+    <container name="docker" engine="docker" container="web" depends="docker-ip"/>
+  </group>
+  <group name="machine-group" preferred="alpha" failback="never">
+    <vm name="machine" domain="counter" stop-timeout="1s" protection="permit"/>
+  </group>
+</cluster>
+"""
+TAKE_LOCK = """exec 200>>$shared/$guest.lock
+flock --nonblock 200 || echo $guest >>$shared/overlaps
+echo $guest >>$shared/starts"""
+SERVER = f"""#!/bin/bash
+shared=/shared guest=$1
+{TAKE_LOCK}
+if [[ -d /data ]]; then echo start >>/data/starts; busybox sync /data/starts /data; fi
+trap exit TERM
+busybox httpd -f -p 80 -h /node &
+wait
+"""
+# While /run/hold exists, the start of each guest is held up outside clusterd's processes.
+HOLD = "if [ -e /run/hold ]; then echo >>/run/held; while [ -e /run/hold ]; do sleep 0.1; done; fi"
+RUNTIME = f"""#!/bin/sh
+case " $* " in *" create "*) {HOLD};; esac
+exec /usr/sbin/runc "$@"
+"""
+# libvirt also runs the emulator to query its features.
+EMULATOR = f"""#!/bin/bash
+shared=/srv/shared guest=machine
+if [[ $* == *guest=counter,* ]]; then
+{HOLD}
+{TAKE_LOCK}
+fi
+exec /usr/bin/qemu-system-x86_64 "$@"
+"""
+# Without <shareable/>, QEMU would notice the other node's QEMU, because both nodes have the same kernel.
+DOMAIN = """<domain type="qemu"><name>counter</name><memory unit="MiB">16</memory><os><type machine="pc">hvm</type></os>
+  <devices><emulator>/usr/local/bin/emulator</emulator><memballoon model="none"/>
+    <disk type="file"><driver type="raw"/><source file="/srv/shared/disk"/><target dev="vda"/><shareable/></disk>
+  </devices></domain>
+"""
+# The whole guest system: at each timer interrupt, it increments a number in the disk's second sector.
+BOOT_SECTOR = bytes.fromhex(
+    "31c0 8ed8 8ec0 fb"              # xor ax,ax; mov ds,ax; mov es,ax; sti
+    "bb0080 b90200 30f6"             # again: mov bx,0x8000; mov cx,2; xor dh,dh
+    "b80102 cd13 66ff07 b80103 cd13"  # read the sector; inc dword [bx]; write the sector
+    "f4 ebe8"                        # hlt; jmp again
+).ljust(510, b"\0") + b"\x55\xaa"
+SETTINGS = {
+    "/etc/containers/containers.conf": "[containers]\npids_limit = 0\ndefault_ulimits = []\n[engine]\nruntime = \"runc\"\n"
+                                       "[engine.runtimes]\nrunc = [\"/usr/local/bin/runc\"]\n",
+    "/etc/libvirt/qemu.conf": 'security_driver = "none"\nremember_owner = 0\nuser = "root"\ngroup = "root"\n',
+    # If Docker has to enable forwarding, Docker also makes the firewall drop the traffic to podman's published ports.
+    "/etc/sysctl.d/forward.conf": "net.ipv4.ip_forward = 1\n",
+    "/srv/counter.xml": DOMAIN,
+}
+
+
+class GuestWorld(World):
+    cluster = CLUSTER
+
+    def _install(self):
+        """Installs only the programs and units that this test runs, so that a partial build is enough."""
+        stage = os.path.join(self.base, "stage")
+        packaging = os.path.join(TOP, "packaging")
+        for source, target, names in ((self.bin_dir, "usr/sbin", ["clusterd"]), (self.bin_dir, "usr/bin", ["clusterctl"]),
+                                      (self.bin_dir, "usr/libexec/clusterd", ["clusterd-worker", "clusterd-disk", "cluster-agent"]),
+                                      (packaging, "usr/lib/systemd/system", ["clusterd.service", "clusterd-resources.target"])):
+            os.makedirs(os.path.join(stage, target))
+            for name in names:
+                shutil.copy(os.path.join(source, name), os.path.join(stage, target))
+        return stage
+
+    def up(self):
+        super().up()
+        self.shared = os.path.join(self.base, "shared")
+        os.mkdir(self.shared)
+        self.make_image()
+        with open(os.path.join(self.shared, "disk"), "wb") as disk:
+            disk.write(BOOT_SECTOR.ljust(1 << 20, b"\0"))
+        data = os.path.join(self.base, "data.img")
+        run(["mkfs.ext4", "-q", data, "16M"])
+        for node in self.nodes.values():
+            self.loops.append(Loop(data))
+            node.devices["/dev/data"] = self.loops[-1].device
+            os.makedirs(node.root + "/srv/data")
+            node.system_calls += ["bpf", "@keyring"]
+            node.devices["/srv/shared"] = self.shared
+            for engine in ("containers", "docker"):  # The engines cannot keep their overlays on an overlay.
+                node.devices[f"/var/lib/{engine}"] = os.path.join(node.directory, engine)
+                os.mkdir(node.devices[f"/var/lib/{engine}"])
+            for path, text in SETTINGS.items():
+                node.write(path, text)
+            run(["rm", "-f", node.root + "/usr/local/bin/docker"])  # The nodes use the distribution's client.
+            node.write("/srv/node/index.html", node.name)
+            node.write("/usr/local/bin/emulator", EMULATOR, 0o755)
+            node.write("/usr/local/bin/runc", RUNTIME, 0o755)
+
+    def make_image(self):
+        image = os.path.join(self.base, "image")
+        programs = ["/bin/bash", "/bin/busybox", "/usr/bin/flock"]
+        libraries = {word for word in run(["ldd", "/bin/bash", "/usr/bin/flock"]).stdout.split() if "/lib" in word}
+        os.mkdir(image)
+        run(["cp", "--parents", "--dereference", *programs, *libraries, image])
+        with open(os.path.join(image, "serve"), "w") as file:
+            file.write(SERVER)
+        os.chmod(os.path.join(image, "serve"), 0o755)
+        run(["tar", "-C", image, "-cf", os.path.join(self.shared, "image.tar"), "."])
+
+    def noted(self, name):
+        path = os.path.join(self.shared, name)
+        if not os.path.exists(path):
+            return []
+        with open(path) as file:
+            return file.read().split()
+
+    def response(self, guest, limit=0.25):
+        """The name of the node on which a container responds, or the machine's counter. None if there is no response."""
+        if guest == "machine":
+            return self.counter()
+        connection = http.client.HTTPConnection(*SERVERS[guest], timeout=limit)
+        try:
+            connection.request("GET", "/")
+            return connection.getresponse().read().decode()
+        except (OSError, http.client.HTTPException):
+            return None
+        finally:
+            connection.close()
+
+    def counter(self):
+        with open(os.path.join(self.shared, "disk"), "rb") as disk:
+            return int.from_bytes(disk.read(516)[512:], "little")
+
+
+class Clients:
+    """Polls each guest every 50 ms in a `with` block. `gaps` then has each guest's longest time without a sign of life."""
+
+    def __init__(self, world):
+        self.world, self.ended = world, threading.Event()
+        self.seen = {guest: [] for guest in GUESTS}
+        self.threads = [threading.Thread(target=self._poll, args=(guest,)) for guest in GUESTS]
+
+    def __enter__(self):
+        for thread in self.threads:
+            thread.start()
+        try:
+            self._wait_for_all()
+        except BaseException:
+            self._end()
+            raise
+        return self
+
+    def __exit__(self, error, *_):
+        try:
+            if not error:
+                self._wait_for_all()
+        finally:
+            self._end()
+
+    @property
+    def gaps(self):
+        return {guest: max((later - earlier for earlier, later in zip(times, times[1:])), default=0)
+                for guest, times in self.seen.items()}
+
+    def _wait_for_all(self):
+        now = time.monotonic()
+        wait_for("a sign of life from each guest", lambda: all(times and times[-1] > now for times in self.seen.values()), 120)
+
+    def _end(self):
+        self.ended.set()
+        for thread in self.threads:
+            thread.join()
+
+    def _poll(self, guest):
+        previous = self.world.response(guest)
+        while not self.ended.wait(0.05):
+            response = self.world.response(guest)
+            if response != previous if guest == "machine" else response:
+                self.seen[guest].append(time.monotonic())
+            previous = response

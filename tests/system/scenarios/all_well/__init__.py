@@ -1,0 +1,1 @@
+"""The faults of tests/system/all_well."""

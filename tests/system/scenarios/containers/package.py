@@ -1,0 +1,200 @@
+"""The Debian package, as a newcomer meets it: two containers with a real systemd and nothing of clusterd. Every command of docs/tutorial.md, and those of
+docs/tasks.md that say where they are typed, are run as they stand there; between them this looks at what the pages promise, and at the end for what is left.
+Played by containers.py --package."""
+import os
+import re
+import stat
+
+from harness.container_world import say, served_all_along
+from harness.package_world import ANOTHER, SERVICE, blocks_of
+from harness.probe import Probe, expect
+from tools import LabError, wait_for
+
+MOST_EXPOSED = 8.6  # of `systemd-analyze security`; what runs for resources inherits the unit's limits, so they can't be tight: a filesystem may need its module
+
+
+# ---- the steps
+
+def changes_of(node):
+    """What the container has on its disk that this machine hasn't, and in /run; and what it deleted of this machine's. The overlay's upper layer
+    has exactly that."""
+    new, deleted, upper = set(node.run(["find", "/run", "-xdev"], check=False).stdout.splitlines()), set(), os.path.join(node.directory, "up")
+    for folder, folders, names in os.walk(upper):
+        for name in folders + names:
+            path = os.path.join(folder, name)
+            there, status = path[len(upper):], os.lstat(path)
+            if stat.S_ISCHR(status.st_mode) and status.st_rdev == 0:
+                deleted.add(there)
+            elif not os.path.lexists(there):
+                new.add(there)
+    return new, deleted
+
+
+def bare(world):
+    for node in world.nodes.values():
+        node.boot()
+        known = node.run(["dpkg-query", "-W", "clusterd"], check=False)
+        expect(known.returncode != 0 and not os.path.exists(node.root + "/usr/sbin/clusterd"), "a machine without clusterd", known.stdout)
+        node.before = changes_of(node)
+
+
+def install(world):
+    world.play("Install")
+    node = world["alpha"]
+    state = node.run(["systemctl", "is-enabled", "clusterd"], check=False).stdout.strip()
+    expect(state == "disabled" and not node.pids("clusterd"), "installed, neither enabled nor started", state)
+    verify = node.run(["systemd-analyze", "verify", "clusterd.service"])
+    expect(verify.stdout + verify.stderr == "", "systemd-analyze verify to be silent, man pages and all", verify.stdout + verify.stderr)
+    overall = node.run(["systemd-analyze", "security", "--no-pager", "clusterd.service"]).stdout.splitlines()[-1]
+    exposure = float(re.search(r"\d+\.\d+", overall).group())
+    expect(exposure <= MOST_EXPOSED, f"an exposure of at most {MOST_EXPOSED}", overall)
+    say(overall.strip())
+    same_as_from_source(world, node)
+
+
+def same_as_from_source(world, node):
+    """`cmake --install` puts the same files into the same places; what differs is what only a package needs, or doesn't."""
+    stage = world._install()
+    source = {os.path.join("/", os.path.relpath(os.path.join(folder, name), stage)) for folder, _, names in os.walk(stage) for name in names}
+    package = {path for path in node.run(["dpkg", "-L", "clusterd"]).stdout.splitlines() if not os.path.isdir(node.root + path)}
+    packed = {re.sub(r"\.gz$", "", path) for path in package}
+    differs = {re.sub(r"\.gz$", "", path) for path in source} ^ packed
+    expected = {"/usr/share/doc/clusterd/LICENSE", "/usr/share/doc/clusterd/copyright", "/usr/share/doc/clusterd/changelog", "/usr/share/doc/clusterd/changelog.Debian",
+                "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/etc/pam.d/clusterd", "/usr/libexec/clusterd/apt-hook",
+                "/etc/apt/apt.conf.d/80clusterd", "/etc/apt/apt.conf.d/99zz-clusterd", "/etc/needrestart/restart.d/clusterd.service",
+                "/etc/ufw/applications.d/clusterd"}
+    expect(differs == expected, "the same files from `cmake --install` and from the package", sorted(differs ^ expected))
+    say(f"{len(source & packed)} files, the same from `cmake --install` and from the package")
+
+
+def set_up(world):
+    # The package would have started nginx, but these machines already had the package's files.
+    for node in world.nodes.values():
+        node.systemctl("enable", "--now", "nginx")
+    for heading in ("See the plan", "Set up the pair", "Move the group"):
+        world.play(heading)
+
+
+def by_hand(world):
+    """docs/install.md: the pair is dissolved, and set up again without `setup`, with the quorum disk that docs/tasks.md assumes."""
+    world.play("Start again", "setup.md")
+    world.play("Set up a cluster manually", "install.md")
+    both_up(world)
+
+
+def pull_the_plug(world):
+    """The page's own command, which ends the container; who pushes the power button afterwards is this."""
+    probe = Probe(world, SERVICE)
+    blocks = blocks_of("tutorial.md", "Simulate a power cut")
+    expect("--force --force" in blocks[0].commands, "the power cut comes first", blocks[0].commands)
+    print(f"   alpha# {blocks[0].commands}", end="", flush=True)
+    alpha = world["alpha"]
+    try:
+        world.type("alpha", blocks[0].commands)
+    except LabError:
+        pass  # it died amid the command, as it should
+    alpha.nspawn.wait(timeout=30)
+    for block in blocks[1:3]:
+        world.try_block(block)
+    probe.wait_served("beta")
+    result = probe.stop()
+    say(f"client: {result['lost']} of {result['requests']} requests lost, blackout {result['blackout_ms']} ms")
+    alpha.boot()
+    for block in blocks[3:]:
+        world.try_block(block)
+
+
+def upgrade(world):
+    """A newer package on both nodes, while a client asks every 10 ms."""
+    for node in world.nodes.values():
+        world.put(node, 1)
+    wait_for("the last move's connections to finish", lambda: not all(node.pids("nginx") for node in world.nodes.values()), limit=90)
+    before = {name: (node.main_pid(), node.pids("clusterd-worker"), node.pids("nginx")) for name, node in world.nodes.items()}
+    probe = Probe(world, SERVICE)
+    world.play("Upgrade")
+    for name, node in world.nodes.items():
+        main, worker, nginx = before[name]
+        wait_for(f"{name}'s worker to be the new one", lambda: node.pids("clusterd-worker") not in ([], worker), limit=60)
+        expect(node.main_pid() == main and node.pids("nginx") == nginx, f"{name}: guard {main} and nginx {nginx} as before", (node.main_pid(), node.pids("nginx")))
+        program = node.run(["readlink", f"/proc/{main}/exe"]).stdout.strip()
+        expect(program == "/usr/sbin/clusterd", "the guard to run the new program", program)
+        version = node.run(["dpkg-query", "-W", "-f", "${Version}", "clusterd"]).stdout
+        expect(version.endswith("-2"), "the newer version", version)
+    both_up(world)
+    served_all_along(probe.watch(3).stop(), "during the upgrade of both nodes")
+
+
+def both_up(world):
+    def look():
+        seen = {name: [each["state"] for each in (node.status() or {"nodes": []})["nodes"]] for name, node in world.nodes.items()}
+        if any(states != ["up", "up"] for states in seen.values()):
+            raise LabError(f"they see {seen}")
+        return True
+    wait_for("both nodes to see both up", look, limit=60, every=0.1)
+
+
+def tasks(world):
+    """docs/tasks.md: a node is paused, replaced by a bare machine, the cluster gets another quorum disk while it serves, and then other times."""
+    world.play("Work on a node", "tasks.md")
+    world.type("beta", "apt-get purge -y clusterd")
+    probe = Probe(world, SERVICE)
+    world.play("Replace a node", "tasks.md")
+    both_up(world)
+    served_all_along(probe.stop(), "while the other node is replaced")
+    probe = Probe(world, SERVICE)
+    world.play("Replace the quorum disk", "tasks.md")
+    served_all_along(probe.watch(3).stop(), "while the quorum disk is replaced")
+    quorum = world["beta"].status()["quorum"]
+    expect((quorum["disk"], quorum["state"]) == (ANOTHER, "ok"), f"the quorum disk {ANOTHER}, ok", quorum)
+    probe = Probe(world, SERVICE)
+    world.play("Change the timing", "tasks.md")
+    served_all_along(probe.watch(3).stop(), "while the timing changes")
+    world.play("Change what is fixed", "tasks.md")
+    both_up(world)
+    probe = Probe(world, SERVICE)
+    probe.stop()
+    permit = world["beta"].status()["permit"]
+    expect(0 < permit["remaining_ms"] <= 300, "a permit of profile fast", permit)
+
+
+def remove(world):
+    """First `apt remove` and back, on one node: what the administrator made stays. Then the page's purge, and nothing does."""
+    node = world["beta"]
+    world.type("beta", "apt-get remove -y clusterd")
+    kept = [path for path in ("/etc/clusterd/key", "/etc/clusterd/cluster.xml", "/var/lib/clusterd") if not os.path.exists(node.root + path)]
+    expect(not kept, "configuration, key and state stay after `apt remove`", f"{kept} are gone")
+    expect(not node.pids("clusterd", "clusterd-worker", "cluster-agent"), "no process of clusterd", node.pids("clusterd", "clusterd-worker", "cluster-agent"))
+    world.type("beta", "apt-get install -y ./clusterd.deb && systemctl enable --now clusterd")
+    both_up(world)
+    world.play("Uninstall")
+    for node in world.nodes.values():
+        nothing_left(node)
+
+
+# What isn't clusterd's: logs and caches of apt, dpkg, systemd, ssh and nginx, and backups of the list of groups.
+NOT_OURS = re.compile(r"/var/(lib/(dpkg|apt|systemd|nginx|PackageKit)|cache|log|backups|tmp)\b|/run/(?!clusterd|systemd/system)|/etc/(group|gshadow|passwd|shadow|subuid|subgid)-$|/root/\.|"
+                      r"/etc/\.pwd\.lock|/etc/rc\d\.d/|/etc/ssh|/var/www/html/index.html|/etc/machine-id")
+
+
+def nothing_left(node):
+    for what, before, now in zip(("no file is left", "no file of others is gone"), node.before, changes_of(node)):
+        wrong = sorted(path for path in now - before if not NOT_OURS.match(path))
+        expect(not wrong, f"{node.name}: {what}", wrong)
+    for what, command in (("process", "pgrep -l 'cluster|nginx'"), ("address", f"ip -br address | grep -F {SERVICE}/"), ("table of nftables", "nft list tables | grep clusterd"),
+                          ("cgroup", "find /sys/fs/cgroup -name 'clusterd*' -o -name 'res-*'"), ("group", "getent group clusterd clusterd-admin clusterd-login"),
+                          ("unit", "systemctl list-units --all --no-legend 'clusterd*'"), ("drop-in", "find /run/systemd /etc/systemd -name '*clusterd*' ! -path '*/journal/*'")):
+        found = node.run(["sh", "-c", command], check=False).stdout.strip()
+        expect(not found, f"{node.name}: no {what} is left", found)
+    say(f"{node.name}: no file, process, address, nftables table, cgroup, group or unit is left")
+
+
+STEPS = [
+    ("two bare machines", bare),
+    ("Install", install),
+    ("One command to a running pair", set_up),
+    ("Simulate a power cut", pull_the_plug),
+    ("Upgrade of both nodes", upgrade),
+    ("A pair with a quorum disk, set up manually", by_hand),
+    ("Tasks: work on a node, replace it, replace the quorum disk, change what is fixed", tasks),
+    ("Removal and purge", remove),
+]

@@ -1,0 +1,151 @@
+"""Oneshot, timer and socket units as resources. These steps follow those of shutdown.py, in its world."""
+import os
+import signal
+import socket
+
+from harness.container_world import say, wait_active
+from harness.probe import expect
+from scenarios.containers.shutdown import reboot_and_wait
+from scenarios.containers.stray_units import apply, resource
+from tools import wait_for
+
+RUNS = "/var/log/runs"
+JOBS = """<group name="jobs" preferred="alpha">
+    <service name="prepare" unit="prepare.service"/>
+    <service name="nightly" unit="nightly.timer" depends="prepare"/>
+    <service name="echo" unit="echo-line.socket" depends="prepare"/>
+    <service name="lazy" unit="lazy.socket" depends="prepare"/>
+    <service name="both-socket" unit="both.socket"/>
+    <service name="both-server" unit="both.service" depends="both-socket"/>
+  </group>"""
+UNITS = {
+    "prepare.service": f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo prepare >>{RUNS}'\n",
+    "nightly.timer": "[Timer]\nOnCalendar=*:*:*\nAccuracySec=10ms\n",
+    "nightly.service": f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo nightly >>{RUNS}; exec sleep 1001'\n",
+    "echo-line.socket": "[Socket]\nListenStream=7001\nAccept=yes\n",
+    "echo-line@.service": "[Service]\nStandardInput=socket\nExecStart=/bin/sh -c 'echo hello; exec sleep 1002'\n",
+    "lazy.socket": "[Socket]\nListenStream=7002\n",
+    "lazy.service": "[Service]\nExecStart=/bin/sleep 1003\nRestart=always\n",
+    "both.socket": "[Socket]\nListenStream=7003\n",
+    "both.service": "[Service]\nExecStart=/bin/sleep 1004\n",
+    "orphan.timer": "[Timer]\nOnCalendar=daily\n",
+}
+ALL_WORK = ["1001", "1002", "1003", "1004"]
+
+
+def runs_of(node, name):
+    with open(node.root + RUNS) as file:
+        return file.read().split().count(name)
+
+
+def work_on(node):
+    """The arguments of the running sleep commands, which stand for the work of the services."""
+    listed = node.run(["pgrep", "-af", "^[/a-z]*sleep 100[0-9]$"], check=False).stdout
+    return sorted(line.split()[-1] for line in listed.splitlines())
+
+
+def jobs_owner(world):
+    def online_on():
+        group = next(each for each in world["alpha"].status()["groups"] if each["name"] == "jobs")
+        return group["state"] == "online" and group["owner"]
+    return world[wait_for("the group jobs to be online", online_on, limit=180, every=0.2)]
+
+
+def make_busy(node):
+    for port in (7001, 7002):
+        socket.create_connection((node.address, port), 10).close()
+    wait_for(f"all services to run on {node.name}", lambda: work_on(node) == ALL_WORK, limit=60, every=0.2)
+
+
+def add(world):
+    for node in world.nodes.values():
+        node.write(RUNS, "")
+        for name, text in UNITS.items():
+            node.write(f"/etc/systemd/system/{name}", text)
+    apply(world["alpha"], world, JOBS)
+    owner = jobs_owner(world)
+    standby = world[world.other(owner.name)]
+    make_busy(owner)
+    standby.systemctl("start", "nightly.timer", "nightly.service", "lazy.socket", "lazy.service", "prepare.service")
+    expect(not work_on(standby) and runs_of(standby, "prepare") == 0, "nothing starts on the standby", work_on(standby))
+    expect(runs_of(owner, "prepare") == 1, "one run of the oneshot unit", runs_of(owner, "prepare"))
+    print(owner.run(["clusterctl", "status"]).stdout.rstrip())
+
+
+def new_agent_host(world):
+    owner = jobs_owner(world)
+    old = owner.pids("cluster-agent")
+    for pid in old:
+        owner.signal(pid, signal.SIGKILL)
+    wait_for("a new agent host", lambda: set(owner.pids("cluster-agent")) - set(old), limit=60, every=0.1)
+    owner.run(["clusterctl", "online", "jobs"])
+    runs = (runs_of(jobs_owner(world), "prepare"), runs_of(owner, "nightly"))
+    expect(runs == (1, 1) and work_on(owner) == ALL_WORK, "nothing was run again or stopped", (runs, work_on(owner)))
+
+
+def move(world):
+    old = jobs_owner(world)
+    old.run(["clusterctl", "move", "jobs"])
+    new = jobs_owner(world)
+    expect(new is not old and not work_on(old), "nothing left on the former owner", work_on(old))
+    make_busy(new)
+    expect(runs_of(new, "prepare") == 1, "one run of the oneshot unit", runs_of(new, "prepare"))
+
+
+def reboot(world):
+    old = jobs_owner(world)
+    reboot_and_wait(old)
+    old.boot()
+    wait_active(old)
+    expect(jobs_owner(world) is not old and not work_on(old), "the group on the other node", work_on(old))
+    log = old.run(["journalctl", "-b", "-1", "-o", "cat"]).stdout
+    expect("timed out" not in log and "ordering cycle" not in log, "a shutdown without a timeout or a cycle", log[-3000:])
+
+
+def permit_expires(world):
+    node = jobs_owner(world)
+    make_busy(node)
+    worker = node.pids("clusterd-worker")[0]
+    node.signal(worker, signal.SIGSTOP)
+    wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.2)
+    runs = runs_of(node, "nightly")
+    wait_for("systemd to skip the timer's job",
+             lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n",
+             limit=60, every=0.2)
+    expect(runs_of(node, "nightly") == runs and not work_on(node), "no start without a permit", work_on(node))
+    other = world[world.other(node.name)]
+    wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.2)
+    node.signal(worker, signal.SIGCONT)
+    wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode,
+             limit=60, every=0.2)
+
+
+def timer_without_its_service(world):
+    alpha = world["alpha"]
+    alpha.write("/root/next.xml", world.cluster.replace("</cluster>", """
+        <group name="jobs"> <service name="orphan" unit="orphan.timer"/> </group> </cluster>"""))
+    alpha.run(["clusterctl", "apply", "--yes", "/root/next.xml"], check=False, timeout=240)
+    wait_for("the reason", lambda: "orphan.service, which is not installed" in (resource(alpha, "orphan")["message"] or ""),
+             limit=60, every=0.2)
+    say(resource(alpha, "orphan")["message"])
+
+
+def removed(world):
+    apply(world["alpha"], world, "")
+    for node in world.nodes.values():
+        for name in UNITS:
+            for root in ("/etc", "/run"):
+                directory = os.path.join(root, "systemd/system", name + ".d")
+                wait_for(f"{directory} to go", lambda: node.run(["test", "-e", directory], check=False).returncode, limit=60)
+        expect(not work_on(node), "nothing left", work_on(node))
+
+
+STEPS = [
+    ("a oneshot unit, a timer and sockets run on their owner only", add),
+    ("a new agent host runs nothing again", new_agent_host),
+    ("a move stops the services that they have started", move),
+    ("systemctl reboot of their owner", reboot),
+    ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires),
+    ("a timer whose service is not installed", timer_without_its_service),
+    ("the resources are removed, and their drop-ins with them", removed),
+]

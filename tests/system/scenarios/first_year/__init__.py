@@ -1,0 +1,1 @@
+"""The steps of tests/system/first_year."""

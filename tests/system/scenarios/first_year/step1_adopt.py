@@ -1,0 +1,47 @@
+"""The recipe turns the server in production into a pair."""
+import pathlib
+import re
+
+from harness import TOP
+from harness.container_world import say
+from harness.package_world import ADDRESSES, QUORUM, lacks
+from harness.probe import expect
+from tools import wait_for
+
+SHORT = True
+
+
+def plan_as_service(db):
+    unit = db.unit.partition("@")[0]
+    plan = db.shell(db.alone_on, f"clusterctl setup --service {unit} --peer {ADDRESSES['beta']} --address {db.address} "
+                                 f"--quorum-disk {QUORUM} --dry-run")
+    expect(f"<{db.kind} " in plan and "<service" not in plan, "replication instead of two unrelated servers", plan)
+
+
+def compare_status_with_manual(db):
+    shown = re.search("```text\n(.*?)```", pathlib.Path(TOP, "docs/replication.md").read_text(), re.DOTALL)[1]
+
+    def status_without_comparison():
+        return re.sub("; (not compared yet|compared .*: equal)", "", db.primary().run(["clusterctl", "status"]).stdout)
+    wait_for(shown, lambda: not lacks(shown, status_without_comparison()), 60, 0.3)
+
+
+def play(db):
+    db.put_into_production()
+    db.writer.start()
+    # The long permit keeps the pair stable on a busy machine.
+    options = " --yes --timing 6s"
+    if db.options.short or db.options.step:
+        options += " --no-test"
+    else:
+        plan_as_service(db)
+    db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + options))
+    db.writer.await_write()
+    say(f"The application's outages: {[round(each, 1) for each in db.writer.outages]} s")
+    expect(db.options.short or len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
+    db.point_clients_to(None)
+    db.settle()
+    query, value = db.setting
+    expect(db.query(query, db.replica()) == value, "the primary's setting on the replica", db.query(query, db.replica()))
+    if db.kind == "postgres":
+        compare_status_with_manual(db)

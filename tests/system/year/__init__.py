@@ -1,1 +1,0 @@
-"""The parts and the steps of tests/system/first_year."""
