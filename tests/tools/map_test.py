@@ -1,0 +1,29 @@
+#!/usr/bin/python3
+"""Checks that docs/internals/map.md names only files and folders that exist."""
+import fnmatch
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TOPS = ("agents", "clusterd", "config", "packaging", "resources", "tests")
+NAMES = set(re.findall(r"`([\w./*-]+)`", (ROOT / "docs/internals/map.md").read_text()))
+
+
+def is_path(name):
+    return "/" in name or name.endswith((".cpp", ".hpp", ".cmake", ".py"))
+
+
+class Map(unittest.TestCase):
+    maxDiff = None
+
+    def test_every_path_exists(self):
+        """The map leaves out the beginning of a path if the context gives it."""
+        tree = [f"/{path.relative_to(ROOT)}" for top in TOPS for path in (ROOT / top, *(ROOT / top).rglob("*"))]
+        paths = sorted(filter(is_path, NAMES))
+        self.assertGreater(len(paths), 100)
+        self.assertEqual([path for path in paths if not fnmatch.filter(tree, "*/" + path.rstrip("/"))], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
