@@ -35,6 +35,9 @@ function(unit_tests room_name)
       # Under sanitizers, starting a process takes longer than most pure tests, so one process runs them all.
       add_test(NAME unit/${room_name} COMMAND unit_${room_name} --gtest_brief=1)
       set_tests_properties(unit/${room_name} PROPERTIES LABELS unit TIMEOUT 1200 COST 100)
+    elseif(DEFINED simulated_${room_name})
+      gtest_discover_tests(unit_${room_name} ${common} TEST_LIST simulated TEST_FILTER "${simulated_${room_name}}" PROPERTIES LABELS sim TIMEOUT 300)
+      gtest_discover_tests(unit_${room_name} ${common} TEST_LIST light TEST_FILTER "-${simulated_${room_name}}" PROPERTIES LABELS unit TIMEOUT 300)
     elseif(DEFINED heavy_${room_name})
       gtest_discover_tests(unit_${room_name} ${common} TEST_LIST heavy TEST_FILTER "${heavy_${room_name}}" PROPERTIES LABELS unit TIMEOUT 300 PROCESSORS 4)
       gtest_discover_tests(unit_${room_name} ${common} TEST_LIST light TEST_FILTER "-${heavy_${room_name}}" PROPERTIES LABELS unit TIMEOUT 120)
@@ -43,6 +46,14 @@ function(unit_tests room_name)
     endif()
   endif()
 endfunction()
+
+# These tests play long simulations, which take minutes without optimisation. They belong to the suite protocol.
+string(JOIN : simulated_core *RandomFaults* Applying.* Flapping.* Forced.* Hindered.* Moves.* OnlyVote.* On/Takeover.* PausedMachine.*
+       ReplicationOfAPair.* Rests.* StopMark.* *.LookingWhereSomethingChanged*)
+set(simulated_simulation Shipped/*)
+set(simulated_config Robustness.*)
+set(simulated_operations UpdateFaults.*)
+set(simulated_procedures *Survives*:*EveryMishap*)
 
 unit_tests(core sim_cluster)
 unit_tests(simulation config)
