@@ -4,6 +4,7 @@
 #include "clusterd/operations/evidence.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "config/parse.hpp"
@@ -13,7 +14,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
-#include <iostream>
 
 namespace clusterd::tool {
 namespace {
@@ -90,11 +90,8 @@ bool warn_about_move(Options const& options, std::vector<std::string> const& gro
 }
 
 void confirm_risky_move(Options const& options, std::string const& group, std::string const& node) {
-    if (options.json || isatty(STDIN_FILENO) != 1 || !print_move_warnings(options, {group}, node)) return;
-    fmt::print(stderr, "Move {} anyway? [y/N] ", printable(group));
-    std::string answer;
-    if (!std::getline(std::cin, answer) || (answer != "y" && answer != "Y" && answer != "yes"))
-        throw Stop{exit_failed, "the group was not moved"};
+    if (options.json || !user_can_answer() || !print_move_warnings(options, {group}, node)) return;
+    if (!user_agrees("Move " + group + " anyway?")) throw Stop{exit_failed, "the group was not moved"};
 }
 
 }  // namespace clusterd::tool

@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/trial_choice.hpp"
 
@@ -88,7 +89,7 @@ void ServiceFiles::before_apply() const {
 
 std::vector<procedures::FirstPush> ServiceFiles::pushes(Spec const& proposed) const {
     // A rollback of the configuration would not bring replaced files back.
-    bool const agreed = (choices_.yes || ::isatty(STDIN_FILENO) == 1) && choices_.confirm.empty();
+    bool const agreed = (choices_.yes || user_can_answer()) && choices_.confirm.empty();
     std::vector<procedures::FirstPush> all;
     for (FileSet const& set : file_sets(proposed)) {
         if (std::ranges::count(copy_.sets, set.files.path, &FilesSpec::path) == 0) continue;

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/files_messages.hpp"
 #include "clusterd/wire/rfc3339.hpp"
@@ -13,7 +14,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cstdio>
-#include <iostream>
 #include <thread>
 
 namespace clusterd::tool {
@@ -57,11 +57,8 @@ void print_set_report(SetReport const& report) {
 
 void confirm_file_changes() {
     std::fflush(stdout);
-    if (::isatty(STDIN_FILENO) == 0) throw Stop{exit_refused, "nothing was changed; to make these changes, add --yes"};
-    std::fputs("Make these changes? [y/N] ", stderr);
-    std::string line;
-    if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes"))
-        throw Stop{exit_refused, "nothing was changed"};
+    if (!user_can_answer()) throw Stop{exit_refused, "nothing was changed; to make these changes, add --yes"};
+    if (!user_agrees("Make these changes?")) throw Stop{exit_refused, "nothing was changed"};
 }
 
 class FilesCommand {

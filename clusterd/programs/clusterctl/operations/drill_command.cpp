@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -13,7 +14,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cstdio>
-#include <iostream>
 
 namespace clusterd::tool {
 namespace {
@@ -63,15 +63,13 @@ void confirm_drill(Options const& options, DrillRequest const& asked, ops::View 
     for (GroupStatus const& group : view.status.groups)
         if (group.name == asked.group || (asked.hard && group.owner == view.status.self)) groups.push_back(group.name);
     warn_about_move(options, groups);
-    if (asked.yes || isatty(STDIN_FILENO) != 1) return;
+    if (asked.yes || !user_can_answer()) return;
     std::erase(groups, asked.group);
-    fmt::print(stderr, "This drill interrupts the service: the drill moves group {} from {} to {} and back.{}{} Continue? [y/N] ",
-               asked.group, from, view.other_than(from),
-               asked.hard ? " To cause the first move, the drill freezes clusterd on this node." : "",
-               groups.empty() ? "" : " The following groups also fail over, and are not moved back: " + listed(groups) + ".");
-    std::string line;
-    if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes"))
-        throw Stop{exit_failed, "the drill was cancelled; nothing was done"};
+    std::string const question = fmt::format(
+        "This drill interrupts the service: the drill moves group {} from {} to {} and back.{}{} Continue?", asked.group, from,
+        view.other_than(from), asked.hard ? " To cause the first move, the drill freezes clusterd on this node." : "",
+        groups.empty() ? "" : " The following groups also fail over, and are not moved back: " + listed(groups) + ".");
+    if (!user_agrees(question)) throw Stop{exit_failed, "the drill was cancelled; nothing was done"};
 }
 
 // A frozen worker answers only after its thaw.

@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/plan.hpp"
@@ -13,7 +14,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cstdio>
-#include <iostream>
 
 namespace clusterd::tool {
 namespace {
@@ -79,11 +79,8 @@ void print_update_plan(Daemon& daemon, PairSnapshot const& pair, ops::Operation 
 }
 
 void confirm_update() {
-    if (isatty(STDIN_FILENO) != 1) throw Stop{exit_usage, "nothing was updated, because there is no terminal to ask on. Add --yes"};
-    fmt::print(stderr, "Update both nodes? [y/N] ");
-    std::string line;
-    if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes"))
-        throw Stop{exit_failed, "nothing was updated"};
+    if (!user_can_answer()) throw Stop{exit_usage, "nothing was updated, because there is no terminal to ask on. Add --yes"};
+    if (!user_agrees("Update both nodes?")) throw Stop{exit_failed, "nothing was updated"};
 }
 
 int run_update(Options const& options, UpdateRequest const& asked) {

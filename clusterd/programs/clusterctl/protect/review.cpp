@@ -23,7 +23,7 @@ std::string downtime_of(Protection const& protection) {
 Texts read_edits(setup::Dialog const& dialog) {
     dialog.say("Type +PATH to add a path, a job or a unit, or -PATH to leave one out. An empty line ends the list.");
     Texts edits;
-    for (std::string line; !(line = trim(dialog.read_answer("> "))).empty();) edits.push_back(line);
+    for (std::string line; !(line = trim(dialog.read_answer({.text = ">", .prompt_end = " "}))).empty();) edits.push_back(line);
     return edits;
 }
 
@@ -60,7 +60,7 @@ void confirm_protection(Site const& site, Protection& protection) {
     if (protection.request.wishes.yes) return;
     if (!dialog.asks()) throw data_refusal("without a terminal, this command needs --yes");
     while (true) {
-        std::string const answer(trim(dialog.read_answer("Continue? [y/N/edit]: ")));
+        std::string const answer(trim(dialog.read_answer({"Continue?", QuestionKind::plan, "", " [y/N/edit]: "})));
         if (answer == "y" || answer == "Y" || answer == "yes") return;
         if (answer.empty() || answer == "n" || answer == "N" || answer == "no")
             throw Stop{exit_failed, "the command was cancelled"};

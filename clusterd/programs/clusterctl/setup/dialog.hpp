@@ -1,7 +1,8 @@
-// Setup's screen: its progress, and its questions on a terminal.
+// Setup's screen: its progress, and its questions.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <cstdio>
@@ -14,7 +15,7 @@ using Validator = std::function<std::optional<Error>(std::string const&)>;
 
 class Dialog {
 public:
-    // With `json`, everything goes to standard error. With `yes`, or without a terminal, no question is asked.
+    // With `json`, everything goes to standard error. With `yes`, or if nobody can answer, no question is asked.
     Dialog(bool json, bool yes);
 
     bool asks() const { return asks_; }
@@ -32,9 +33,11 @@ public:
     // There is no proposal.
     bool ask_yes_or_no(std::string const& question) const;
     // Any line, also an empty one. The caller has checked asks().
-    std::string read_answer(std::string const& prompt) const;
+    std::string read_answer(UserQuestion const& question) const;
 
 private:
+    std::string ask_until_valid(UserQuestion const& question, Validator const& validate) const;
+
     std::FILE* out_;
     Paint paint_;
     bool asks_;

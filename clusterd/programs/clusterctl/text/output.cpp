@@ -1,5 +1,6 @@
 // See output.hpp.
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 
 #include "config/text/characters.hpp"
 
@@ -96,7 +97,7 @@ void filter_output() {
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0) break;
     bool const terminal = isatty(STDOUT_FILENO) == 1;
     stdout_filter.escaping = terminal ? Escaping::terminal : Escaping::lines;
-    replace_stream(stdout, stdout_filter, terminal ? _IOLBF : _IOFBF);
+    replace_stream(stdout, stdout_filter, terminal || console_relays_questions() ? _IOLBF : _IOFBF);
     replace_stream(stderr, stderr_filter, _IONBF);
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
+#include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/console/api/json.hpp"
 
@@ -14,7 +15,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <iostream>
 #include <memory>
 
 namespace clusterd::tool {
@@ -99,11 +99,8 @@ void start_witness_unit(WitnessRequest const& request, boost::json::value const&
 
 void confirm_deletion(WitnessRequest const& request, std::string const& question) {
     if (request.yes) return;
-    if (isatty(STDIN_FILENO) != 1) throw Stop{exit_refused, "refused: this command deletes data. To confirm, add --yes"};
-    std::fprintf(stderr, "%s [y/N] ", question.c_str());
-    std::string answer;
-    if (!std::getline(std::cin, answer) || (answer != "y" && answer != "Y" && answer != "yes"))
-        throw Stop{exit_failed, "not confirmed; nothing was changed"};
+    if (!user_can_answer()) throw Stop{exit_refused, "refused: this command deletes data. To confirm, add --yes"};
+    if (!user_agrees(question)) throw Stop{exit_failed, "not confirmed; nothing was changed"};
 }
 
 int print_witness_result(Options const& options, boost::json::value const& result, std::string const& text) {
