@@ -19,6 +19,7 @@ struct Request {
     std::uint64_t limit = 100;  // ?limit=   1..1000
     std::uint64_t wait_ms = 0;  // ?wait_ms=
     std::string body;
+    std::string user = {};  // The header Clusterd-User: who the caller says is asking.
 };
 
 // The target's text is at most a header long. Unknown parameters, bad numbers and broken %-escapes are errors: a mistyped

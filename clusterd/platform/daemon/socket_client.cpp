@@ -112,6 +112,8 @@ SocketResponse SocketClient::request(SocketRequest const& request, Duration time
 
     std::string text = request.method + " " + request.target + " HTTP/1.1\r\nHost: clusterd\r\n";
     if (request.as) text += "Clusterd-As: " + *request.as + "\r\n";
+    auto const is_control = [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; };
+    if (!request.user.empty() && std::ranges::none_of(request.user, is_control)) text += "Clusterd-User: " + request.user + "\r\n";
     text += "Content-Type: application/json\r\nContent-Length: " + std::to_string(request.body.size()) + "\r\n\r\n" + request.body;
     send_request(connection.get(), text, waiter);
 

@@ -18,6 +18,7 @@ struct SocketRequest {
     std::string target;
     std::optional<std::string> as = {};  // The header Clusterd-As, which reduces this process's rights for the request.
     std::string body = {};
+    std::string user = {};  // The header Clusterd-User, which names the person for the history.
 };
 
 struct SocketResponse {
