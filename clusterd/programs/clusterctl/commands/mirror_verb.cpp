@@ -82,6 +82,7 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         auto const sub = verb.add_subcommand(word, help);
         sub.add_option("NAME", *name, "The name of the DRBD resource, such as r0").required();
         sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
+        return sub;
     };
     add_mirror_restore(verb, options, chosen);
     add_mirror_release(verb, options, chosen);
@@ -90,11 +91,14 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         &accept_loss);
     verb.add_subcommand("fence-peer",
                         "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated")
+        .internal()
         .callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
     add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated",
-        &mark);
+        &mark)
+        .internal();
     auto const caught_up = verb.add_subcommand(
         "caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
+    caught_up.internal();
     caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
     caught_up.callback(
