@@ -344,6 +344,10 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
         .add_option("--clients", request->options["clients"],
                     "NFS: the networks and hosts that may mount the export (default: all)")
         .type_name("LIST");
+    share
+        .add_option("--writers", request->share.writers,
+                    "A Unix group that gets the directory if it is new. SMB then admits only the group's members")
+        .type_name("NAME");
     share.add_flag("--read-only", request->read_only, "Clients can only read");
     share
         .add_option("--storage", request->share.storage,

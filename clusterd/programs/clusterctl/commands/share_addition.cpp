@@ -16,6 +16,7 @@
 
 #include <fmt/format.h>
 
+#include <grp.h>
 #include <algorithm>
 
 namespace clusterd::tool {
@@ -62,6 +63,13 @@ std::string package_of_server(std::string const& unit) {
     return unit == "nfs-server.service" ? "nfs-kernel-server" : "nfs-ganesha nfs-ganesha-vfs";
 }
 
+std::optional<gid_t> id_of_writers(std::string const& name) {
+    if (name.empty()) return std::nullopt;
+    group const* const found = ::getgrnam(name.c_str());
+    if (found == nullptr) throw data_refusal(fmt::format("this node has no Unix group '{}'. Create it, or choose another", name));
+    return found->gr_gid;
+}
+
 // It returns the result of the plan, if the server had to be protected.
 protect::ProtectedServer protect_server(Options const& options, editing::Addition& addition, ShareChoices const& share, bool yes,
                                         bool dry_run) {
@@ -85,7 +93,8 @@ protect::ProtectedServer protect_server(Options const& options, editing::Additio
                                 .yes = yes,
                                 .dry_run = dry_run};
     if (share.no_sync) wishes.without = {applications::sync_setting};
-    return protect::protect_server_for(options, {units, package_of_server(units.front()), wishes, share.storage.empty()});
+    return protect::protect_server_for(
+        options, {units, package_of_server(units.front()), wishes, share.storage.empty(), id_of_writers(share.writers)});
 }
 
 void choose_flushing(Options const& options, editing::Addition& addition, bool no_sync) {
@@ -118,6 +127,10 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
     if (!share.storage.empty() && !can_protect)
         throw Stop{exit_usage,
                    "--storage needs root on a node with apt, and excludes --no-files, --depends, --confirm and --revision"};
+    if (!share.writers.empty() && !can_protect)
+        throw Stop{exit_usage, "--writers needs root on a node, and excludes --no-files, --depends, --confirm and --revision"};
+    if (id_of_writers(share.writers) && is_smb && !share_of(addition).attributes.contains("valid-users"))
+        addition.attributes.emplace_back("valid-users", "@" + share.writers);
     if (can_protect && !is_smb) choose_nfs_server(addition);
     if (auto const server =
             can_protect ? protect_server(options, addition, share, choices.yes, dry_run) : protect::ProtectedServer();

@@ -8,6 +8,7 @@ namespace clusterd::tool {
 
 struct ShareChoices {
     std::string storage;
+    std::string writers;
     bool no_sync = false;
 };
 

@@ -15,6 +15,7 @@
 
 #include <fmt/format.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
@@ -29,7 +30,7 @@ std::string installed_server(ServerNeed const& need) {
 }
 
 // A directory on a filesystem of the cluster must not appear below its mount point. Returns those that it has created.
-Texts create_directories(Options const& options, Spec const& spec, Texts const& paths) {
+Texts create_directories(Options const& options, Spec const& spec, Texts const& paths, std::optional<gid_t> writers) {
     Texts created;
     for (std::string const& path : paths) {
         if (std::error_code error; std::filesystem::exists(path, error)) continue;
@@ -43,6 +44,8 @@ Texts create_directories(Options const& options, Spec const& spec, Texts const& 
         std::error_code error;
         std::filesystem::create_directories(path, error);
         if (error) throw data_refusal(fmt::format("{} cannot be created: {}", path, error.message()));
+        if (writers && (::chown(path.c_str(), 0, *writers) != 0 || ::chmod(path.c_str(), 02770) != 0))
+            throw data_refusal(fmt::format("{} cannot be given to its group: {}", path, errno_text()));
         created.push_back(path);
     }
     return created;
@@ -80,7 +83,7 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
                             !editing::unsynced_filesystems(*group, wanted).empty();
     std::erase_if(wishes.with, follows);
     if (wishes.dry_run) wanted = wishes.with;
-    Texts const created = create_directories(options, spec, wanted);
+    Texts const created = create_directories(options, spec, wanted, need.writers);
     ProtectedServer server{.group = present != nullptr ? present->name : ""};
     auto const failure = procedures::failure_from([&] {
         if (present != nullptr && wishes.with.empty() && (!lacks_sync || group != present)) return;
@@ -93,7 +96,7 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
     for (std::string const& path : created)
         if (wishes.dry_run || (failure && !goes_on))
             ::rmdir(path.c_str());
-        else
+        else if (!need.writers)
             fmt::print(stderr,
                        "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n",
                        printable(path));
