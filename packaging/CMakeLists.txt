@@ -5,7 +5,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/cluste
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/applications DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
-install(FILES clusterd-update.timer DESTINATION lib/systemd/system)
+install(FILES clusterd-update.timer clusterd-administer.socket DESTINATION lib/systemd/system)
 install(PROGRAMS update-node DESTINATION libexec/clusterd)
 install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
 install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
@@ -46,7 +46,7 @@ install(FILES completion/clusterctl.bash DESTINATION share/bash-completion/compl
 install(FILES completion/clusterctl.zsh DESTINATION share/zsh/vendor-completions RENAME _clusterctl)
 
 # A unit names its program by the full path. Which one that is is known when it is installed (--prefix), not before.
-foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness clusterd-login@ clusterd-update)
+foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness clusterd-login@ clusterd-administer@ clusterd-update)
   set(UNIT_SOURCE ${CMAKE_CURRENT_SOURCE_DIR}/${unit}.service)
   set(UNIT_DRAFT ${CMAKE_CURRENT_BINARY_DIR}/${unit}.service)
   string(CONFIGURE [[

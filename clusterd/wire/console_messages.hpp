@@ -1,4 +1,5 @@
-// The messages of the duty and the job `console`: a resource's log, the installed units, and the permanent console's setup.
+// The messages of the duty and the job `console`: a resource's log, the installed and the running units, and the permanent
+// console's setup.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
@@ -12,10 +13,12 @@
 namespace clusterd {
 
 struct ConsoleSetup {
-    std::vector<std::string> names = {};  // The node's name and its addresses, for the certificate.
-    std::vector<std::string> admins = {};
+    std::vector<std::string> names = {};   // The node's name and its addresses, for the certificate.
+    std::vector<std::string> admins = {};  // They become operators.
     std::optional<std::uint16_t> port = {};
     bool read_only = false;
+    std::optional<std::vector<std::string>> administrators = {};
+    std::optional<std::vector<std::string>> revoked = {};
 };
 
 struct ConsoleRequest {
@@ -29,6 +32,14 @@ struct LogExcerpt {
     std::string text = {};
 };
 
+struct RunningService {
+    std::string unit = {};
+    std::string description = {};
+    std::vector<int> ports = {};  // The TCP ports on which it listens.
+    std::string group = {};       // The group that has the unit, if any.
+    bool serves_machine = false;  // It belongs to the machine, as ssh and cron do.
+};
+
 struct ConsoleReply {
     std::vector<LogExcerpt> logs = {};
     std::vector<std::string> units = {};
@@ -36,6 +47,8 @@ struct ConsoleReply {
     std::string port = {};
     std::string fingerprint = {};
     std::vector<std::string> notes = {};
+    std::optional<std::vector<std::string>> users = {};  // Those who may log in. A version without administrators leaves it out.
+    std::optional<std::vector<RunningService>> services = {};
 };
 
 std::string console_json(ConsoleRequest const& request);

@@ -41,6 +41,8 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
             static_cast<bool>(decode_call(encode_call({"", {Call::Kind::restart, action->target, action->xml, action->reason}}))));
     }
     if (offered_command(text) != nullptr) require(text.find('\0') == std::string::npos);
+    if (auto const arguments = procedure_arguments("add share", text))
+        require(arguments->size() >= 4 && arguments->at(arguments->size() - 2) == "--" && !arguments->back().empty());
     if (role_for_request(text)) require(is_plain_word(text) && text.find('?') == std::string::npos);
     if (auto const request = clusterd::parse_console_request(text)) require(console_json(*request).find('\n') == std::string::npos);
     if (auto const call = decode_call(text)) require(encode_call(*call) == text);

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/accounts/account_files.hpp"
 
+#include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
@@ -49,6 +50,8 @@ Names read_sudoers() {
         for (std::string const& directory : found.directories)
             for (auto const& entry : unit_files::entries_of_directory(folder / directory)) add(entry);
     }
+    // The console's administrators equal root too.
+    for (std::string const& line : os::administrator_lines()) names.insert(os::administrator_name(line));
     return names;
 }
 

@@ -141,6 +141,13 @@ Names SocketTables::servers_of(Activities const& activities, Activity const& cli
     return units;
 }
 
+std::set<int> SocketTables::tcp_ports_of(Activity const& server) const {
+    std::set<int> ports;
+    for (Texts const& row : tcp_)
+        if (row[3] == "0A" && server.sockets.contains(row[9])) ports.insert(port_of_end(row[1]));
+    return ports;
+}
+
 std::set<int> SocketTables::udp_ports_of(Activity const& server) const {
     long const first_for_clients =
         std::strtol(machine::text_of_file("/proc/sys/net/ipv4/ip_local_port_range").c_str(), nullptr, 10);

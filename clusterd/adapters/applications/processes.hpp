@@ -39,6 +39,8 @@ public:
 
     // The units that serve a connection of `client`, or listen on one of the Unix sockets at `paths` or on one of the TCP ports.
     Names servers_of(Activities const& activities, Activity const& client, Names const& paths, std::set<int> const& ports) const;
+    // The TCP ports on which the processes listen.
+    std::set<int> tcp_ports_of(Activity const& server) const;
     // The UDP ports on which the processes receive at the wildcard address, except those that the kernel hands to clients.
     std::set<int> udp_ports_of(Activity const& server) const;
 

@@ -1,10 +1,13 @@
 // clusterd-console: the web console for one user. `clusterctl console` checks the command line and then becomes this program,
 // so that clusterctl itself links neither a web server nor OpenSSL. The arguments have the form NAME=VALUE.
 // For the same reason, cluster-agent runs `clusterd-console --provide-certificate DIRECTORY NAME...`.
+// clusterd-login becomes `clusterd-console --perform-for USER` once it has verified an administrator.
 #include "clusterd/programs/console/access/node_certificate.hpp"
+#include "clusterd/programs/console/cluster/administered_cluster.hpp"
 #include "clusterd/programs/console/local/privileged_process.hpp"
 #include "clusterd/wire/api.hpp"
 
+#include <unistd.h>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -64,6 +67,11 @@ int main(int argc, char** argv) {
     if (arguments.size() > 2 && arguments[0] == "--provide-certificate")
         return print_fingerprint(arguments[1], {arguments.begin() + 2, arguments.end()});
     try {
+        if (arguments.size() == 2 && arguments[0] == "--perform-for") {
+            DirectCluster cluster({});
+            perform_for_administrator(STDIN_FILENO, cluster, arguments[1]);
+            return 0;
+        }
         run_privileged_process(settings_from(arguments));
         std::_Exit(0);
     } catch (std::exception const& error) {

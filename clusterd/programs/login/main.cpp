@@ -2,6 +2,10 @@
 //
 // systemd starts it as root for each connection to its socket, with the connection as standard input and output. It never sees
 // the network, and it only responds with a role (clusterd/programs/console/access/password_request.hpp).
+//
+// With --administer, it admits only an administrator, and then becomes clusterd-console, which performs one call as root. Nothing
+// but the user name, the password and the address is read before that.
+#include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/programs/console/access/password_request.hpp"
 
 #include <grp.h>
@@ -11,6 +15,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <vector>
 
 namespace {
@@ -20,8 +25,11 @@ using clusterd::console::PasswordRequest;
 constexpr unsigned time_limit_seconds = 25;
 constexpr unsigned failure_delay_seconds = 2;
 
-// Null if the user is in neither group.
+constexpr char const* administrator_role = "administer";
+
+// Null if the user has no role.
 char const* role_of(std::string const& user) {
+    if (clusterd::os::is_administrator(user)) return administrator_role;
     passwd const* const account = getpwnam(user.c_str());
     // A directory may accept several spellings of a name. Each would have its own rate limit and its own name in the history.
     if (account == nullptr || user != account->pw_name) return nullptr;
@@ -65,19 +73,43 @@ bool pam_accepts(PasswordRequest& request) {
     return result == PAM_SUCCESS;
 }
 
-char const* verdict_for(PasswordRequest& request) {
-    // The groups come first, so that the console cannot be used to guess the password of another account, such as root.
+char const* verdict_for(PasswordRequest& request, bool needs_administrator) {
+    // The role comes first, so that the console cannot be used to guess the password of another account, such as root.
     char const* const role = role_of(request.user);
-    if (role != nullptr) return pam_accepts(request) ? role : "denied";
-    std::fprintf(stderr, "a user from %s is unknown, or is not in the group clusterd or clusterd-admin\n", request.address.c_str());
+    if (needs_administrator ? role == administrator_role : role != nullptr) return pam_accepts(request) ? role : "denied";
+    std::fprintf(stderr, "a user from %s is unknown, or is not %s\n", request.address.c_str(),
+                 needs_administrator ? "an administrator" : "in the group clusterd or clusterd-admin");
     sleep(failure_delay_seconds);
     return "denied";
 }
 
+// It reads single bytes, because a call may follow.
+std::optional<PasswordRequest> read_request() {
+    std::string bytes;
+    char byte = 0;
+    for (int fields = 0; fields < 3 && bytes.size() <= clusterd::console::largest_password_request; fields += byte == 0 ? 1 : 0) {
+        if (read(STDIN_FILENO, &byte, 1) != 1) break;
+        bytes += byte;
+    }
+    return clusterd::console::parse_password_request(bytes);
+}
+
+int become_performer(int connection, std::string const& user) {
+    std::error_code error;
+    std::string const program = std::filesystem::read_symlink("/proc/self/exe", error).replace_filename("clusterd-console");
+    if (error || write(connection, &clusterd::console::administrator_admitted, 1) != 1) return 1;
+    close(connection);
+    alarm(0);
+    execl(program.c_str(), program.c_str(), "--perform-for", user.c_str(), nullptr);
+    std::perror(program.c_str());
+    return 1;
+}
+
 }  // namespace
 
-int main(int argc, char**) {
-    if (argc > 1 || isatty(STDIN_FILENO) == 1) {
+int main(int argc, char** argv) {
+    bool const administers = argc == 2 && std::strcmp(argv[1], "--administer") == 0;
+    if ((argc > 1 && !administers) || isatty(STDIN_FILENO) == 1) {
         std::fputs("clusterd-login is started by clusterd-login.socket. Do not run it directly.\n", stderr);
         return 2;
     }
@@ -85,8 +117,8 @@ int main(int argc, char**) {
     // A PAM module may print to standard output, which must not become part of the response.
     int const connection = dup(STDOUT_FILENO);
     if (connection < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) return 1;
-    char bytes[clusterd::console::largest_password_request + 1];
-    auto request = clusterd::console::parse_password_request({bytes, std::fread(bytes, 1, sizeof bytes, stdin)});
-    char const* const verdict = request ? verdict_for(*request) : "denied";
+    auto request = read_request();
+    char const* const verdict = request ? verdict_for(*request, administers) : "denied";
+    if (request && administers && verdict == administrator_role) return become_performer(connection, request->user);
     return write(connection, verdict, std::strlen(verdict)) < 0 ? 1 : 0;
 }

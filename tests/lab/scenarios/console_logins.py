@@ -6,6 +6,7 @@ import http.client
 import os
 import shutil
 import ssl
+import urllib.parse
 
 import config
 from console_client import Browser, LocalConsole, Server
@@ -29,8 +30,9 @@ add -G clusterd-admin lab-operator
 add -G clusterd-admin --expiredate 2001-01-01 lab-expired
 add -G clusterd-admin lab-empty
 add lab-outsider
+add lab-administrator
 add -G clusterd,clusterd-admin,clusterd-login lab-service
-for user in reader operator expired outsider; do echo "lab-$user:$3"; done | chpasswd
+for user in reader operator expired outsider administrator; do echo "lab-$user:$3"; done | chpasswd
 passwd -d lab-empty
 """
 CERTIFICATES = """
@@ -44,6 +46,13 @@ for name in node ann bob; do
 done
 : > empty.pem
 chmod a+r *
+"""
+ASK_HELPER = r"""
+import socket, sys
+line = socket.socket(socket.AF_UNIX)
+line.connect("/run/clusterd-administer.sock")
+line.sendall("\0".join([*sys.argv[1:], "127.0.0.1", ""]).encode())
+print(line.recv(1).decode(), end="")
 """
 
 
@@ -71,6 +80,13 @@ def remote(run, *options, clients="ca.pem", user="lab-service"):
                             "/run/lab/tls/" + clients, "--assets", "/run/lab/page", *options]) as server:
         server.port = int(server.line().split()[-1])
         yield server
+
+
+@contextlib.contextmanager
+def verifier(run, path, *options):
+    with Server(run.alpha, ["systemd-socket-activate", "--inetd", "--accept", "-l", path, "/run/programs/clusterd-login", *options]):
+        wait_for("the verifier", lambda: run.alpha.run(["sh", "-ec", f"chgrp clusterd-login {path}; chmod 660 {path}"]))
+        yield
 
 
 def visitor(run, server, certificate=None, source="127.0.0.1"):
@@ -126,12 +142,10 @@ def console_certificates(run):
 def console_passwords(run):
     """With --pam, members of the two groups log in with their passwords, and nobody else does. Guessing is slowed down."""
     prepare(run)
-    listen = "/run/clusterd-login.sock"
     with remote(run, "--pam", clients="empty.pem") as server:
         good = {"user": "lab-reader", "password": PASSWORD}
         expect_status(run, visitor(run, server).ask("/console/login", good), 503, "a login without the verifier")
-        with Server(run.alpha, ["systemd-socket-activate", "--inetd", "--accept", "-l", listen, "/run/programs/clusterd-login"]):
-            wait_for("the verifier", lambda: run.alpha.run(["sh", "-ec", f"chgrp clusterd-login {listen}; chmod 660 {listen}"]))
+        with verifier(run, "/run/clusterd-login.sock"):
             run.expect(visitor(run, server).value("/console/login")["methods"] == ["password"], "the methods")
             expect_status(run, visitor(run, server).ask("/console/login", {"certificate": True}), 401, "no certificate")
             reader = visitor(run, server).log_in(**good)
@@ -143,6 +157,44 @@ def console_passwords(run):
                 expect_status(run, guesser.ask("/console/login", {"user": user, "password": password}), 401, user)
             expect_status(run, guesser.ask("/console/login", good), 429, "a sixth attempt")
             visitor(run, server).log_in(**good)
+        run.expect("correct h" not in server.log(), "the log has a password")
+
+
+def helper_admits(run, user, password):
+    """Asks the privileged helper as the network server does, so that none of that server's checks apply."""
+    return run.alpha.run([*as_user("lab-service"), "/usr/bin/python3", "-c", ASK_HELPER, user, password]).stdout == "+"
+
+
+@scenario(fresh=True, **config.PATIENT)
+def console_administrators(run):
+    """Only a user whom root has listed changes the configuration, and only with the password, which the helper itself verifies."""
+    prepare(run)
+    listing = "/etc/clusterd/administrators"
+    run.alpha.run(["sh", "-ec", f"mkdir -p /etc/clusterd; umask 077; echo $(id -u lab-administrator) lab-administrator >{listing}\n"
+                   f"echo 1 lab-operator >>{listing}"])
+    with (remote(run, "--pam", clients="empty.pem") as server, verifier(run, "/run/clusterd-login.sock"),
+          verifier(run, "/run/clusterd-administer.sock", "--administer")):
+        ann, operator = (visitor(run, server).log_in(user=user, password=PASSWORD) for user in ("lab-administrator", "lab-operator"))
+        run.expect(ann.session["may_apply"] and not operator.session["may_apply"], f"{ann.session} {operator.session}")
+        revision = run.alpha.status()["revision"]
+        xml = ann.value("/console/v1/config").decode().replace("</cluster>", "<!-- changed in the console --></cluster>")
+        change = {"action": "apply", "xml": xml, "revision": revision, "confirm_ms": 3_600_000}
+        proof = {"Clusterd-Password": urllib.parse.quote(PASSWORD)}
+        for browser, headers, code in ((ann, {}, "password-required"), (ann, {"Clusterd-Password": "wrong"}, "wrong-password"),
+                                       (operator, proof, "forbidden")):
+            for path, body in (("/console/operations", change), ("/console/secrets", {"secret": "x"}))[:1 if headers else 2]:
+                refusal = browser.ask(path, body, headers)
+                run.expect((refusal.status, refusal.value.get("code")) == (403, code), f"{path}: {refusal.value}")
+        with ann.stream() as stream:
+            started = ann.ask("/console/operations", change, proof).value
+            done = stream.wait("operation", lambda each: each["id"] == started["id"] and each["state"] != "running")
+        run.expect(done["state"] == "done" and run.alpha.status()["revision"] == revision + 1, f"the change: {done}")
+        run.expect("lab-administrator" in run.alpha.ctl("show", "config", "--history").stdout, "the history lacks the user")
+        for user, password, admitted in (("lab-administrator", PASSWORD, True), ("lab-administrator", "wrong", False),
+                                         ("lab-operator", PASSWORD, False)):
+            run.expect(helper_admits(run, user, password) == admitted, f"the helper's verdict on {user} with '{password}'")
+        run.alpha.run(["chmod", "g+w", listing])
+        run.expect(not helper_admits(run, "lab-administrator", PASSWORD), "a list that others can write to counts")
         run.expect("correct h" not in server.log(), "the log has a password")
 
 

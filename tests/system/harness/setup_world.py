@@ -106,8 +106,15 @@ class Terminal:
         self.wait(question + r"[^\n]*: $")
         self.type(text + "\n")
 
+    def has_ended(self):
+        """The console, which setup offers at its end, is declined."""
+        if self.seen < len(self.screen) and self.screen.endswith("Turn the web console on? (yes/no): "):
+            self.seen = len(self.screen)
+            self.type("no\n")
+        return not self.read()
+
     def finish(self, code):
-        wait_for(f"the command on {self.name} to end", lambda: not self.read(), limit=240, every=0)
+        wait_for(f"the command on {self.name} to end", self.has_ended, limit=240, every=0)
         os.close(self.master)
         show(self.screen)
         expect(self.process.wait(timeout=30) == code, f"exit code {code}", self.process.returncode)

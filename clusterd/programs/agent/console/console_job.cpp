@@ -33,13 +33,14 @@ ConsoleReply perform(std::string const& verb, ConsoleRequest const& request) {
     if (verb == "units") return {.units = installed_units()};
     if (verb == "enable") return enable_console(request.setup.value_or(ConsoleSetup()));
     if (verb == "disable") return disable_console();
-    if (!request.resource) return {.logs = {log_of_unit("clusterd.service")}};
+    if (verb == "log" && !request.resource) return {.logs = {log_of_unit("clusterd.service")}};
     ParseResult const parsed = parse_config(request.xml.value_or(""), "the active configuration", Standing::counts);
     if (!parsed.spec) throw std::runtime_error("cluster-agent cannot read the active configuration");
+    if (verb == "services") return {.services = running_services(*parsed.spec)};
     for (GroupSpec const& group : parsed.spec->groups)
         for (ResourceSpec const& resource : group.resources)
             if (resource.name == request.resource) return {.logs = logs_of(resource)};
-    throw std::runtime_error("there is no resource '" + *request.resource + "'");
+    throw std::runtime_error("there is no resource '" + request.resource.value_or("") + "'");
 }
 
 }  // namespace

@@ -5,7 +5,15 @@
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/wire/console_messages.hpp"
 
+#include <stdexcept>
+
 namespace clusterd::console_job {
+
+template <class Value>
+Value required(Result<Value> result) {
+    if (!result) throw std::runtime_error(result.error());
+    return std::move(*result);
+}
 
 // Responds with a ConsoleReply, or with the text of an error.
 void run(JobChannel& channel);
@@ -16,6 +24,16 @@ Result<std::string> output_of(std::vector<std::string> const& argv);
 // Each excerpt has at most 200 lines and 64 KiB.
 LogExcerpt log_of_unit(std::string const& unit);
 std::vector<LogExcerpt> logs_of(ResourceSpec const& resource);
+
+// `spec` tells which services are in a group.
+std::vector<RunningService> running_services(Spec const& spec);
+
+// Throws if a user who is to get a role does not exist.
+void require_console_users(ConsoleSetup const& setup);
+void assign_console_roles(ConsoleSetup const& setup);
+bool has_console_administrators();
+// Sets the reply's `users`, and adds notes on their roles and passwords.
+void describe_console_users(ConsoleReply& reply);
 
 ConsoleReply enable_console(ConsoleSetup const& setup);
 ConsoleReply disable_console();

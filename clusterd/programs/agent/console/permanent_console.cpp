@@ -7,14 +7,10 @@
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <grp.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <algorithm>
 #include <filesystem>
-#include <set>
 #include <stdexcept>
 
 namespace clusterd::console_job {
@@ -22,16 +18,11 @@ namespace {
 
 constexpr char const* remote_unit = "clusterd-remote.service";
 constexpr char const* login_unit = "clusterd-login.socket";
+constexpr char const* helper_unit = "clusterd-administer.socket";
 constexpr char const* drop_in_directory = "/etc/systemd/system/clusterd-remote.service.d";
 constexpr char const* drop_in = "/etc/systemd/system/clusterd-remote.service.d/console.conf";
 constexpr char const* tls_directory = "/etc/clusterd/remote";
 constexpr char const* clients_ca = "/etc/clusterd/remote/clients-ca.pem";
-
-template <class Value>
-Value required(Result<Value> result) {
-    if (!result) throw std::runtime_error(result.error());
-    return std::move(*result);
-}
 
 // Returns the fingerprint. This program does not link OpenSSL.
 std::string provide_certificate(std::vector<std::string> arguments) {
@@ -42,10 +33,14 @@ std::string provide_certificate(std::vector<std::string> arguments) {
     return std::string(trim(required(output_of(arguments))));
 }
 
+bool is_read_only(std::string const& drop_in_content) {
+    return !drop_in_content.empty() && drop_in_content.find("clusterd-admin") == std::string::npos;
+}
+
 // A repeated command keeps the port and the restriction to reading, so that it never widens the access.
 std::string drop_in_text(ConsoleSetup const& setup, std::string const& previous) {
     constexpr std::string_view port_setting = "Environment=CLUSTERD_REMOTE_PORT=";
-    bool const read_only = setup.read_only || (!previous.empty() && previous.find("clusterd-admin") == std::string::npos);
+    bool const read_only = setup.read_only || is_read_only(previous);
     std::string text = fmt::format(
         "# 'clusterctl console --enable' overwrites this file. Put your own options into /etc/default/clusterd-remote.\n"
         "[Service]\nSupplementaryGroups=clusterd-login{}\nEnvironment=CLUSTERD_REMOTE_PAM=yes\n",
@@ -84,13 +79,11 @@ void restart_with(ConsoleSetup const& setup) {
                              (logged.empty() ? restarted.error() : logged));
 }
 
-std::string note_on_users() {
-    std::set<std::string> users;
-    for (char const* const name : {"clusterd", "clusterd-admin"})
-        if (group const* const found = ::getgrnam(name))
-            for (char* const* member = found->gr_mem; *member != nullptr; ++member) users.emplace(*member);
-    if (users.empty()) return "No user may log in yet. To add one, repeat this command with --admin USER.";
-    return fmt::format("These users log in with their Linux passwords: {}.", fmt::join(users, ", "));
+// The privileged helper cannot be reached unless somebody may use it.
+void switch_helper(ConsoleReply& reply) {
+    bool const read_only = is_read_only(required(os::read_file(drop_in, 64U << 10U)));
+    required(output_of({"systemctl", has_console_administrators() && !read_only ? "enable" : "disable", "--now", helper_unit}));
+    if (read_only) reply.notes.emplace_back("The console is read-only for all users, until you turn it off with --disable.");
 }
 
 // Only the administrator knows which networks may reach the console.
@@ -111,34 +104,34 @@ void require_systemd() {
 
 ConsoleReply enable_console(ConsoleSetup const& setup) {
     require_systemd();
-    for (std::string const& user : setup.admins)
-        if (::getpwnam(user.c_str()) == nullptr)
-            throw std::runtime_error("there is no user '" + user + "'. Each node needs the user, with a password");
+    require_console_users(setup);
     ConsoleReply reply{.fingerprint = provide_certificate(setup.names)};
+    assign_console_roles({.revoked = setup.revoked});  // The restart ends these users' sessions.
     restart_with(setup);
     required(output_of({"systemctl", "enable", "--now", login_unit, remote_unit}));
-    for (std::string const& user : setup.admins) required(output_of({"gpasswd", "--add=" + user, "clusterd-admin"}));
+    assign_console_roles(setup);
+    switch_helper(reply);
     // The service's status is "ADDRESS port PORT".
     auto const status =
         split_blanks(trim(required(output_of({"systemctl", "show", "--value", "--property=StatusText", remote_unit}))));
     if (status.size() != 3) throw std::runtime_error("the console has stopped again. See 'journalctl -u clusterd-remote'");
     reply.address = status.front();
     reply.port = status.back();
-    reply.notes.push_back(note_on_users());
+    describe_console_users(reply);
     add_firewall_notes(reply);
     return reply;
 }
 
 ConsoleReply disable_console() {
     require_systemd();
-    required(output_of({"systemctl", "disable", "--now", login_unit}));
+    required(output_of({"systemctl", "disable", "--now", login_unit, helper_unit}));
     set_drop_in("");
     if (std::filesystem::exists(clients_ca) && !std::filesystem::is_empty(clients_ca)) {
         required(output_of({"systemctl", "try-restart", remote_unit}));
         return {.notes = {"Logins with a password are off. Clients with a certificate keep their access."}};
     }
     required(output_of({"systemctl", "disable", "--now", remote_unit}));
-    return {.notes = {"The permanent console is off. Users stay in their groups."}};
+    return {.notes = {"The permanent console is off. Users keep their roles."}};
 }
 
 }  // namespace clusterd::console_job

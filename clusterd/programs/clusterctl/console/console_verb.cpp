@@ -19,7 +19,7 @@ struct ConsoleOptions {
     std::string fleet;
     std::string peer_url;
     std::string assets;
-    std::vector<std::string> admins;
+    std::vector<std::string> operators, administrators, revoked;
     bool enable = false;
     bool disable = false;
     bool read_only = false;
@@ -35,6 +35,8 @@ void check_console_options(Options const& options, ConsoleOptions const& console
     if (console.port.value_or(0) > 65535) throw Stop{exit_usage, "--port must be a number from 0 to 65535"};
     if (console.enable && console.port && *console.port < 1024)
         throw Stop{exit_usage, "with --enable, --port must be at least 1024, because the permanent console is unprivileged"};
+    if (console.read_only && !console.administrators.empty())
+        throw Stop{exit_usage, "--read-only allows no changes, so it excludes --administrator"};
     if (!console.fleet.empty() && options.files.certificate.empty())
         throw Stop{exit_usage, "--fleet needs --certificate, because the other pairs accept only clients with a certificate"};
 }
@@ -66,6 +68,26 @@ void check_console_options(Options const& options, ConsoleOptions const& console
     throw Stop{exit_failed, program.string() + " cannot be run: " + errno_text() + ". Check that clusterd is completely installed"};
 }
 
+void add_role_options(Syntax const& verb, Argument const& enable, ConsoleOptions& console) {
+    verb.add_option("--administrator", console.administrators,
+                    "Let this user change everything in the console. That equals root on both nodes")
+        .type_name("USER")
+        .needs(enable);
+    verb.add_option("--operator,--admin", console.operators,
+                    "Let this user move, start and stop groups, as a member of the group clusterd-admin on both nodes")
+        .type_name("USER")
+        .needs(enable);
+    verb.add_option("--revoke", console.revoked, "Take every role away from this user").type_name("USER").needs(enable);
+}
+
+ConsoleSetup wanted_setup(ConsoleOptions const& console) {
+    ConsoleSetup wanted{.names = console.host_names, .admins = console.operators, .read_only = console.read_only};
+    if (!console.administrators.empty()) wanted.administrators = console.administrators;
+    if (!console.revoked.empty()) wanted.revoked = console.revoked;
+    if (console.port) wanted.port = static_cast<std::uint16_t>(*console.port);
+    return wanted;
+}
+
 }  // namespace
 
 void add_console(Syntax const& app, Options const& options, Chosen& chosen) {
@@ -73,9 +95,7 @@ void add_console(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const verb = app.add_subcommand("console", "Start the web console with your rights, and print a link that logs you in");
     auto const enable =
         verb.add_flag("--enable", console->enable, "Run the console permanently on both nodes, with TLS and Linux passwords");
-    verb.add_option("--admin", console->admins, "Add this user to the group clusterd-admin on both nodes")
-        .type_name("USER")
-        .needs(enable);
+    add_role_options(verb, enable, *console);
     verb.add_flag("--disable", console->disable, "Turn the permanent console off on both nodes").excludes(enable);
     verb.add_option("--address", console->address,
                     "The address to listen on. The configuration can be changed only if this is a loopback address")
@@ -102,9 +122,7 @@ void add_console(Syntax const& app, Options const& options, Chosen& chosen) {
             if (console->check_input) return check_console_input(options);
             check_console_options(options, *console);
             if (!console->enable && !console->disable) become_console(options, *console);
-            ConsoleSetup wanted{.names = console->host_names, .admins = console->admins, .read_only = console->read_only};
-            if (console->port) wanted.port = static_cast<std::uint16_t>(*console->port);
-            return switch_permanent_console(options, console->enable, wanted);
+            return switch_permanent_console(options, console->enable, wanted_setup(*console));
         };
     });
 }

@@ -2,6 +2,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
+#include "clusterd/programs/clusterctl/setup/dialog.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
@@ -9,6 +10,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <pwd.h>
+#include <algorithm>
 
 namespace clusterd::tool {
 namespace {
@@ -46,15 +50,23 @@ std::string console_reply_json(std::string const& node, std::vector<std::string>
                        json_text(reply.fingerprint), fmt::join(reply.notes, ","));
 }
 
-}  // namespace
+struct SwitchedNodes {
+    std::vector<std::pair<std::string, ConsoleReply>> replies;
+    std::vector<std::vector<std::string>> urls;
+    std::vector<std::string> failures;
 
-int switch_permanent_console(Options const& options, bool on, ConsoleSetup const& wanted) {
+    bool admits_nobody() const {
+        return failures.empty() &&
+               std::ranges::all_of(replies, [](auto const& each) { return each.second.users && each.second.users->empty(); });
+    }
+};
+
+SwitchedNodes switch_nodes(Options const& options, bool on, ConsoleSetup const& wanted) {
     Daemon daemon(options.socket);
     Status const status = setup::value_or_stop(parse_status(daemon.get("/v1/status")));
     if (wanted.port == status.facts.port)
         throw Stop{exit_usage, fmt::format("--port: the nodes' links use port {}. Choose another port", status.facts.port)};
-    std::vector<std::string> results;
-    std::vector<std::string> failures;
+    SwitchedNodes switched;
     for (NodeStatus const& node : status.nodes) {
         ConsoleSetup own = wanted;
         own.names = console_host_names(daemon, node.name, wanted.names);
@@ -62,23 +74,76 @@ int switch_permanent_console(Options const& options, bool on, ConsoleSetup const
             try_duty(daemon, on ? "console/enable" : "console/disable", console_json(ConsoleRequest{.setup = own}), node.name);
         if (answer.status == 404) throw Stop{exit_failed, "the running clusterd is too old. Run 'systemctl reload clusterd'"};
         if (!answer.ok()) {
-            failures.push_back(fmt::format("on {}: {}", node.name, failure_of(answer).message));
+            switched.failures.push_back(fmt::format("on {}: {}", node.name, failure_of(answer).message));
             continue;
         }
         ConsoleReply const reply = setup::value_or_stop(parse_console_reply(answer.body));
-        auto const urls = console_urls(own.names, reply);
-        results.push_back(console_reply_json(node.name, urls, reply));
-        if (!options.json) print_console_reply(node.name, urls, reply);
+        if (!reply.users && (wanted.administrators || wanted.revoked))
+            switched.failures.push_back(fmt::format("on {}: clusterd is too old for --administrator and --revoke", node.name));
+        switched.urls.push_back(console_urls(own.names, reply));
+        switched.replies.emplace_back(node.name, reply);
+    }
+    return switched;
+}
+
+// There is no proposal, because the role must never be granted by a stray Enter.
+std::optional<std::vector<std::string>> ask_for_administrator(setup::Dialog const& dialog) {
+    dialog.say(
+        "The console's administrator logs in with a Linux password and can change everything, which equals root on both nodes. "
+        "Both nodes need the user.");
+    std::string const user = dialog.ask("Administrator (a user's name, or 'none')", "", [](std::string const& name) {
+        return name == "none" || ::getpwnam(name.c_str()) != nullptr ? std::optional<Error>() : Error{"is not a user of this node"};
+    });
+    if (user == "none") return std::nullopt;
+    return std::vector<std::string>{user};
+}
+
+int report_switch(Options const& options, bool on, ConsoleSetup const& wanted, SwitchedNodes const& switched) {
+    std::vector<std::string> results;
+    for (std::size_t index = 0; index < switched.replies.size(); ++index) {
+        auto const& [node, reply] = switched.replies[index];
+        results.push_back(console_reply_json(node, switched.urls[index], reply));
+        if (!options.json) print_console_reply(node, switched.urls[index], reply);
     }
     std::string const result = fmt::format(R"({{"nodes":[{}]}})", fmt::join(results, ","));
-    if (!failures.empty())
-        throw Stop{.message = fmt::format("{}\nFix the cause, and repeat the command.", fmt::join(failures, "\n")),
+    if (!switched.failures.empty())
+        throw Stop{.message = fmt::format("{}\nFix the cause, and repeat the command.", fmt::join(switched.failures, "\n")),
                    .result = result};
     if (options.json)
         fmt::print("{}\n", result);
     else if (on)
-        fmt::print("\nIf the browser warns about a certificate, compare its SHA-256 fingerprint first.\n");
+        fmt::print("\n{}If the browser warns about a certificate, compare its SHA-256 fingerprint first.\n",
+                   wanted.admins.empty() ? "" : "An operator cannot change the configuration. --administrator USER grants that.\n");
     return exit_done;
+}
+
+}  // namespace
+
+int switch_permanent_console(Options const& options, bool on, ConsoleSetup const& wanted) {
+    SwitchedNodes switched = switch_nodes(options, on, wanted);
+    if (!options.json && !wanted.read_only && !wanted.revoked && user_can_answer() && switched.admits_nobody()) {
+        ConsoleSetup with_administrator = wanted;
+        with_administrator.administrators = ask_for_administrator(setup::Dialog(false, false));
+        if (with_administrator.administrators) switched = switch_nodes(options, on, with_administrator);
+    }
+    return report_switch(options, on, wanted, switched);
+}
+
+void offer_permanent_console(Options const& options) {
+    setup::Dialog const dialog(false, false);
+    try {
+        dialog.print("\n");
+        dialog.say(
+            "The web console shows the pair in a browser, and can do the usual jobs there. It listens on port 7781 of both nodes.");
+        if (!dialog.ask_yes_or_no("Turn the web console on?"))
+            return dialog.say("'clusterctl console --enable' turns it on later.");
+        ConsoleSetup const wanted{.administrators = ask_for_administrator(dialog)};
+        report_switch(options, true, wanted, switch_nodes(options, true, wanted));
+    } catch (Stop const& stop) {
+        dialog.say("The pair is set up, but its console is not ready. To try again, run 'clusterctl console --enable'.", "",
+                   Tone::warn);
+        if (stop.code != exit_interrupted) dialog.print(stop.message + "\n");
+    }
 }
 
 }  // namespace clusterd::tool

@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/cutover/command.hpp"
 #include "clusterd/programs/clusterctl/procedures/own_package.hpp"
 #include "clusterd/programs/clusterctl/procedures/sudo_caller.hpp"
@@ -298,6 +299,7 @@ int run_setup(Options const& options, Answers answers) {
         adopt_into_pair(options, session);
         if (protection) application = protect_in_pair(options, session, &*protection);
         print_result(session, application);
+        if (dialog.asks() && !options.json) offer_permanent_console(options);
     }
     if (options.json) std::puts(with_application(result_json(session, procedure), application).c_str());
     return exit_done;

@@ -14,7 +14,10 @@ struct Identity {
     std::string user;
     Role role = Role::look;
     LoginMethod method = LoginMethod::token;
-    std::string credential = {};  // After a token login, the privileged process requires this secret with every call.
+    // After a token login, the privileged process requires this secret with every call. After a password login, it is the password
+    // that came with the present request, if any. A session never keeps the password.
+    std::string credential = {};
+    std::string address = {};  // Where that password came from.
 };
 
 inline char const* api_role(Role role) {

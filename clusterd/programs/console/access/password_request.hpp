@@ -1,7 +1,9 @@
 // The protocol between clusterd-remote and clusterd-login, with one request for each connection.
 //
 // The request is the user name, the password and the client's address, each followed by a zero byte. The response is "look",
-// "operate" or "denied". This header has no source file, so that clusterd-login links nothing else of the console.
+// "operate", "administer" or "denied". On the administrators' socket, it is the one byte `administrator_admitted`, which is
+// followed by a call (call_line.hpp), or "denied". This header has no source file, so that clusterd-login links nothing else of the
+// console.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +14,7 @@
 namespace clusterd::console {
 
 inline constexpr std::size_t largest_password_request = 1024;
+inline constexpr char administrator_admitted = '+';
 
 struct PasswordRequest {
     std::string user;

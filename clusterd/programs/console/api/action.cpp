@@ -11,9 +11,9 @@
 namespace clusterd::console {
 namespace {
 
-constexpr std::array<std::string_view, 13> action_names{"move",    "online",   "offline",     "restart", "reset",
-                                                        "pause",   "resume",   "maintenance", "drill",   "apply",
-                                                        "confirm", "rollback", "command"};
+constexpr std::array<std::string_view, 14> action_names{"move",    "online",   "offline",     "restart",  "reset",
+                                                        "pause",   "resume",   "maintenance", "drill",    "apply",
+                                                        "confirm", "rollback", "command",     "procedure"};
 
 // The three read_member functions return what is wrong with the value, or nothing.
 std::string read_member(json::value const& value, std::string& text, std::size_t limit) {
@@ -34,10 +34,20 @@ std::string read_member(json::value const& value, std::int64_t& number) {
     return {};
 }
 
-std::string read_line_member(json::value const& value, std::string& text) {
-    std::string problem = read_member(value, text, wire::max_name);
+std::string read_line_member(json::value const& value, std::string& text, std::size_t limit = wire::max_name) {
+    std::string problem = read_member(value, text, limit);
     auto const is_control = [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; };
     return std::any_of(text.begin(), text.end(), is_control) ? "must be one line without control characters" : problem;
+}
+
+std::string read_lines_member(json::value const& value, std::string& lines) {
+    if (!value.is_array()) return "must be a list of texts";
+    for (json::value const& element : value.get_array()) {
+        std::string line;
+        if (std::string problem = read_line_member(element, line, 1024); !problem.empty()) return problem;
+        lines += line + "\n";
+    }
+    return {};
 }
 
 std::string read_action_member(Action& action, std::string_view name, json::value const& value) {
@@ -46,6 +56,8 @@ std::string read_action_member(Action& action, std::string_view name, json::valu
     if (name == "to") return read_line_member(value, action.to);
     if (name == "reason") return read_line_member(value, action.reason);
     if (name == "typed") return read_line_member(value, action.typed);
+    if (name == "subject") return read_line_member(value, action.subject, 4096);
+    if (name == "options") return read_lines_member(value, action.options);
     if (name == "xml") return read_member(value, action.xml, wire::max_xml);
     if (name == "drain") return read_member(value, action.drain);
     if (name == "failback") return read_member(value, action.failback);
@@ -59,7 +71,7 @@ std::string read_action_member(Action& action, std::string_view name, json::valu
 }  // namespace
 
 Role Action::role() const {
-    if (name != "command") return changes_configuration() ? Role::apply : Role::operate;
+    if (name != "command") return changes_configuration() || name == "procedure" ? Role::apply : Role::operate;
     OfferedCommand const* const command = offered_command(target);
     return command != nullptr ? std::max(command->role, Role::operate) : Role::apply;
 }
@@ -75,9 +87,12 @@ Result<Action> parse_action(std::string_view body) {
     if (std::find(action_names.begin(), action_names.end(), action.name) == action_names.end())
         return Error{
             "'action' must be one of move, online, offline, restart, reset, pause, resume, maintenance, drill, apply, confirm, "
-            "rollback and command"};
+            "rollback, command and procedure"};
     if (action.name == "command" && offered_command(action.target) == nullptr)
         return Error{"the console does not offer this command"};
+    if (action.name == "procedure")
+        if (auto const arguments = procedure_arguments(action.target, action.procedure_lines()); !arguments)
+            return arguments.failure();
     if (action.target.empty() && action.name != "maintenance" && !action.changes_configuration())
         return Error{"'target' must name a group, a resource or a node"};
     if (action.name != "apply") return action;

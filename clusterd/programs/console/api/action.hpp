@@ -16,7 +16,9 @@ struct Action {
     std::string to = {};
     std::string reason = {};
     std::string xml = {};
-    std::string typed = {};  // The confirmation that a command asks for.
+    std::string typed = {};    // The confirmation that a command asks for.
+    std::string subject = {};  // What a procedure is applied to.
+    std::string options = {};  // The procedure's options, each with a line end.
     bool drain = false;
     bool failback = false;
     bool on = false;
@@ -25,6 +27,7 @@ struct Action {
     std::int64_t confirm_ms = 60'000;
 
     bool changes_configuration() const { return name == "apply" || name == "confirm" || name == "rollback"; }
+    std::string procedure_lines() const { return subject + "\n" + options; }
     Role role() const;
 };
 

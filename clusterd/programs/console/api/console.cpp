@@ -105,8 +105,9 @@ HttpResponse Console::checked_response(HttpRequest const& request) {
         if (auto* const refusal = std::get_if<HttpResponse>(&login)) return std::move(*refusal);
         return routes_->welcome(request, std::get<std::string>(login));
     }
-    auto const session = logins_.session_of(request);
+    auto session = logins_.session_of(request);
     if (!session) return error_response(401, "login-required", "you are not logged in, or your session has expired");
+    if (auto refusal = logins_.confirm_password(request, session->identity)) return std::move(*refusal);
     HttpResponse response = routes_->respond(request, *session);
     response.authenticated = true;
     return response;

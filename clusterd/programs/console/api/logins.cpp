@@ -5,9 +5,9 @@
 #include "clusterd/programs/console/access/password_request.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "clusterd/programs/console/api/json.hpp"
+#include "clusterd/programs/console/cluster/call_line.hpp"
 
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <algorithm>
 #include <cstdio>
 
@@ -15,16 +15,11 @@ namespace clusterd::console {
 namespace {
 
 Result<std::string> ask_verifier(std::string const& path, std::string const& request) {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    path.copy(address.sun_path, sizeof address.sun_path - 1);
-    UniqueFd const verifier(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    timeval const timeout{.tv_sec = 30, .tv_usec = 0};
-    for (int const option : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(verifier.get(), SOL_SOCKET, option, &timeout, sizeof timeout);
-    if (connect(verifier.get(), reinterpret_cast<sockaddr const*>(&address), sizeof address) != 0) return Error{errno_text()};
-    if (auto const written = os::write_all(verifier.get(), request); !written) return written.failure();
-    shutdown(verifier.get(), SHUT_WR);
-    auto verdict = os::read_up_to(verifier.get(), 16);
+    auto const verifier = connect_line(path);
+    if (!verifier) return verifier.failure();
+    if (auto const written = os::write_all(verifier->get(), request); !written) return written.failure();
+    shutdown(verifier->get(), SHUT_WR);
+    auto verdict = os::read_up_to(verifier->get(), 16);
     if (verdict && verdict->empty()) return Error{"it closed the connection"};
     return verdict;
 }
@@ -80,8 +75,10 @@ Logins::Verdict Logins::check_password(std::string const& user, std::string cons
                  ". Check that clusterd-login.socket is active, and that clusterd-remote is in the group clusterd-login");
         return error_response(503, "busy", "passwords cannot be checked at the moment. See 'journalctl -u clusterd-remote'");
     }
+    if (*verdict == "administer")
+        return Identity{user, settings_.highest_role == Role::look ? Role::look : Role::apply, LoginMethod::password};
     if (*verdict != "look" && *verdict != "operate")
-        return login_failure("the user name or the password is wrong, or the user is not in the group clusterd or clusterd-admin");
+        return login_failure("the user name or the password is wrong, or the user has no role in the console");
     return Identity{user, std::min(*verdict == "look" ? Role::look : Role::operate, settings_.highest_role), LoginMethod::password};
 }
 
@@ -118,6 +115,21 @@ std::variant<std::string, HttpResponse> Logins::log_in(HttpRequest const& reques
     Identity const& identity = std::get<Identity>(verdict);
     log_line(identity.user + " logged in from " + request.client_address + (identity.role == Role::look ? " (read-only)" : ""));
     return sessions_.open(identity, Clock::now());
+}
+
+std::optional<HttpResponse> Logins::confirm_password(HttpRequest const& request, Identity& identity) {
+    if (request.password.empty() || identity.role != Role::apply || identity.method != LoginMethod::password) return std::nullopt;
+    if (!throttle_.admit(request.client_address, identity.user, Clock::now())) return too_many_attempts(request.client_address);
+    std::string const password = percent_decoded(request.password).value_or("");
+    Verdict verdict = check_password(identity.user, password, request.client_address);
+    if (auto* const refusal = std::get_if<HttpResponse>(&verdict)) {
+        if (refusal->status != 401) return std::move(*refusal);
+        log_line(identity.user + " gave a wrong password for a change from " + request.client_address);
+        return error_response(403, "wrong-password", "the password is wrong, or you are no longer an administrator");
+    }
+    throttle_.succeeded(request.client_address, identity.user);
+    identity = {identity.user, std::get<Identity>(verdict).role, LoginMethod::password, password, request.client_address};
+    return std::nullopt;
 }
 
 void Logins::log_out(HttpRequest const& request) {

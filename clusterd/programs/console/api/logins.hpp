@@ -15,7 +15,7 @@ struct LoginSettings {
     bool tokens = false;                      // The cluster is the privileged process, which issues one-time tokens.
     std::string password_socket = {};         // The socket of clusterd-login. If it is empty, passwords are refused.
     std::vector<std::string> operators = {};  // The common names of the certificates that may operate.
-    Role highest_role = Role::operate;        // It limits logins by certificate and by password.
+    Role highest_role = Role::operate;        // With `look`, all logins by certificate and by password are read-only.
     SessionLimits limits = {};
 };
 
@@ -29,6 +29,9 @@ public:
     std::vector<std::string> methods_for(HttpRequest const& request) const;
     // Returns the new session's secret, or the refusal.
     std::variant<std::string, HttpResponse> log_in(HttpRequest const& request);
+    // If an administrator's request has a password, it becomes the identity's credential, or the result is the refusal. This check
+    // only limits the rate and gives a quick answer; the privileged helper verifies the password again.
+    std::optional<HttpResponse> confirm_password(HttpRequest const& request, Identity& identity);
     void log_out(HttpRequest const& request);
     // A session that began with a certificate is valid only together with that certificate's name.
     std::optional<Session> session_of(HttpRequest const& request);

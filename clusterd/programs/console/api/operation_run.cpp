@@ -1,6 +1,7 @@
 #include "clusterd/programs/console/api/operation_run.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/wire/actions/stop.hpp"
 #include "config/client_address.hpp"
 
 #include <algorithm>
@@ -11,6 +12,7 @@ namespace clusterd::console {
 namespace {
 
 constexpr std::size_t most_progress_lines = 200;
+constexpr std::size_t most_output_bytes = 128U << 10U;
 constexpr auto longest_command = std::chrono::hours(1);
 constexpr auto longest_worker_restart = std::chrono::seconds(5);
 constexpr auto longest_measurement = std::chrono::seconds(5);
@@ -33,7 +35,12 @@ OperationRun::OperationRun(Cluster& cluster, ActiveConfig& config, Identity iden
                  {"reason", action_.reason},
                  {"started_ms", now.count()},
                  {"state", "running"},
-                 {"message", ""}};
+                 {"message", ""},
+                 {"version", 0}};
+    if (action_.name == "procedure") {
+        auto const options = split_lines(action_.options);
+        document_.insert({{"subject", action_.subject}, {"options", json::array(options.begin(), options.end())}, {"output", ""}});
+    }
     for (char const* const list : {"progress", "failovers", "gaps", "problems"}) document_[list].emplace_array();
 }
 
@@ -47,6 +54,8 @@ void OperationRun::run(Listener changed) {
         run_tool({Call::Kind::confirm});
     else if (action_.name == "command")
         run_offered();
+    else if (action_.name == "procedure")
+        run_procedure();
     else if (action_.name == "rollback")
         roll_back();
     else if (action_.name == "apply")
@@ -56,6 +65,11 @@ void OperationRun::run(Listener changed) {
                   .confirm_ms = static_cast<std::uint64_t>(action_.confirm_ms)});
     else
         run_command();
+    publish();
+}
+
+void OperationRun::publish() {
+    ++document_["version"].as_int64();
     changed_(document());
 }
 
@@ -118,6 +132,39 @@ void OperationRun::run_offered() {
     set_result(flag_member(result, "ok") ? "done" : "failed", "");
 }
 
+void OperationRun::run_procedure() {
+    Answer const answer = cluster_.call(identity_, {.kind = Call::Kind::procedure,
+                                                    .target = action_.target,
+                                                    .body = action_.procedure_lines(),
+                                                    .reason = action_.reason,
+                                                    .audience = this});
+    if (!answer.ok()) return set_failure(answer);
+    std::int64_t const code = number_member(parse_json(answer.body), "exit_code");
+    bool const refused = code == procedures::exit_usage || code == procedures::exit_refused;
+    set_result(code == 0 ? "done" : was_declined_ ? "cancelled" : refused ? "refused" : "failed", "");
+}
+
+void OperationRun::show(std::string const& output) {
+    json::string& all = document_["output"].as_string();
+    all.append(output);
+    if (all.size() > most_output_bytes) all.erase(0, all.size() - most_output_bytes);
+    publish();
+}
+
+std::optional<std::string> OperationRun::ask(std::string const& question) {
+    json::value const asked = parse_json(question);
+    std::string const text = text_member(asked, "text");
+    std::string const kind = text_member(asked, "kind");
+    document_["question"] =
+        json::object{{"number", question_.open()}, {"text", text}, {"kind", kind}, {"proposal", text_member(asked, "proposal")}};
+    publish();
+    auto answer = question_.await_answer(longest_wait_for_answer);
+    document_.erase("question");
+    was_declined_ = !answer || (answer == "no" && (kind == "plan" || kind == "yes-no"));
+    show(text + " " + (!answer ? "(no answer)" : kind == "secret" ? "(hidden)" : *answer) + "\n");
+    return answer;
+}
+
 void OperationRun::roll_back() {
     Answer const answer = cluster_.get(identity_, "/v1/status");
     if (!answer.ok()) return set_failure(answer);
@@ -176,7 +223,7 @@ void OperationRun::add_progress(std::string_view line) {
     json::array& lines = document_["progress"].as_array();
     if (line.empty() || lines.size() >= most_progress_lines) return;
     lines.emplace_back(line);
-    changed_(document());
+    publish();
 }
 
 void OperationRun::set_result(std::string_view state, std::string const& message) {

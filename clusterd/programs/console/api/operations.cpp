@@ -24,7 +24,7 @@ std::optional<std::string> Operations::start(Identity const& identity, Action ac
     if (static_cast<std::size_t>(running) >= most_running) return std::nullopt;
     // The entry joins the list only after its thread has started, because starting a thread can fail.
     std::list<Entry> fresh;
-    Entry& entry = fresh.emplace_back(Entry{id, run->document()});
+    Entry& entry = fresh.emplace_back(Entry{id, run->document(), identity.user, run});
     entry.thread = std::thread([this, run, &entry] {
         run->run([this, &entry](std::string document) { update(entry, std::move(document)); });
         std::lock_guard const finishing(mutex_);
@@ -53,6 +53,13 @@ std::optional<std::string> Operations::find(std::string_view id) {
     for (Entry const& entry : entries_)
         if (entry.id == id) return entry.document;
     return std::nullopt;
+}
+
+bool Operations::answer(std::string_view id, std::string const& user, std::int64_t question, std::optional<std::string> text) {
+    std::lock_guard const lock(mutex_);
+    auto const entry = std::ranges::find(entries_, id, &Entry::id);
+    auto const run = entry != entries_.end() && entry->user == user ? entry->run.lock() : nullptr;
+    return run && run->question().answer(question, std::move(text));
 }
 
 std::string Operations::all() {

@@ -6,11 +6,14 @@
 
 #include <functional>
 #include <list>
+#include <memory>
 #include <optional>
 #include <thread>
 #include <vector>
 
 namespace clusterd::console {
+
+class OperationRun;
 
 class Operations {
 public:
@@ -26,6 +29,8 @@ public:
     // Returns the first document, or no value if too many operations are running.
     std::optional<std::string> start(Identity const& identity, Action action);
     std::optional<std::string> find(std::string_view id);
+    // Answers a question of a procedure that this user has started. No text cancels it. False if that question is not open.
+    bool answer(std::string_view id, std::string const& user, std::int64_t question, std::optional<std::string> text);
     std::string all();
     // No operation changes during the calls.
     void for_each_running(std::function<void(std::string const&)> const& visit);
@@ -34,6 +39,8 @@ private:
     struct Entry {
         std::string id;
         std::string document;
+        std::string user;
+        std::weak_ptr<OperationRun> run;  // A run has the user's password, so it is not kept after its end.
         bool running = true;
         std::thread thread = {};
     };

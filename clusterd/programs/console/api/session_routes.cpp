@@ -3,6 +3,7 @@
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "clusterd/programs/console/api/action_forecast.hpp"
 #include "clusterd/programs/console/api/descriptions.hpp"
+#include "clusterd/programs/console/cluster/administered_cluster.hpp"
 #include "clusterd/programs/console/http/counted.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
@@ -105,6 +106,10 @@ HttpResponse SessionRoutes::get(HttpRequest const& request, Session const& sessi
 HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& identity) {
     std::string_view const path = path_of(request.target);
     if (path == "/console/operations") return start_operation(request, identity);
+    if (std::string_view const start = "/console/operations/"; path.starts_with(start))
+        return answer_question(path.substr(start.size()), request, identity);
+    if (path == "/console/secrets")
+        return response_of(cluster_.call(identity, {Call::Kind::secret, "", text_member(parse_json(request.body), "secret")}));
     if (path == "/console/config/check" || path == "/console/config/plan" || path == "/console/config/remove")
         return check_configuration(request, identity);
     if (std::string_view const start = "/console/requests/"; path.starts_with(start))
@@ -117,6 +122,7 @@ HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& ide
     auto const action = parse_action(request.body);
     if (!action) return bad_request(action.error());
     if (action->changes_configuration()) return bad_request("use /console/config/check for the plan of a configuration");
+    if (action->name == "procedure") return bad_request("a procedure shows its plan when it is started");
     if (action->name == "command") return preview(action->target, identity);
     return response_of(forecast_action(cluster_, identity, *action));
 }
@@ -188,17 +194,27 @@ HttpResponse SessionRoutes::start_operation(HttpRequest const& request, Identity
     auto action = parse_action(request.body);
     if (!action) return bad_request(action.error());
     std::string const description = action->name + (action->target.empty() ? "" : " " + action->target);
-    bool const needs_root = action->role() == Role::apply;
-    if (identity.role < action->role()) {
-        log_line(identity.user + " was refused: " + description);
-        return error_response(403, "forbidden",
-                              needs_root ? "this action requires root on a node. Run 'sudo clusterctl console' there"
-                                         : "you have read-only access, so you cannot run this action");
-    }
+    if (identity.role < action->role()) log_line(identity.user + " was refused: " + description);
+    if (auto refusal = action->role() == Role::apply ? refusal_of_root_request(identity) : std::nullopt)
+        return response_of(std::move(*refusal));
+    if (identity.role < action->role())
+        return error_response(403, "forbidden", "you have read-only access, so you cannot run this action");
     auto const document = operations_.start(identity, std::move(*action));
     if (!document) return error_response(503, "busy", "too many actions are in progress. Wait until one has finished");
     log_line(identity.user + " requested: " + description);
     return {.status = 202, .body = *document};
+}
+
+HttpResponse SessionRoutes::answer_question(std::string_view id, HttpRequest const& request, Identity const& identity) {
+    if (auto refusal = refusal_of_root_request(identity)) return response_of(std::move(*refusal));
+    json::value const body = parse_json(request.body);
+    std::optional<std::string> text;
+    if (member(body, "answer").is_string()) text = text_member(body, "answer");
+    auto const is_control = [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; };
+    if (text && (text->size() > 2048 || std::ranges::any_of(*text, is_control)))
+        return bad_request("an answer must be one line of at most 2,048 bytes");
+    if (operations_.answer(id, identity.user, number_member(body, "question"), std::move(text))) return {.body = "{}"};
+    return error_response(409, "refused", "this question is no longer open, or was put to another user");
 }
 
 HttpResponse SessionRoutes::check_configuration(HttpRequest const& request, Identity const& identity) {

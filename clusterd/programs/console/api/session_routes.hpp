@@ -29,6 +29,7 @@ private:
     HttpResponse daemon_route(HttpRequest const& request, Identity const& identity);
     HttpResponse group(std::string const& name, Identity const& identity);
     HttpResponse start_operation(HttpRequest const& request, Identity const& identity);
+    HttpResponse answer_question(std::string_view id, HttpRequest const& request, Identity const& identity);
     HttpResponse check_configuration(HttpRequest const& request, Identity const& identity);
     HttpResponse preview(std::string const& command, Identity const& identity);
     HttpResponse run_limited(std::function<HttpResponse()> const& work);

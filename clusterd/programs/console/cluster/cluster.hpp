@@ -3,10 +3,27 @@
 
 #include "clusterd/programs/console/access/identity.hpp"
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace clusterd::console {
+
+// The user who watches a procedure and answers its questions.
+class Audience {
+public:
+    Audience() = default;
+    Audience(Audience const&) = delete;
+    Audience& operator=(Audience const&) = delete;
+    virtual ~Audience() = default;
+
+    virtual void show(std::string const& output) = 0;
+    // The question is JSON (clusterctl/text/questions.hpp). It blocks until the user has answered. No value cancels the procedure.
+    virtual std::optional<std::string> ask(std::string const& question) = 0;
+};
+
+inline constexpr auto longest_wait_for_answer = std::chrono::minutes(15);
 
 struct Call {
     enum class Kind : std::uint8_t {
@@ -23,6 +40,9 @@ struct Call {
         command,    // `target` is a command of offered.hpp, and `body` is the confirmation that the user typed.
         preview,    // The same, but nothing is changed.
         duty,       // `target` is a request of offered.hpp, with a `body`.
+        procedure,  // `target` is a procedure of offered.hpp. The first line of `body` is its subject, and each other one an
+                    // option.
+        secret,     // `body` is stored in a new file for an <alert>.
         login,      // `target` is a one-time token. Only the privileged process implements this kind and the next.
         logout,
     };
@@ -33,6 +53,7 @@ struct Call {
     std::string reason = {};
     std::uint64_t revision = 0;    // For apply: the revision that must be active.
     std::uint64_t confirm_ms = 0;  // For apply: 0 means that there is no rollback.
+    Audience* audience = nullptr;  // For a procedure.
     bool operator==(Call const&) const = default;
 };
 

@@ -1,8 +1,11 @@
 #include "clusterd/programs/console/cluster/direct_cluster.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/access/sessions.hpp"
 #include "clusterd/programs/console/api/json.hpp"
+#include "clusterd/programs/console/cluster/conversation.hpp"
 #include "clusterd/programs/console/cluster/offered.hpp"
 #include "clusterd/programs/console/http/server.hpp"
 #include "clusterd/wire/api.hpp"
@@ -34,11 +37,6 @@ Answer daemon_failure(std::string const& cause) {
                        "clusterd on this node does not respond (" + cause + "). Check it with 'systemctl status clusterd'");
 }
 
-Role role_needed_for(Call::Kind kind) {
-    if (kind == Call::Kind::apply || kind == Call::Kind::confirm || kind == Call::Kind::preflight) return Role::apply;
-    return kind == Call::Kind::restart || kind == Call::Kind::drill ? Role::operate : Role::look;
-}
-
 // The daemon records "ann (uid 1000)" for `clusterctl console`, and "ann (console, via uid 998)" for clusterd-remote.
 std::string reduced_rights(Identity const& identity) {
     return std::string(api_role(identity.role)) + (identity.method == LoginMethod::token ? "" : " console");
@@ -54,6 +52,18 @@ std::string installed_clusterctl() {
 unsigned status_of_exit_code(int code) {
     constexpr unsigned statuses[] = {200, 422, 400, 502, 504, 409};  // In the order of clusterctl's exit codes.
     return code >= 0 && code < static_cast<int>(std::size(statuses)) ? statuses[code] : 500;
+}
+
+// Each secret gets a new file, so that a rollback of the configuration also brings the previous secret back.
+// `apply` copies the file to the other node.
+Answer store_secret(std::string const& secret) {
+    if (secret.empty() || secret.size() > 2048 || secret.find('\n') != std::string::npos)
+        return failed_call(400, "bad-request", "a secret must be one line of at most 2,048 bytes");
+    std::string const directory = "/etc/clusterd/secrets";
+    std::string const path = directory + "/alert-" + random_secret().substr(0, 12);
+    mkdir(directory.c_str(), 0700);
+    auto const stored = os::replace_file(path, secret + "\n");
+    return stored ? Answer{200, fmt::format(R"({{"path":{}}})", json_text(path))} : failed_call(500, "internal", stored.error());
 }
 
 }  // namespace
@@ -72,7 +82,8 @@ DirectCluster::DirectCluster(ClusterSettings settings) : settings_(std::move(set
 }
 
 Answer DirectCluster::call(Identity const& identity, Call const& call) {
-    if (identity.role < role_needed_for(call.kind)) return forbidden_call();
+    auto const role = role_for_call(call);
+    if (!role || identity.role < *role) return forbidden_call();
     switch (call.kind) {
         case Call::Kind::get:
             return request(identity, "GET", call);
@@ -100,6 +111,10 @@ Answer DirectCluster::call(Identity const& identity, Call const& call) {
             return run_offered(identity, call);
         case Call::Kind::duty:
             return ask_duty(identity, call);
+        case Call::Kind::procedure:
+            return run_procedure(identity, call);
+        case Call::Kind::secret:
+            return store_secret(call.body);
         case Call::Kind::login:
         case Call::Kind::logout:
             break;
@@ -135,13 +150,13 @@ Answer DirectCluster::apply(Identity const& identity, Call const& call) const {
 }
 
 Answer DirectCluster::ask_duty(Identity const& identity, Call const& call) const {
-    auto const role = role_for_request(call.target);
-    if (!role || identity.role < *role) return forbidden_call();
     // An update's own command would run as root without a trace in the configuration.
     if (!member(parse_json(call.body), "command").is_null()) return forbidden_call();
     std::optional<std::string> as;
-    if (*role != Role::apply) as = reduced_rights(identity);
-    auto response = ask_daemon(settings_.socket, {"POST", "/v1/requests/" + call.target, as, call.body});
+    if (role_for_call(call) != Role::apply) as = reduced_rights(identity);
+    auto response =
+        ask_daemon(settings_.socket,
+                   {.method = "POST", .target = "/v1/requests/" + call.target, .as = as, .body = call.body, .user = identity.user});
     // The daemon ends every request after ten minutes.
     while (response && response->status == 202) {
         auto const id = parse_accepted(response->body);
@@ -154,7 +169,6 @@ Answer DirectCluster::ask_duty(Identity const& identity, Call const& call) const
 // The answer has the command's `output`, and `ok`. For a preview, `ok` means that the command can be confirmed.
 Answer DirectCluster::run_offered(Identity const& identity, Call const& call) const {
     OfferedCommand const* const command = offered_command(call.target);
-    if (command == nullptr || identity.role < command->role) return forbidden_call();
     bool const previews = call.kind == Call::Kind::preview;
     if (previews && command->preview == Preview::none) return {200, R"({"ok":true,"output":""})"};
     auto words = split_blanks(call.target);
@@ -173,6 +187,16 @@ Answer DirectCluster::run_offered(Identity const& identity, Call const& call) co
                              json_text(run->output.substr(0, prompt)))};
 }
 
+// The answer has clusterctl's exit code.
+Answer DirectCluster::run_procedure(Identity const& identity, Call const& call) const {
+    auto arguments = procedure_arguments(call.target, call.body);
+    if (!arguments) return failed_call(400, "bad-request", arguments.error());
+    if (call.audience == nullptr) return forbidden_call();
+    auto const status = converse(clusterctl(identity, call, std::move(*arguments), true), *call.audience);
+    if (!status) return failed_call(500, "internal", settings_.clusterctl + " cannot be run: " + status.error());
+    return {200, fmt::format(R"({{"exit_code":{}}})", status->code)};
+}
+
 // The child has its own process group and outlives this process, so that stopping the console does not interrupt a command.
 os::ChildOptions DirectCluster::clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
                                            bool as_root) const {
@@ -187,7 +211,7 @@ os::ChildOptions DirectCluster::clusterctl(Identity const& identity, Call const&
 Answer DirectCluster::run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
                                      std::chrono::seconds timeout) const {
     words.insert(words.begin(), "--json");
-    auto run = os::run_child(clusterctl(identity, call, std::move(words), role_needed_for(call.kind) == Role::apply),
+    auto run = os::run_child(clusterctl(identity, call, std::move(words), role_for_call(call) == Role::apply),
                              {.timeout = timeout,
                               .max_output = 17U << 20U,
                               .input = call.body,

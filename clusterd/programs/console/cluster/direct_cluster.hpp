@@ -34,6 +34,7 @@ private:
     Answer apply(Identity const& identity, Call const& call) const;
     Answer ask_duty(Identity const& identity, Call const& call) const;
     Answer run_offered(Identity const& identity, Call const& call) const;
+    Answer run_procedure(Identity const& identity, Call const& call) const;
     os::ChildOptions clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words, bool as_root) const;
     Answer run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
                           std::chrono::seconds timeout) const;

@@ -1,5 +1,6 @@
 #include "clusterd/programs/console/cluster/offered.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "config/text/values.hpp"
 
@@ -49,6 +50,15 @@ constexpr std::pair<std::string_view, Role> request_table[] = {
     {"files/log/", Role::look},          {"files/diff/", Role::apply},        {"files/push/", Role::apply},
     {"files/revert/", Role::apply},      {"operations/list/", Role::look},    {"operations/plan/", Role::look},
     {"operations/update/", Role::apply}, {"operations/resume/", Role::apply}, {"operations/abort/", Role::apply},
+    {"console/services/", Role::look},
+};
+
+// Each procedure with its options. None has --yes, because the user is to read the plan.
+constexpr std::pair<std::string_view, std::string_view> procedure_table[] = {
+    {"protect", "--address --group --storage --no-test"},
+    {"add share", "--protocol --address --group --storage --name --writers --clients --read-only"},
+    {"add data", "--group --storage"},
+    {"remove", "--hand-back"},
 };
 
 }  // namespace
@@ -72,6 +82,51 @@ std::optional<Role> role_for_request(std::string_view path) {
     for (auto const& [start, role] : request_table)
         if (path.starts_with(start) && host_name_of(path.substr(start.size())).size() == path.size() - start.size()) return role;
     return std::nullopt;
+}
+
+Result<std::vector<std::string>> procedure_arguments(std::string_view procedure, std::string_view lines) {
+    auto const* const offered = std::ranges::find(procedure_table, procedure, [](auto const& row) { return row.first; });
+    if (offered == std::end(procedure_table)) return Error{"the console does not offer this procedure"};
+    auto const is_control = [](unsigned char byte) { return (byte < 0x20 && byte != '\n') || byte == 0x7f; };
+    if (lines.size() > (8U << 10U) || std::ranges::any_of(lines, is_control))
+        return Error{"the procedure's arguments are too long, or have a control character"};
+    std::string const subject(pop_line(lines));
+    if (subject.empty()) return Error{"the procedure needs a subject"};
+    auto const options = split_blanks(offered->second);
+    auto arguments = split_blanks(procedure);
+    for (std::string_view const line : split_lines(lines)) {
+        // An option without its value would take the next argument.
+        bool const is_flag = line == "--no-test" || line == "--read-only" || line == "--hand-back";
+        std::size_t const equals = line.find('=');
+        if (std::ranges::count(options, line.substr(0, equals)) == 0 || (!is_flag && equals >= line.size() - 1))
+            return Error{"the console does not offer the option '" + printable_ascii(line.substr(0, 40)) + "'"};
+        arguments.emplace_back(line);
+    }
+    arguments.insert(arguments.end(), {"--", subject});
+    return arguments;
+}
+
+std::optional<Role> role_for_call(Call const& call) {
+    using Kind = Call::Kind;
+    switch (call.kind) {
+        case Kind::restart:
+        case Kind::drill:
+            return Role::operate;
+        case Kind::apply:
+        case Kind::confirm:
+        case Kind::preflight:
+        case Kind::procedure:
+        case Kind::secret:
+            return Role::apply;
+        case Kind::command:
+        case Kind::preview:
+            if (OfferedCommand const* const command = offered_command(call.target)) return command->role;
+            return std::nullopt;
+        case Kind::duty:
+            return role_for_request(call.target);
+        default:
+            return Role::look;
+    }
 }
 
 }  // namespace clusterd::console

@@ -1,11 +1,13 @@
 // The commands of clusterctl and the requests to duties that the console offers. Everything else is refused, also for root.
 #pragma once
 
-#include "clusterd/programs/console/access/identity.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/programs/console/cluster/cluster.hpp"
 
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace clusterd::console {
 
@@ -33,5 +35,12 @@ OfferedCommand const* offered_command(std::string_view line);
 
 // `path` is DUTY/VERB/NODE. There is no value if the request is not offered.
 std::optional<Role> role_for_request(std::string_view path);
+
+// The arguments of clusterctl for a procedure such as "add share". The first of `lines` is the subject. Each other line is one of
+// the procedure's offered options, as --NAME or --NAME=VALUE. The limit is 8 KiB.
+Result<std::vector<std::string>> procedure_arguments(std::string_view procedure, std::string_view lines);
+
+// There is no value if the call is not offered. The daemon itself judges the requests of its API.
+std::optional<Role> role_for_call(Call const& call);
 
 }  // namespace clusterd::console

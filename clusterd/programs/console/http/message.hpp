@@ -21,6 +21,7 @@ struct HttpRequest {
     std::string accept_encoding;
     std::string if_match;
     std::string if_none_match;
+    std::string password;  // The header Clusterd-Password, percent-encoded.
     std::string body;
 
     std::string client_address;

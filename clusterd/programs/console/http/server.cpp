@@ -165,6 +165,7 @@ HttpRequest head_of(Parser const& parser, Connection& connection) {
     head.accept_encoding = message[http::field::accept_encoding];
     head.if_match = message[http::field::if_match];
     head.if_none_match = message[http::field::if_none_match];
+    head.password = message["Clusterd-Password"];
     head.client_address = connection.address;
     if (!connection.tls) return head;
     SSL* const session = connection.tls->native_handle();
@@ -297,12 +298,34 @@ asio::awaitable<void> close_gracefully(Connection* connection) {
     while (true) co_await connection->tcp.async_read_some(connection->received.prepare(16U << 10U), asio::use_awaitable);
 }
 
+// A browser that is given NODE:PORT speaks plain HTTP. The service never sees such a request.
+asio::awaitable<void> redirect_to_tls(Connection* connection) {
+    connection->tls.reset();
+    Parser parser;
+    parser.header_limit(largest_header);
+    if (co_await read_into(&parser, connection, false)) co_return;
+    std::string const host(parser.get()[http::field::host]);
+    HttpResponse response = error_response(400, "bad-request", "this port needs TLS. Use https://");
+    if (parser.get().method() == http::verb::get && parser.get().target() == "/" && !host_name_of(host).empty()) {
+        response.status = 302;
+        response.headers.emplace_back("Location", "https://" + host + "/");
+    }
+    std::string const text = header_text(response, false) + response.body;
+    co_await connection->write(asio::buffer(text));
+    co_await close_gracefully(connection);
+}
+
 // An exception ends only this connection.
 asio::awaitable<void> serve(std::unique_ptr<Connection> connection) {
     connection->tcp.socket().set_option(asio::ip::tcp::no_delay(true));
     if (connection->tls) {
         connection->tcp.expires_after(handshake_time);
-        co_await connection->tls->async_handshake(ssl::stream_base::server, asio::use_awaitable);
+        auto& received = connection->received;
+        received.commit(co_await connection->tcp.async_read_some(received.prepare(1), asio::use_awaitable));
+        // A method begins with a capital letter, and a handshake with a control character.
+        if (char const first = *static_cast<char const*>(received.data().data()); first >= 'A' && first <= 'Z')
+            co_return co_await redirect_to_tls(connection.get());
+        received.consume(co_await connection->tls->async_handshake(ssl::stream_base::server, received.data(), asio::use_awaitable));
         if (client_certificate_name(connection->tls->native_handle())) connection->trust();
     }
     for (bool again = true; again;) again = co_await serve_request(connection.get());
@@ -417,7 +440,7 @@ Result<HttpResponse> ask_daemon(std::string const& socket, DaemonRequest const& 
         return error_response(400, "bad-request", "the request's target contains a space or a character that is not ASCII");
     try {
         SocketResponse response =
-            SocketClient(socket).request({request.method, request.target, request.as, request.body}, request.timeout);
+            SocketClient(socket).request({request.method, request.target, request.as, request.body, request.user}, request.timeout);
         return HttpResponse{response.status, std::move(response.content_type), std::move(response.body)};
     } catch (SocketFailure const& failure) {
         return Error{failure.what()};

@@ -51,6 +51,7 @@ struct DaemonRequest {
     std::optional<std::string> as;  // The header Clusterd-As, which reduces this process's rights for the request.
     std::string body = {};
     std::chrono::milliseconds timeout = std::chrono::seconds(80);  // The daemon lets a request wait for 60 s.
+    std::string user = {};                                         // For the history.
 };
 
 // Blocks until the response is complete. The error is only the system's text.

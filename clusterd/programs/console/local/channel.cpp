@@ -1,8 +1,7 @@
 #include "clusterd/programs/console/local/channel.hpp"
 
-#include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
-#include "clusterd/programs/console/cluster/call_encoding.hpp"
+#include "clusterd/programs/console/cluster/call_line.hpp"
 
 #include <sys/socket.h>
 #include <cstring>
@@ -45,11 +44,7 @@ UniqueFd open_call(int control) {
 
 Answer ChannelCluster::call(Identity const& identity, Call const& call) {
     UniqueFd const line = open_call(control_);
-    if (line && os::write_all(line.get(), encode_call({identity.credential, call}))) {
-        shutdown(line.get(), SHUT_WR);
-        auto const bytes = os::read_up_to(line.get(), largest_answer);
-        if (auto answer = decode_answer(bytes ? *bytes : std::string())) return std::move(*answer);
-    }
+    if (auto answer = call_over(line.get(), {identity.credential, call})) return std::move(*answer);
     return {503, error_response(503, "busy", "'clusterctl console' did not respond. Check the terminal in which it runs").body};
 }
 

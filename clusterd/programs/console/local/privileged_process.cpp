@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/cluster/call_line.hpp"
 #include "clusterd/programs/console/local/channel.hpp"
 #include "clusterd/programs/console/local/gatekeeper.hpp"
 #include "clusterd/programs/console/local/network_process.hpp"
@@ -79,13 +80,7 @@ struct CallService {
 };
 
 void answer_call(std::shared_ptr<CallService> const& service, UniqueFd const& line) {
-    timeval const limit{.tv_sec = 10, .tv_usec = 0};  // A stalled web server must not keep one of the few threads.
-    for (int const option : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(line.get(), SOL_SOCKET, option, &limit, sizeof limit);
-    auto const bytes = os::read_up_to(line.get(), largest_call);
-    auto const message = decode_call(bytes ? *bytes : std::string());
-    Answer const answer = message ? service->gatekeeper.answer(*message, Clock::now())
-                                  : Answer{400, error_response(400, "bad-request", message.error()).body};
-    (void)os::write_all(line.get(), encode_answer(answer));
+    serve_call(line.get(), [&service](SignedCall const& message) { return service->gatekeeper.answer(message, Clock::now()); });
     --service->calls;
 }
 

@@ -14,7 +14,7 @@ public:
     explicit ConsoleDuty(DutyContext const& context) : node_(context.node), jobs_(context.jobs) {}
 
     std::optional<api::Access> needs(std::string_view verb) const override {
-        if (verb == "units") return api::Access::look;
+        if (verb == "units" || verb == "services") return api::Access::look;
         if (verb == "log") return api::Access::operate;  // A log can quote secrets.
         if (verb == "enable" || verb == "disable") return api::Access::all;
         return std::nullopt;
@@ -25,7 +25,7 @@ public:
         if (!role) return Duty::answer(request, reply);
         auto order = parse_console_request(request.body);
         if (!order) return reply(order.failure());
-        order->xml = request.verb == "log" && node_.config() ? node_.config()->xml : "";
+        order->xml = (request.verb == "log" || request.verb == "services") && node_.config() ? node_.config()->xml : "";
         auto& running = running_[*role];
         if (running.size() >= (role == api::Access::all ? 1U : 4U)) return reply(Error{"the node is busy. Try again in a moment"});
         auto const job = running.emplace(running.end());

@@ -1,0 +1,83 @@
+// Who may log in to the permanent console on this node, and with which role.
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/os/administrators.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/agent/console/console_job.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <grp.h>
+#include <shadow.h>
+#include <map>
+
+namespace clusterd::console_job {
+namespace {
+
+using UserNames = std::vector<std::string>;
+
+UserNames members_of(char const* name) {
+    UserNames members;
+    if (group const* const found = ::getgrnam(name))
+        for (char* const* member = found->gr_mem; *member != nullptr; ++member) members.emplace_back(*member);
+    return members;
+}
+
+// Each user has the highest of their roles.
+std::map<std::string, char const*> roles_of_users() {
+    std::map<std::string, char const*> roles;
+    for (std::string const& user : members_of("clusterd")) roles[user] = "read-only";
+    for (std::string const& user : members_of("clusterd-admin")) roles[user] = "operator";
+    for (std::string const& line : os::administrator_lines())
+        if (os::administrator_line(os::administrator_name(line)) == line) roles[os::administrator_name(line)] = "administrator";
+    return roles;
+}
+
+bool lacks_password(std::string const& user) {
+    spwd const* const entry = ::getspnam(user.c_str());
+    return entry != nullptr && (entry->sp_pwdp[0] == '!' || entry->sp_pwdp[0] == 0);
+}
+
+}  // namespace
+
+void require_console_users(ConsoleSetup const& setup) {
+    for (UserNames const& users : {setup.admins, setup.administrators.value_or(UserNames())})
+        for (std::string const& user : users)
+            if (os::administrator_line(user).empty())
+                throw std::runtime_error("there is no user '" + user + "'. Each node needs the user, with a password");
+}
+
+void assign_console_roles(ConsoleSetup const& setup) {
+    auto const before = os::administrator_lines();
+    auto lines = before;
+    for (std::string const& user : setup.revoked.value_or(UserNames())) {
+        std::erase_if(lines, [&user](std::string const& line) { return os::administrator_name(line) == user; });
+        for (char const* const name : {"clusterd", "clusterd-admin"})
+            if (std::ranges::count(members_of(name), user) != 0) required(output_of({"gpasswd", "--delete=" + user, name}));
+    }
+    for (std::string const& user : setup.admins) required(output_of({"gpasswd", "--add=" + user, "clusterd-admin"}));
+    for (std::string const& user : setup.administrators.value_or(UserNames())) lines.insert(os::administrator_line(user));
+    if (lines != before)
+        required(os::replace_file(os::administrators_file, lines.empty() ? "" : fmt::format("{}\n", fmt::join(lines, "\n"))));
+}
+
+bool has_console_administrators() {
+    return !os::administrator_lines().empty();
+}
+
+void describe_console_users(ConsoleReply& reply) {
+    UserNames described;
+    UserNames& users = reply.users.emplace();
+    for (auto const& [user, role] : roles_of_users()) {
+        users.push_back(user);
+        described.push_back(fmt::format("{} ({})", user, role));
+    }
+    reply.notes.push_back(users.empty() ? "No user may log in yet. To add one, run 'clusterctl console --enable' with "
+                                          "--administrator USER or --operator USER."
+                                        : fmt::format("These users log in with their Linux passwords: {}.", listed(described)));
+    for (std::string const& user : users)
+        if (lacks_password(user))
+            reply.notes.push_back(fmt::format("{0} cannot log in, because the account has no password. Run 'passwd {0}'.", user));
+}
+
+}  // namespace clusterd::console_job

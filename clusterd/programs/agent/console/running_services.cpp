@@ -1,0 +1,47 @@
+// The services that run on this node, from which the console's wizard lets the user choose.
+#include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/scene.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/programs/agent/console/console_job.hpp"
+#include "config/edit/edits.hpp"
+
+namespace clusterd::console_job {
+namespace {
+
+std::string group_with_unit(Spec const& spec, std::string const& unit) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.attributes.contains("unit") && editing::unit_name(resource.attributes.at("unit")) == unit)
+                return group.name;
+    return {};
+}
+
+// The columns of `systemctl list-units` are the unit, three states and the description.
+std::string_view description_in_row(std::string_view row) {
+    for (int column = 0; column < 4; ++column) row = trim(row.substr(std::min(row.find(' '), row.size())));
+    return row;
+}
+
+}  // namespace
+
+std::vector<RunningService> running_services(Spec const& spec) {
+    std::string const rows =
+        required(output_of({"systemctl", "list-units", "--type=service", "--state=running", "--plain", "--no-legend", "--full"}));
+    applications::Activities activities;
+    applications::look_at_processes(activities);
+    applications::SocketTables const sockets;
+    std::vector<RunningService> services;
+    for (std::string_view const row : split_lines(rows)) {
+        std::string const unit(row.substr(0, row.find(' ')));
+        if (!unit.ends_with(".service") || unit.starts_with("clusterd")) continue;
+        auto const ports = sockets.tcp_ports_of(activities[unit]);
+        services.push_back({unit,
+                            std::string(description_in_row(row)),
+                            {ports.begin(), ports.end()},
+                            group_with_unit(spec, unit),
+                            applications::is_shared_server(unit)});
+    }
+    return services;
+}
+
+}  // namespace clusterd::console_job

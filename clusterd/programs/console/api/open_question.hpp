@@ -1,0 +1,50 @@
+// The question that a procedure waits on. One thread asks, and a request on another thread answers.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace clusterd::console {
+
+class OpenQuestion {
+public:
+    // Returns the new question's number. An answer is accepted from now on.
+    std::int64_t open() {
+        std::lock_guard const lock(mutex_);
+        is_open_ = true;
+        answer_.reset();
+        return ++number_;
+    }
+
+    // There is no value if the user has cancelled, or has not answered in time.
+    std::optional<std::string> await_answer(std::chrono::milliseconds limit) {
+        std::unique_lock lock(mutex_);
+        answered_.wait_for(lock, limit, [this] { return !is_open_; });
+        is_open_ = false;
+        return std::exchange(answer_, std::nullopt);
+    }
+
+    // The number keeps a second click, or a second tab, from answering a question that the user has not read.
+    bool answer(std::int64_t number, std::optional<std::string> text) {
+        std::lock_guard const lock(mutex_);
+        if (!is_open_ || number != number_) return false;
+        answer_ = std::move(text);
+        is_open_ = false;
+        answered_.notify_all();
+        return true;
+    }
+
+private:
+    std::mutex mutex_;
+    std::condition_variable answered_;
+    std::int64_t number_ = 0;
+    bool is_open_ = false;
+    std::optional<std::string> answer_;
+};
+
+}  // namespace clusterd::console

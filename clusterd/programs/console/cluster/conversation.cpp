@@ -1,0 +1,72 @@
+#include "clusterd/programs/console/cluster/conversation.hpp"
+
+#include "clusterd/core/model/text.hpp"
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace clusterd::console {
+namespace {
+
+struct SocketEnds {
+    SocketEnds() {
+        int ends[2] = {-1, -1};
+        socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends);
+        ours.reset(ends[0]);
+        theirs.reset(ends[1]);
+    }
+
+    // What has arrived so far, up to 256 KiB. At the end of the stream, our end is closed.
+    std::string take() {
+        std::string text;
+        char buffer[4096];
+        while (ours && text.size() < (256U << 10U)) {
+            ssize_t const size = recv(ours.get(), buffer, sizeof buffer, MSG_DONTWAIT);
+            if (size < 0 && (errno == EAGAIN || errno == EINTR)) break;
+            if (size <= 0) ours.reset();
+            if (size > 0) text.append(buffer, static_cast<std::size_t>(size));
+        }
+        return text;
+    }
+
+    UniqueFd ours, theirs;
+};
+
+void relay_question(std::string const& question, int input, Audience& audience) {
+    auto answer = audience.ask(question);
+    if (!answer) {
+        shutdown(input, SHUT_WR);
+        return;
+    }
+    answer->push_back('\n');
+    send(input, answer->data(), answer->size(), MSG_NOSIGNAL);
+}
+
+}  // namespace
+
+Result<os::ExitStatus> converse(os::ChildOptions clusterctl, Audience& audience) {
+    SocketEnds input;
+    SocketEnds output;
+    if (!input.ours || !output.ours) return Error{errno_text()};
+    clusterctl.descriptors = {
+        {STDIN_FILENO, input.theirs.get()}, {STDOUT_FILENO, output.theirs.get()}, {STDERR_FILENO, output.theirs.get()}};
+    if (clusterctl.environment) clusterctl.environment->emplace_back("CLUSTERD_QUESTIONS=console");
+    auto child = os::ChildProcess::start(clusterctl);
+    if (!child) return child.failure();
+    input.theirs.reset();
+    output.theirs.reset();
+    std::string question;
+    for (bool has_exited = false; !has_exited;) {
+        pollfd watched[] = {{input.ours.get(), POLLIN, 0}, {output.ours.get(), POLLIN, 0}, {child->exit_fd(), POLLIN, 0}};
+        poll(watched, std::size(watched), 1000);
+        // In this order, the output before a question or before the exit is complete.
+        has_exited = child->wait_for({});
+        question += input.take();
+        if (std::string const text = output.take(); !text.empty()) audience.show(text);
+        if (!has_exited && question.ends_with('\n')) relay_question(std::exchange(question, {}), input.ours.get(), audience);
+    }
+    return child->reap();
+}
+
+}  // namespace clusterd::console
