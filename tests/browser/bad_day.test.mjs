@@ -1,7 +1,7 @@
 // Incidents that are handled without a shell. The shell only causes each incident, and checks the result. See bad_day.
 import assert from "node:assert/strict";
 import { finish, lab, until } from "./lab.mjs";
-import { follow, inspect, open, openConsole, press, region, see, step } from "./pages.mjs";
+import { follow, inspect, logIn, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
 
 const sh = (node, script) => lab("sh", node, script);
 const onBoth = (script) => Promise.all(["alpha", "beta"].map((node) => sh(node, script)));
@@ -16,25 +16,6 @@ async function visit(page, route) {
 async function addGroup(xml) {
   const changed = (await configuration()).replace("</cluster>", `${xml}\n</cluster>`);
   await sh("alpha", `clusterctl --no-wait apply --yes - <<'END'\n${changed}\nEND`);
-}
-
-async function logIn(address, user) {
-  const page = await open(`https://${address}:7781/`, { ignoreHTTPSErrors: true });
-  await see(page, /^\s*Cluster \w+/);
-  await page.getByLabel("User name").fill(user);
-  await page.getByLabel("Password").fill("lab-password");
-  await inspect(page, "login-password");
-  await press(page, "Log in");
-  await see(page, "Live from");
-  return page;
-}
-
-function statusOfPost(page, path, body) {
-  const post = async (request) => {
-    const headers = { Authorization: `Bearer ${localStorage.getItem("clusterd-session")}`, "Content-Type": "application/json" };
-    return (await fetch(`console/${request.path}`, { method: "POST", headers, body: JSON.stringify(request.body) })).status;
-  };
-  return page.evaluate(post, { path, body });
 }
 
 async function applyReviewed() {
@@ -78,7 +59,7 @@ await step("an operator reads a failed service's log on the other node, and star
     <!-- The queue needs the clock. -->
     <process name="clock" command="/bin/sh -c 'echo tick &amp;&amp; exec sleep infinity'"/>
     <service name="queue" unit="queue.service" depends="clock" retry-after="1h"><restart limit="0"/></service></group>`);
-  const page = await logIn("10.0.0.12", "ann");
+  const page = await logIn("10.0.0.12", "ann", "lab-password");
   await page.getByRole("button", { name: "Reset the failures of queue" }).waitFor();
   await inspect(page, "next-steps");
   await page.getByRole("button", { name: "Show the log (queue)" }).first().click();
@@ -136,7 +117,7 @@ await step("root edits and removes a resource with the forms", async () => {
   await see(dialog, "Not installed on alpha and beta");
   await inspect(root, "edit");
   await dialog.getByLabel("unit (required)").fill("queue.service");
-  await dialog.getByLabel("retry-after").fill("30min");
+  await dialog.getByLabel("Retry after").fill("30min");
   await press(dialog, "Review the change");
   await applyReviewed();
   assert.equal(await configuration(), before.replace('retry-after="1h"', 'retry-after="30min"'));

@@ -225,11 +225,10 @@ await step("a service is added with the form, applied and confirmed", async () =
   await inspect(page, "revisions");
 });
 
-await step("the form writes an address, a share and a database into a new group", async () => {
-  const add = async (heading, kind, group, values) => {
+await step("the form writes an address and a service into a new group", async () => {
+  const add = async (kind, group, values) => {
     await press(page, "Add a resource");
     const dialog = page.getByRole("dialog");
-    await press(dialog, heading);
     await dialog.getByLabel("Kind", { exact: true }).selectOption(kind);
     await dialog.getByLabel("Group", { exact: true }).selectOption(group);
     for (const [label, value] of Object.entries(values)) {
@@ -240,26 +239,18 @@ await step("the form writes an address, a share and a database into a new group"
   };
   await follow(page, "Editor");
   await see(page, "This is the active configuration");
-  await add("Address", "A virtual IP address", "A new group…", {
+  await add("A virtual IP address", "A new group…", {
     "New group": "shop",
     "name (required)": "shop-ip",
     "address (required)": "10.77.0.110/24",
   });
-  await add("Share", "An SMB share", "shop", { "name (required)": "orders", "path (required)": "/srv/orders" });
-  await add("Database", "PostgreSQL on shared storage", "shop", {
-    "name (required)": "shop-db",
-    "unit (required)": "postgresql@15-main",
-    user: "clusterd",
-  });
+  await add("service", "shop", { "name (required)": "shop-db", "unit (required)": "postgresql@15-main" });
   await press(page, "Review changes");
   await see(page, "Differences from revision");
   await see(page, "beta is not ready to start shop-db");
   await see(page, "Apply anyway");
   const added = await page.locator(".diff .added").allInnerTexts();
-  assert.match(
-    added.join(""),
-    /<group name="shop">.*<ip-address .*<file-share .*protocol="smb".*<service .*<health type="postgres".*<\/group>/,
-  );
+  assert.match(added.join(""), /<group name="shop">.*<ip-address .*<service .*<\/group>/);
   await press(page, "Cancel");
   await press(page, "Discard changes");
 });

@@ -40,7 +40,7 @@ export async function open(url, options = {}) {
   page.on("pageerror", (error) => complaints.push(error.stack));
   page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && complaints.push(message.text()));
   page.on("request", (request) => {
-    if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https:\/\/10\.(77\.0\.|0\.0\.1)[12]:)/.test(request.url())) {
+    if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https?:\/\/10\.(77\.0\.|0\.0\.1)[12]:)/.test(request.url())) {
       complaints.push(`The page requested ${request.url()}.`);
     }
   });
@@ -53,6 +53,31 @@ export async function openConsole(...options) {
   const page = await open(await lab("console_url", ...options));
   await see(page, "Live from alpha");
   return page;
+}
+
+/** Logs in to a permanent console. */
+export async function logIn(address, user, password) {
+  const page = await open(`https://${address}:7781/`, { ignoreHTTPSErrors: true });
+  await see(page, /^\s*Cluster \w+/);
+  await page.getByLabel("User name").fill(user);
+  await page.getByLabel("Password").fill(password);
+  await inspect(page, "login-password");
+  await press(page, "Log in");
+  await see(page, "Live from");
+  return page;
+}
+
+/** Sends a request that the page does not offer to this user. */
+export function statusOfPost(page, path, body, password = "") {
+  const post = async (request) => {
+    const headers = {
+      Authorization: `Bearer ${localStorage.getItem("clusterd-session")}`,
+      "Content-Type": "application/json",
+      "Clusterd-Password": encodeURIComponent(request.password),
+    };
+    return (await fetch(`console/${request.path}`, { method: "POST", headers, body: JSON.stringify(request.body) })).status;
+  };
+  return page.evaluate(post, { path, body, password });
 }
 
 export function see(scope, text) {

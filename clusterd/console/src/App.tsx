@@ -14,23 +14,15 @@ import { HistoryScreen } from "./screens/history/HistoryScreen";
 import { LoginScreen } from "./screens/LoginScreen";
 import { NodeScreen } from "./screens/NodeScreen";
 import { OverviewScreen } from "./screens/overview/OverviewScreen";
+import { PasswordDialog } from "./screens/PasswordDialog";
+import { ProcedureBanners, ProcedureScreen } from "./screens/wizard/ProcedureScreen";
+import { WizardScreen } from "./screens/wizard/WizardScreen";
 import { connection, forgetCluster, status } from "./state/cluster";
-import { useLoaded } from "./state/loading";
 import { route } from "./state/route";
 import { useStore } from "./state/store";
 import { closeDialog, openDialog } from "./ui/Dialog";
-import { WhenLoaded } from "./ui/parts";
 import { forPeople } from "./ui/format";
-
-/** The editor is larger than the rest of the page, so it is loaded on demand. */
-function LazyConfiguration(props: { status: Status; path: string[] }) {
-  const module = useLoaded("configuration", () =>
-    import("./screens/configuration/ConfigurationScreen").catch(() => {
-      throw new Error("The editor could not be loaded. Reload the page.");
-    }),
-  );
-  return <WhenLoaded loaded={module}>{({ ConfigurationScreen }) => <ConfigurationScreen {...props} />}</WhenLoaded>;
-}
+import { Lazy } from "./ui/Lazy";
 
 function Screen({ current, path: [screen, ...path] }: { current: Status | null; path: string[] }) {
   if (screen === "fleet") {
@@ -51,7 +43,21 @@ function Screen({ current, path: [screen, ...path] }: { current: Status | null; 
     case "history":
       return <HistoryScreen status={current} path={path} />;
     case "configuration":
-      return <LazyConfiguration status={current} path={path} />;
+      return (
+        <Lazy name="editor" load={() => import("./screens/configuration/ConfigurationScreen")}>
+          {({ ConfigurationScreen }) => <ConfigurationScreen status={current} path={path} />}
+        </Lazy>
+      );
+    case "alerts":
+      return (
+        <Lazy name="list of alerts" load={() => import("./screens/alerts/AlertsScreen")}>
+          {({ AlertsScreen }) => <AlertsScreen status={current} />}
+        </Lazy>
+      );
+    case "add":
+      return <WizardScreen status={current} path={path} />;
+    case "procedure":
+      return <ProcedureScreen id={path[0] ?? ""} />;
     default:
       return <OverviewScreen status={current} />;
   }
@@ -95,11 +101,13 @@ function Console({ session }: { session: Session }) {
         <div class="banners">
           {stale && <StaleBanner connection={link} session={session} status={current} />}
           {current?.confirm_until && <ConfirmBanner revision={current.revision} deadline={current.confirm_until} />}
+          <ProcedureBanners />
         </div>
         <div class={stale ? "screen stale" : "screen"}>
           <Screen current={current} path={path} />
         </div>
         {dialog}
+        <PasswordDialog user={session.user} />
       </main>
       <footer>
         clusterd {session.version} · <a href="NOTICES.txt">Licences</a>

@@ -11,7 +11,7 @@ import { Tabs } from "./ui/parts";
 import { State } from "./ui/State";
 import { switchTheme } from "./ui/theme";
 
-const SCREENS = ["Actions", "History", "Configuration", "Fleet"];
+const SCREENS = ["Add", "Actions", "History", "Alerts", "Configuration", "Fleet"];
 
 function Liveness({ node }: { node: string | undefined }) {
   const { state } = useStore(connection);
@@ -22,7 +22,11 @@ function Liveness({ node }: { node: string | undefined }) {
 }
 
 export function Header({ session, status, screen }: { session: Session; status: Status | null; screen: string }) {
-  const tabs = SCREENS.map((name) => ({ name, href: linkTo(name.toLowerCase()), current: screen === name.toLowerCase() }));
+  const tabs = SCREENS.map((name) => ({
+    name,
+    href: linkTo(name.toLowerCase()),
+    current: (screen === "procedure" ? "add" : screen) === name.toLowerCase(),
+  }));
   const hasManual = useJson<Offer>("login").data?.manual;
   return (
     <header class="top">

@@ -1,5 +1,7 @@
 // Requests to the console's server. The session's secret is sent in a header, never in a cookie, so another site cannot use it.
+import { forgetPassword, passwordForChange } from "../state/password";
 import { Store } from "../state/store";
+import { capitalised } from "../ui/format";
 import type { Session } from "./console-types";
 
 const SECRET_KEY = "clusterd-session";
@@ -17,17 +19,23 @@ export function endSession(message: string): void {
   login.set({ state: "out", message });
 }
 
-async function refusalText(response: Response): Promise<string> {
-  const body = (await response.json().catch(() => null)) as { error?: string } | null;
-  return body?.error ?? `The server responded with status ${response.status}.`;
+/** The user has not given the password. Repeating the request would only ask again. */
+export class Cancelled extends Error {}
+
+async function refusalOf(response: Response): Promise<{ error: string; code?: string }> {
+  const body = (await response.json().catch(() => null)) as { error?: string; code?: string } | null;
+  return { error: body?.error ?? `The server responded with status ${response.status}.`, code: body?.code };
 }
 
-/** Sends a GET request, or a POST request if there is a body. Throws an error with a message for the user. */
-export async function request(path: string, body?: object, signal = AbortSignal.timeout(TIMEOUT_MS)): Promise<Response> {
+async function send(path: string, body: object | undefined, signal: AbortSignal, password: string): Promise<Response> {
   const secret = localStorage.getItem(SECRET_KEY);
   const response = await fetch(`console/${path}`, {
     method: body ? "POST" : "GET",
-    headers: { ...(secret && { Authorization: `Bearer ${secret}` }), ...(body && { "Content-Type": "application/json" }) },
+    headers: {
+      ...(secret && { Authorization: `Bearer ${secret}` }),
+      ...(body && { "Content-Type": "application/json" }),
+      ...(password && { "Clusterd-Password": encodeURIComponent(password) }),
+    },
     body: body ? JSON.stringify(body) : null,
     cache: "no-store",
     signal,
@@ -37,10 +45,29 @@ export async function request(path: string, body?: object, signal = AbortSignal.
   if (response.status === 401 && path !== "login" && secret === localStorage.getItem(SECRET_KEY)) {
     endSession("Your session has ended.");
   }
-  if (!response.ok) {
-    throw new Error(await refusalText(response));
-  }
   return response;
+}
+
+/**
+ * Sends a GET request, or a POST request if there is a body. If the server wants the password again, the user is asked for it.
+ * `limit` is the time for each attempt in milliseconds, or a signal. Throws an error with a message for the user.
+ */
+export async function request(path: string, body?: object, limit: number | AbortSignal = TIMEOUT_MS): Promise<Response> {
+  for (let password: string | null = ""; password !== null;) {
+    const response = await send(path, body, typeof limit === "number" ? AbortSignal.timeout(limit) : limit, password);
+    if (response.ok) {
+      return response;
+    }
+    const { error, code } = await refusalOf(response);
+    if (code === "wrong-password" || code === "too-many-attempts") {
+      forgetPassword();
+    }
+    if (code !== "wrong-password" && (code !== "password-required" || password)) {
+      throw new Error(error);
+    }
+    password = await passwordForChange(code === "wrong-password" ? `${capitalised(error)}.` : "");
+  }
+  throw new Cancelled("This step needs your password, so it was not done.");
 }
 
 export async function json<T>(path: string, body?: object): Promise<T> {
@@ -49,7 +76,7 @@ export async function json<T>(path: string, body?: object): Promise<T> {
 
 /** For requests that make the nodes work, which takes longer. */
 export async function slowJson<T>(path: string, body: object): Promise<T> {
-  return (await (await request(path, body, AbortSignal.timeout(10 * TIMEOUT_MS))).json()) as T;
+  return (await (await request(path, body, 10 * TIMEOUT_MS)).json()) as T;
 }
 
 /** Sends a request such as "files/log" to a node, by default the console's own. */

@@ -5,6 +5,7 @@ export interface Session {
   user: string;
   role: "look" | "operate";
   may_apply: boolean;
+  method: "token" | "certificate" | "password";
   node: string | null;
   peer: string | null;
   peer_url: string | null;
@@ -34,6 +35,29 @@ export interface CommandAction {
   action: "command";
   target: string;
   typed: string;
+}
+
+/** See procedure_table in programs/console/cluster/offered.cpp. */
+export interface ProcedureAction {
+  action: "procedure";
+  target: "protect" | "add share" | "add data" | "remove";
+  subject: string;
+  options: string[];
+}
+
+export interface Question {
+  number: number;
+  text: string;
+  kind: "text" | "secret" | "yes-no" | "plan";
+  proposal: string;
+}
+
+export interface RunningService {
+  unit: string;
+  description: string;
+  ports: number[];
+  group: string;
+  serves_machine: boolean;
 }
 
 export type Verb = "move" | "online" | "offline" | "restart" | "reset" | "pause" | "resume" | "maintenance" | "drill";
@@ -71,7 +95,13 @@ export interface Operation {
   user: string;
   reason: string;
   started_ms: number;
-  state: "running" | "done" | "failed" | "refused";
+  /** It grows with each change. */
+  version: number;
+  state: "running" | "done" | "failed" | "refused" | "cancelled";
+  /** Only a procedure has a subject, and may wait for the answer to a question. */
+  subject?: string;
+  options?: string[];
+  question?: Question;
   progress: string[];
   message: string;
   /** What a command has printed. */

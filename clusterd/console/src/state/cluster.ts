@@ -1,7 +1,16 @@
 // What the page knows about the cluster. api/stream.ts keeps these stores current.
 import { json, login } from "../api/client";
 import type { ClusterEvent, Status } from "../api/cluster-types";
-import type { Action, CommandAction, ConfigurationAction, OfferedCommand, Operation, Role, Session } from "../api/console-types";
+import type {
+  Action,
+  CommandAction,
+  ConfigurationAction,
+  OfferedCommand,
+  Operation,
+  ProcedureAction,
+  Role,
+  Session,
+} from "../api/console-types";
 import { Store, useStore } from "./store";
 
 const MAX_EVENTS = 5000;
@@ -47,7 +56,7 @@ export function addEvents(oldestFirst: ClusterEvent[]): void {
 export function recordOperation(operation: Operation): void {
   const known = operations.value.find((each) => each.id === operation.id);
   // The response to a request can arrive after a newer state from the stream.
-  if (known && operation.state === "running" && (known.state !== "running" || known.progress.length > operation.progress.length)) {
+  if (known && known.version >= operation.version) {
     return;
   }
   const all = [operation, ...operations.value.filter((each) => each !== known)];
@@ -55,7 +64,10 @@ export function recordOperation(operation: Operation): void {
 }
 
 /** Returns the ID of the operation. */
-export async function startOperation(action: Action | CommandAction | ConfigurationAction, reason: string): Promise<string> {
+export async function startOperation(
+  action: Action | CommandAction | ConfigurationAction | ProcedureAction,
+  reason: string,
+): Promise<string> {
   const operation = await json<Operation>("operations", { ...action, reason });
   recordOperation(operation);
   return operation.id;

@@ -1,6 +1,6 @@
 // Hooks that load data for a component.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { errorText, json } from "../api/client";
+import { Cancelled, errorText, json } from "../api/client";
 
 const MIN_PAUSE_MS = 300;
 const RETRY_MS = 3000;
@@ -26,12 +26,12 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
   latest.current.load = load;
   useEffect(() => {
     const state = { active: true, busy: false, again: false, timer: 0 };
-    const finish = (loaded: Loaded<T>) => {
+    const finish = (loaded: Loaded<T>, isFinal = false) => {
       state.busy = false;
       const pause = state.again ? MIN_PAUSE_MS : loaded.error ? RETRY_MS : everyMs;
       if (state.active) {
         setResult((old) => ({ key, data: old.key === key ? old.data : undefined, ...loaded }));
-        state.timer = pause ? setTimeout(reload, pause) : 0;
+        state.timer = pause && !isFinal ? setTimeout(reload, pause) : 0;
       }
     };
     const reload = () => {
@@ -41,7 +41,7 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
         clearTimeout(state.timer);
         latest.current.load().then(
           (data) => finish({ data }),
-          (error: unknown) => finish({ error: errorText(error) }),
+          (error: unknown) => finish({ error: errorText(error) }, error instanceof Cancelled),
         );
       }
     };

@@ -24,8 +24,10 @@ export function Dialog({ title, wide, onClose, children }: Props) {
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
+  // The browser also reports the closing of a dialog that the next one has replaced.
+  const onClosed = () => element.current?.isConnected && onClose();
   return (
-    <dialog ref={element} class={wide ? "wide" : ""} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={element} class={wide ? "wide" : ""} aria-labelledby={id} onClose={onClosed}>
       <div class="card-head">
         <h2 id={id}>{title}</h2>
         <button type="button" class="quiet square" aria-label="Close the dialog" onClick={onClose}>

@@ -17,6 +17,7 @@ const TONES: Record<string, Tone> = {
   stopped: "warning",
   timed_out: "bad",
   aborted: "off",
+  cancelled: "off",
   done: "good",
   "online-pending": "busy",
   "offline-pending": "busy",

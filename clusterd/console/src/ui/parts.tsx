@@ -135,7 +135,13 @@ export function Search({ label, value, onChange }: InputProps) {
 }
 
 /** Each option is a value and its text. */
-export function Choice({ label, value, onChange, options }: InputProps & { options: (readonly [string, string])[] }) {
+export function Choice({
+  label,
+  value,
+  onChange,
+  options,
+  help,
+}: InputProps & { options: (readonly [string, string])[]; help?: string }) {
   const id = useId();
   return (
     <div class="field">
@@ -147,7 +153,62 @@ export function Choice({ label, value, onChange, options }: InputProps & { optio
           </option>
         ))}
       </select>
+      {help && <span class="muted small">{help}</span>}
     </div>
+  );
+}
+
+interface TextProps extends InputProps {
+  help?: ComponentChildren;
+  placeholder?: string;
+  required?: boolean;
+  secret?: boolean;
+  suggestions?: string[];
+}
+
+export function TextField({ label, value, onChange, help, placeholder, required, secret, suggestions }: TextProps) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>
+        {label} {required && <span class="muted">(required)</span>}
+      </label>
+      <input
+        id={id}
+        type={secret ? "password" : "text"}
+        value={value}
+        required={required}
+        placeholder={placeholder}
+        autocapitalize="none"
+        autocomplete={secret ? "new-password" : "off"}
+        spellcheck={false}
+        list={suggestions && `${id}-list`}
+        aria-describedby={`${id}-help`}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+      {suggestions && (
+        <datalist id={`${id}-list`}>
+          {suggestions.map((each) => (
+            <option key={each} value={each} />
+          ))}
+        </datalist>
+      )}
+      <span id={`${id}-help`} class="muted small">
+        {help}
+      </span>
+    </div>
+  );
+}
+
+/** Tells a user without the administrator's role, before any form is filled in, who can do the job. */
+export function NeedsAdministrator({ job }: { job: string }) {
+  return (
+    <Notice tone="info">
+      <p>
+        Only an administrator can {job}. Root grants that role with <code>clusterctl console --enable --administrator USER</code>,
+        and has it in <code>sudo clusterctl console</code>.
+      </p>
+    </Notice>
   );
 }
 

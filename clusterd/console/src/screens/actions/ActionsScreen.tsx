@@ -10,6 +10,7 @@ import { lookOf, lookOfGroup, State } from "../../ui/State";
 import { UpdateButton } from "../operations/UpdateDialog";
 import { matchingGroups } from "../overview/GroupLists";
 import { CommandButton } from "../steps/CommandDialog";
+import { titleOfProcedure } from "../wizard/ProcedureScreen";
 import { GroupButtons, MaintenanceButton, NodeButton } from "./buttons";
 import { gapText, OperationView } from "./OperationView";
 
@@ -87,7 +88,9 @@ function Recent() {
             <div>
               <p>
                 <strong>
-                  {operation.action !== "command" && operation.action} {operation.target}
+                  {operation.action === "procedure"
+                    ? titleOfProcedure(operation)
+                    : `${operation.action === "command" ? "" : operation.action} ${operation.target}`}
                 </strong>{" "}
                 <State {...lookOf(operation.state)} />{" "}
                 {operation.gaps[0] && <span class="tag">{gapText(operation, operation.gaps[0])}</span>}
@@ -97,9 +100,15 @@ function Recent() {
                 {operation.reason && `: ${operation.reason}`}
               </p>
             </div>
-            <button type="button" onClick={() => setOpenId(operation.id)}>
-              Details
-            </button>
+            {operation.action === "procedure" ? (
+              <a class="button" href={linkTo("procedure", operation.id)}>
+                Details
+              </a>
+            ) : (
+              <button type="button" onClick={() => setOpenId(operation.id)}>
+                Details
+              </button>
+            )}
           </li>
         ))}
       </ul>

@@ -23,10 +23,18 @@ export function ActionButton({ action, primary, children }: { action: Action; pr
 
 export function MoveButton({ status, group, primary }: { status: Status; group: Group; primary?: boolean }) {
   // The request names the target node. If the group moves while the dialog is open, the request does not move it back.
-  const to = status.nodes.find((node) => node.name !== group.owner)?.name;
+  const other = status.nodes.find((node) => node.name !== group.owner);
+  const to = other?.name;
+  const obstacle = other?.state === "down" ? "down" : other?.paused ? "paused" : "";
   return (
-    <ActionButton action={{ action: "move", target: group.name, to }} primary={primary}>
+    <ActionButton action={{ action: "move", target: group.name, to }} primary={primary && !obstacle}>
       <Icon name={to === status.nodes[0].name ? "left" : "right"} /> Move to {to}
+      {obstacle && (
+        <span class="muted" aria-hidden>
+          {" "}
+          ({obstacle})
+        </span>
+      )}
     </ActionButton>
   );
 }

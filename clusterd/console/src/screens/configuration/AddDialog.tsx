@@ -2,12 +2,13 @@
 import { useMemo, useState } from "preact/hooks";
 import type { Descriptors } from "../../api/console-types";
 import { useLoaded, useSubmission } from "../../state/loading";
+import { linkTo } from "../../state/route";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { capitalised } from "../../ui/format";
-import { Checkbox, Choice, Form, WhenLoaded } from "../../ui/parts";
+import { Checkbox, Choice, Form, Notice, WhenLoaded } from "../../ui/parts";
 import { refuseNewErrors, setText } from "./draft";
 import { Field, Fields, HealthCheckFields } from "./Fields";
-import { attributesOf, type Kind, KINDS, linesOf, loadDescriptors, type NewResource, recipesOf } from "./recipes";
+import { attributesOf, linesOf, loadDescriptors, type NewResource, typeChoices } from "./recipes";
 import { groupsIn, withResource } from "./xml";
 
 const MAX_DEPENDENCY_BOXES = 12;
@@ -19,35 +20,23 @@ interface PartProps {
 }
 
 function KindChooser({ descriptors, resource, onChange }: PartProps) {
-  const [{ kind, index }, setChosen] = useState<{ kind: Kind; index: number }>({ kind: "Service", index: 0 });
-  const choose = (newKind: Kind, newIndex: number) => {
-    const recipe = recipesOf(newKind, descriptors)[newIndex];
-    const { name = "", depends = "" } = resource.values;
-    if (recipe) {
-      setChosen({ kind: newKind, index: newIndex });
-      onChange({ ...recipe, values: { name, depends, ...recipe.values } });
-    }
-  };
-  const type = descriptors.resources.find(({ name }) => name === resource.type);
+  const { name = "", depends = "" } = resource.values;
+  const type = descriptors.resources.find((each) => each.name === resource.type);
   return (
     <>
-      <div class="buttons" role="group" aria-label="What to add">
-        {KINDS.map((each) => (
-          <button key={each} type="button" aria-pressed={each === kind} onClick={() => choose(each, 0)}>
-            {each}
-          </button>
-        ))}
-      </div>
+      <Notice tone="info">
+        <p>
+          This form only writes lines of the configuration. For a service, a share or a database with its data, use{" "}
+          <a href={linkTo("add")}>the wizard</a>.
+        </p>
+      </Notice>
       <Choice
         label="Kind"
-        value={String(index)}
-        options={recipesOf(kind, descriptors).map((recipe, position) => [String(position), recipe.label])}
-        onChange={(position) => choose(kind, Number(position))}
+        value={resource.type}
+        options={typeChoices(descriptors)}
+        help={`${capitalised(type?.description ?? "")}.${type?.takes_parameters ? " Add its parameters in the editor afterwards." : ""}`}
+        onChange={(chosen) => onChange({ type: chosen, values: { name, depends }, check: "", checkValues: {} })}
       />
-      <p class="muted small">
-        {capitalised(type?.description ?? "")}. {type?.takes_parameters && "Add its parameters in the editor afterwards."}
-        {kind === "Database" && resource.type === "service" && " Make it depend on the filesystem that holds the data."}
-      </p>
     </>
   );
 }
@@ -71,7 +60,7 @@ function Dependencies({ siblings, resource, onChange }: Omit<PartProps, "descrip
 
 function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; text: string; onClose: () => void }) {
   const groups = useMemo(() => groupsIn(text), [text]);
-  const [resource, setResource] = useState<NewResource>({ type: "service", values: {}, check: "", checkValues: {} });
+  const [resource, setResource] = useState<NewResource>({ type: "process", values: {}, check: "", checkValues: {} });
   const [group, setGroup] = useState([...groups.keys()][0] ?? "");
   const [newGroup, setNewGroup] = useState("");
   const { busy, error, submit } = useSubmission();

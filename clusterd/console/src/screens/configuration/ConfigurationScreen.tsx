@@ -2,12 +2,13 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Status } from "../../api/cluster-types";
 import type { CheckResult, Problem } from "../../api/console-types";
+import { useHasRole } from "../../state/cluster";
 import { type Loaded, useSubmission } from "../../state/loading";
 import { linkTo, route } from "../../state/route";
 import { useStore } from "../../state/store";
 import { count } from "../../ui/format";
 import { Icon } from "../../ui/Icon";
-import { ErrorNotice, Notice, Prose, Tabs, useFirst, WhenLoaded } from "../../ui/parts";
+import { ErrorNotice, NeedsAdministrator, Notice, Prose, Tabs, useFirst, WhenLoaded } from "../../ui/parts";
 import { State } from "../../ui/State";
 import { AddDialog } from "./AddDialog";
 import {
@@ -195,6 +196,7 @@ export function ConfigurationScreen({ status, path: [tab, item] }: { status: Sta
         </h1>
         <Tabs label="Configuration" tabs={tabs} />
       </div>
+      {!useHasRole("apply") && tab !== "revisions" && <NeedsAdministrator job="apply what you draft here" />}
       {tab === "revisions" ? (
         <Revisions active={status.revision} chosen={item} />
       ) : (

@@ -20,7 +20,7 @@ export function Field({ attribute, value, onChange }: FieldProps) {
   return (
     <div class="field">
       <label for={id}>
-        {attribute.name} {attribute.required && <span class="muted">(required)</span>}
+        {capitalised(attribute.name.replaceAll("-", " "))} {attribute.required && <span class="muted">(required)</span>}
       </label>
       {choices.length ? (
         <select {...common} onChange={(event) => onChange(event.currentTarget.value)}>

@@ -21,6 +21,8 @@ const ROLLBACK_TIMES = [
 export interface Change {
   edit: Draft;
   plan: ChangePlan | null;
+  /** What a form has changed, in words. The differences of the XML are then folded away. */
+  summary?: string[];
 }
 
 function PlanView({ plan }: { plan: ChangePlan }) {
@@ -66,7 +68,9 @@ function ApplyForm({
   const apply = async () => {
     const action = { action: "apply", xml: edit.text, revision: edit.base.revision, confirm_ms: Number(rollback) } as const;
     const id = await startOperation(action, reason.trim());
-    draft.set({ ...edit, applying: id });
+    if (draft.value?.text === edit.text) {
+      draft.set({ ...edit, applying: id });
+    }
     onStarted(id);
   };
   return (
@@ -87,7 +91,8 @@ function ApplyForm({
 export function ReviewDialog({ change, onClose }: { change: Change; onClose: () => void }) {
   const [id, setId] = useState("");
   const mayApply = useSession()?.may_apply;
-  const { edit, plan } = change;
+  const { edit, plan, summary } = change;
+  const diff = <Diff before={edit.base.xml} after={edit.text} />;
   return (
     <Dialog title={id ? "Apply the configuration" : "Review the changes"} wide={!id} onClose={onClose}>
       {id ? (
@@ -100,17 +105,33 @@ export function ReviewDialog({ change, onClose }: { change: Change; onClose: () 
       ) : (
         <>
           <h3>Plan</h3>
-          {plan ? <PlanView plan={plan} /> : <p class="muted">No plan is available for this text.</p>}
-          <h3>Differences from revision {edit.base.revision}</h3>
-          <Diff before={edit.base.xml} after={edit.text} />
+          {summary?.map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+          {plan ? (
+            <PlanView plan={summary ? { ...plan, changes: [] } : plan} />
+          ) : (
+            <p class="muted">No plan is available for this text.</p>
+          )}
+          {summary ? (
+            <details>
+              <summary>Differences from revision {edit.base.revision}</summary>
+              {diff}
+            </details>
+          ) : (
+            <>
+              <h3>Differences from revision {edit.base.revision}</h3>
+              {diff}
+            </>
+          )}
           {mayApply ? (
             <ApplyForm change={change} onStarted={setId} onClose={onClose} />
           ) : (
             <Form onSubmit={() => download("cluster.xml", edit.text)}>
               <Notice tone="info">
                 <p>
-                  This login cannot apply a configuration, because that needs root. Download the file and run{" "}
-                  <code>sudo clusterctl apply cluster.xml</code> on a node, or use <code>sudo clusterctl console</code>.
+                  This login cannot apply a configuration, because that needs an administrator. Download the file, and run{" "}
+                  <code>sudo clusterctl apply cluster.xml</code> on a node.
                 </p>
               </Notice>
               <DialogButtons label="Download" onCancel={onClose} />

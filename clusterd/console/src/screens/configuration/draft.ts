@@ -64,11 +64,14 @@ addEventListener("beforeunload", (event) => {
   }
 });
 
+/** The editor has only one kind of line ending. */
+export async function loadConfiguration(revision: number): Promise<Configuration> {
+  return { revision, xml: (await plainText("v1/config")).replace(/\r\n?/g, "\n") };
+}
+
 /** Loads the active configuration, and puts it into the editor unless the user has edited the text. */
 export function useActiveConfiguration(revision: number, edited: boolean): Loaded<Configuration> {
-  // The editor has only one kind of line ending.
-  const load = async () => ({ revision, xml: (await plainText("v1/config")).replace(/\r\n?/g, "\n") });
-  const active = useLoaded("configuration", load, { when: revision });
+  const active = useLoaded("configuration", () => loadConfiguration(revision), { when: revision });
   useEffect(() => {
     // An apply whose resources fail has still made its text the active one.
     if (active.data && (!isEdited(draft.value) || draft.value?.text === active.data.xml)) {

@@ -1,4 +1,4 @@
-// The things that the form can add. A recipe only chooses types and first values; the fields come from the descriptors.
+// The things that the editor's form can add. The fields come from the descriptors.
 import type { Attribute, Descriptors } from "../../api/console-types";
 import { loadOnce } from "../../state/loading";
 import { element, type Values } from "./xml";
@@ -13,47 +13,17 @@ export interface NewResource {
   checkValues: Values;
 }
 
-export interface Recipe extends NewResource {
-  label: string;
-}
+const USUAL_TYPES: Values = {
+  process: "A foreground process",
+  script: "Start and stop commands",
+  "ip-address": "A virtual IP address",
+  "network-name": "A DNS name",
+};
 
-export const KINDS = ["Service", "Address", "Share", "Database", "Other"] as const;
-export type Kind = (typeof KINDS)[number];
-
-const DATABASE_NAMES: Record<string, string> = { postgres: "PostgreSQL", mariadb: "MariaDB", redis: "Redis" };
-
-function recipe(label: string, type: string, values: Values = {}, check = "", checkValues: Values = {}): Recipe {
-  return { label, type, values, check, checkValues };
-}
-
-export function recipesOf(kind: Kind, { resources }: Descriptors): Recipe[] {
-  const local = { address: "127.0.0.1" };
-  switch (kind) {
-    case "Service":
-      return [
-        recipe("A systemd unit", "service"),
-        recipe("A foreground process", "process"),
-        recipe("Start and stop commands", "script"),
-      ];
-    case "Address":
-      return [recipe("A virtual IP address", "ip-address"), recipe("A DNS name", "network-name")];
-    case "Share":
-      return [
-        recipe("An SMB share", "file-share", { protocol: "smb" }),
-        recipe("An NFS export", "file-share", { protocol: "nfs" }),
-      ];
-    case "Database":
-      return [
-        ...resources
-          .filter(({ name }) => name in DATABASE_NAMES)
-          .map(({ name }) => recipe(`${DATABASE_NAMES[name] ?? name}, replicated between the nodes`, name)),
-        recipe("PostgreSQL on shared storage", "service", {}, "postgres", local),
-        recipe("MariaDB on shared storage", "service", { unit: "mariadb.service" }, "mariadb", local),
-        recipe("Redis on shared storage", "service", { unit: "redis-server.service" }, "redis", local),
-      ];
-    case "Other":
-      return resources.map(({ name }) => recipe(name, name));
-  }
+/** Returns each resource type with its label. The types that no wizard adds come first. */
+export function typeChoices({ resources }: Descriptors): (readonly [string, string])[] {
+  const others = resources.filter(({ name }) => !(name in USUAL_TYPES)).map(({ name }) => [name, name] as const);
+  return [...Object.entries(USUAL_TYPES), ...others];
 }
 
 /** Returns the attributes of a resource type or a check type, together with the attributes that all such types have. */

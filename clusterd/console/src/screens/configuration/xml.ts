@@ -135,6 +135,21 @@ function withValues(text: string, node: SyntaxNode, values: Values): string {
   return result;
 }
 
+/** Returns the attributes of each child of <cluster> with this tag. */
+export function elementsIn(text: string, tag: "group" | "alert"): Values[] {
+  return childrenNamed(text, clusterOf(text), tag).map((node) => valuesOf(text, node));
+}
+
+/** Changes one of those children. Without values it is removed, and with an index after the last one it is added. */
+export function withElement(text: string, tag: "group" | "alert", index: number, values: Values | null): string {
+  const cluster = clusterOf(text);
+  const node = childrenNamed(text, cluster, tag)[index];
+  if (node) {
+    return values ? withValues(text, node, values) : text.slice(0, node.from).trimEnd() + text.slice(node.to);
+  }
+  return cluster && values ? appendTo(text, cluster, element(tag, values)) : text;
+}
+
 /** The changes are made from the end to the start, so that the positions of the remaining ones stay valid. */
 export function withChangedResource(text: string, name: string, { values, checks }: WrittenResource): string {
   const node = resourceNode(text, name);

@@ -39,9 +39,10 @@ interface Props {
   verb: "push" | "revert";
   order: { name: string; from?: string; version?: number };
   node?: string;
+  onChanged?: () => void;
 }
 
-export function ChangeDialog({ title, verb, order, node }: Props) {
+export function ChangeDialog({ title, verb, order, node, onChanged }: Props) {
   const send = (confirm?: string) => askNode<SetReport>(`files/${verb}`, { ...order, confirm }, node);
   const preview = useLoaded(title, () => send());
   const [result, setResult] = useState<SetReport>();
@@ -50,7 +51,7 @@ export function ChangeDialog({ title, verb, order, node }: Props) {
     <Dialog title={title} wide onClose={closeDialog}>
       <WhenLoaded loaded={result ? { data: result } : preview}>
         {(report) => (
-          <Form onSubmit={() => submit(() => send(report.token).then(setResult))}>
+          <Form onSubmit={() => submit(() => send(report.token).then(setResult).then(onChanged))}>
             <ReportView report={report} />
             {report.state === "different" ? (
               <DialogButtons label="Make these changes" error={error} disabled={busy} onCancel={closeDialog} />

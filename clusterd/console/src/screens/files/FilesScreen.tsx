@@ -1,11 +1,12 @@
 // The files that are kept equal: their differences, and the versions that each node keeps.
+import { useState } from "preact/hooks";
 import { askNode } from "../../api/client";
 import type { Status } from "../../api/cluster-types";
-import { useEventMark, useHasRole } from "../../state/cluster";
+import { useEventMark, useHasRole, useSession } from "../../state/cluster";
 import { useLoaded } from "../../state/loading";
 import { linkTo } from "../../state/route";
 import { openDialog } from "../../ui/Dialog";
-import { Card, ErrorNotice, Notice, Time, useFirst, WhenLoaded } from "../../ui/parts";
+import { Card, ErrorNotice, NeedsAdministrator, Time, useFirst, WhenLoaded } from "../../ui/parts";
 import { Findings } from "../Findings";
 import { ChangeDialog, ReportView } from "./ChangeDialog";
 import { fileProblems, type FileSet, type SetReport, useFileSets } from "./sets";
@@ -30,21 +31,39 @@ export function FilesCard({ sets }: { sets: FileSet[] }) {
 }
 
 function Differences({ status, name }: { status: Status; name: string }) {
-  const loaded = useLoaded(name, () => askNode<SetReport>("files/diff", { name }), { when: useEventMark(), everyMs: 15_000 });
+  const [round, setRound] = useState(0);
+  // Each comparison may ask for the password, so it is then not repeated by itself.
+  const isManual = useSession()?.method === "password";
+  const mark = useEventMark();
+  const reloading = isManual ? { when: round } : { when: `${round} ${mark}`, everyMs: 15_000 };
+  const loaded = useLoaded(name, () => askNode<SetReport>("files/diff", { name }), reloading);
+  const compareAgain = () => setRound((last) => last + 1);
   const buttons = status.nodes.map(({ name: from }) => {
     const title = `Keep the files of ${from}`;
     return (
       <button
         key={from}
         type="button"
-        onClick={() => openDialog.set(<ChangeDialog title={title} verb="push" order={{ name, from }} />)}
+        onClick={() => openDialog.set(<ChangeDialog title={title} verb="push" order={{ name, from }} onChanged={compareAgain} />)}
       >
         {title}
       </button>
     );
   });
   return (
-    <Card title="Comparison" tools={loaded.data?.state === "different" && <div class="buttons">{buttons}</div>}>
+    <Card
+      title="Comparison"
+      tools={
+        <div class="buttons">
+          {loaded.data?.state === "different" && buttons}
+          {isManual && (
+            <button type="button" onClick={compareAgain}>
+              Compare again
+            </button>
+          )}
+        </div>
+      }
+    >
       {loaded.error ? (
         <ErrorNotice error={loaded.error} />
       ) : (
@@ -117,13 +136,7 @@ export function FilesScreen({ status, name }: { status: Status; name: string }) 
       )}
       {only ? (
         <>
-          {isRoot ? (
-            <Differences status={status} name={only.name} />
-          ) : (
-            <Notice tone="info">
-              Comparing, copying and restoring files needs root: <code>sudo clusterctl console</code>
-            </Notice>
-          )}
+          {isRoot ? <Differences status={status} name={only.name} /> : <NeedsAdministrator job="compare, copy and restore files" />}
           <div class="columns">
             {status.nodes.map((node) => (
               <Versions key={node.name} name={only.name} node={node.name} />

@@ -1,5 +1,5 @@
 // The directories whose contents follow the group.
-import type { DataDirectory } from "../../api/cluster-types";
+import type { DataDirectory, Group } from "../../api/cluster-types";
 import { bytes, duration } from "../../ui/format";
 import { Card } from "../../ui/parts";
 
@@ -14,7 +14,17 @@ function promise({ storage, standby_age_ms: age }: DataDirectory, outdatedOn: st
   return `Copied: a move loses nothing, and a failover returns to the last copy${ageText}.`;
 }
 
-export function DataCard({ data, outdated }: { data: DataDirectory[]; outdated: { mirror: string; node: string }[] }) {
+/** One line for a list of groups: the kinds of storage, and the least free space. */
+export function dataSummary(data: DataDirectory[]): string {
+  const kinds = new Set(
+    data.map(({ storage }) => (storage === "copy" ? "copied" : storage === "mirror" ? "mirrored" : "on shared storage")),
+  );
+  const free = data.flatMap((each) => each.free_bytes ?? []);
+  return `Data ${[...kinds].join(" and ")}${free.length ? `, ${bytes(Math.min(...free))} free` : ""}`;
+}
+
+export function DataCard({ group, outdated }: { group: Group; outdated: { mirror: string; node: string }[] }) {
+  const data = group.data ?? [];
   return data.length === 0 ? null : (
     <Card title="Data">
       <ul class="rows">

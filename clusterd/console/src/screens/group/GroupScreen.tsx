@@ -14,6 +14,7 @@ import { DataCard } from "./DataCard";
 import { DependencyGraph } from "./DependencyGraph";
 import { ReplicationCard } from "./ReplicationCard";
 import { Resources } from "./Resources";
+import { SettingsButtons } from "./SettingsButtons";
 import { TrialsCard } from "./TrialsCard";
 import { WhyCard } from "./WhyCard";
 
@@ -92,7 +93,8 @@ function Details({ status, group }: { status: Status; group: Group }) {
         ({ name, type, replication }) =>
           replication && <ReplicationCard key={name} name={name} type={type} replication={replication} />,
       )}
-      <DataCard data={group.data ?? []} outdated={status.old_copies ?? []} />
+      <DataCard group={group} outdated={status.old_copies ?? []} />
+      <SettingsButtons status={status} group={group} />
       <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
       <WhyCard group={group} />
       <div class="columns">

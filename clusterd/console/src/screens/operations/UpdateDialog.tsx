@@ -5,13 +5,13 @@ import { useHasRole, useIsLive, useSession } from "../../state/cluster";
 import { useLoaded, useSubmission } from "../../state/loading";
 import { linkTo } from "../../state/route";
 import { closeDialog, Dialog, DialogButtons, openDialog } from "../../ui/Dialog";
-import { Choice, Form, Notice, Prose, ReasonField, WhenLoaded } from "../../ui/parts";
+import { Choice, Form, NeedsAdministrator, Prose, ReasonField, WhenLoaded } from "../../ui/parts";
 import { type LongOperation, Steps } from "./Steps";
 
 const WORDING = {
   update: [
     "Update both nodes",
-    "The update continues if this page is closed. After this node has rebooted, start the console again.",
+    "The update continues if this page is closed. If this node reboots, follow the update in the other node's console.",
   ],
   resume: ["Resume the update", "The update continues with the node at which it stopped."],
   abort: ["Abort the update", "The remaining steps are left out. Installed packages stay installed."],
@@ -32,7 +32,7 @@ function UpdateDialog({ verb }: { verb: Verb }) {
   const session = useSession();
   const [label, effect] = WORDING[verb];
   const send = async () => {
-    await askNode(`operations/${verb}`, { user: session?.user, ...(verb === "update" && { reboot, reason: reason.trim() }) });
+    await askNode(`operations/${verb}`, verb === "update" ? { reboot, reason: reason.trim() } : {});
     closeDialog();
     location.hash = linkTo("history", "operations");
   };
@@ -58,9 +58,7 @@ function UpdateDialog({ verb }: { verb: Verb }) {
         {session?.may_apply ? (
           verb === "update" && <ReasonField value={reason} onChange={setReason} />
         ) : (
-          <Notice tone="info">
-            An update needs root: <code>sudo clusterctl console</code>
-          </Notice>
+          <NeedsAdministrator job="update the nodes" />
         )}
         <DialogButtons
           label={label}

@@ -7,6 +7,7 @@ import type { Tone } from "../../ui/Icon";
 import { Card, Search, useFirst } from "../../ui/parts";
 import { lookOfGroup, State } from "../../ui/State";
 import { MoveButton } from "../actions/buttons";
+import { dataSummary } from "../group/DataCard";
 import { lookOfCopy } from "../group/ReplicationCard";
 
 // A group that is starting or stopping keeps its place, so that the list does not jump during an ordinary action.
@@ -21,7 +22,7 @@ export function matchingGroups(groups: Group[], search: string): Group[] {
     .map(({ group }) => group);
 }
 
-function Summary({ group: { owner, resources } }: { group: Group }) {
+function Summary({ group: { owner, resources, data = [] } }: { group: Group }) {
   const addresses = resources.flatMap(({ address }) => address ?? []);
   const replicas = resources.flatMap(({ name, replication }) =>
     (replication?.copies ?? []).filter((copy) => copy.node !== (replication?.primary ?? owner)).map((copy) => ({ name, copy })),
@@ -35,6 +36,7 @@ function Summary({ group: { owner, resources } }: { group: Group }) {
           3,
         )}
       </p>
+      {data.length > 0 && <p class="muted small">{dataSummary(data)}</p>}
       {replicas.slice(0, 3).map(({ name, copy }) => {
         const { tone, label } = lookOfCopy(copy);
         const lag = copy.lag_bytes && !copy.current ? `, ${bytes(copy.lag_bytes)} behind` : "";

@@ -42,7 +42,7 @@ function Verdict({ status }: { status: Status }) {
               `${online.toLocaleString("en")} of ${count(status.groups.length, "group")} ${unknown ? "known to be " : ""}online`
             ) : (
               <>
-                There are no groups yet. <a href={linkTo("configuration")}>Add a service</a>
+                There are no groups yet. <a href={linkTo("add")}>Protect a service</a>
               </>
             )}
           </p>

@@ -44,7 +44,7 @@ export function NextSteps({ finding }: { finding: Finding }) {
       {finding.resource && <LogButton resource={finding.resource} node={finding.node ?? owner} label="Show the log" />}
       {needsRoot && !isRoot && (
         <span class="muted small">
-          Steps that need root are in <code>sudo clusterctl console</code>.
+          Further steps need an administrator, or <code>sudo clusterctl console</code>.
         </span>
       )}
     </div>

@@ -1,0 +1,299 @@
+// An administrator's ten usual jobs, without a shell or XML. The shell only sets each scene, and checks the result. See ten_jobs.
+import assert from "node:assert/strict";
+import { finish, lab, until } from "./lab.mjs";
+import { follow, inspect, logIn, open, press, region, see, statusOfPost, step } from "./pages.mjs";
+
+const ALPHA = "10.0.0.11";
+const SLOW = { timeout: 600_000 };
+const sh = (node, script) => lab("sh", node, script);
+const passwordOf = (user) => `pass wörd of ${user}`;
+const status = async () => JSON.parse(await sh("alpha", "clusterctl --json status || true"));
+const ownerOf = async (name) => (await status()).groups.find((group) => group.name === name && group.state === "online")?.owner;
+
+let page = await logIn(ALPHA, "ann", passwordOf("ann"));
+const dialog = (name) => page.getByRole("dialog", { name });
+const visit = (route) => page.evaluate((hash) => (location.hash = hash), `#/${route}`);
+
+async function givePassword(password = passwordOf("ann")) {
+  await page.getByLabel("Password of ann").fill(password);
+  await press(dialog("Confirm that it is you"), "Confirm");
+}
+
+/** Whether the page still has the password of the step before depends on the time. `next` appears once it has one. */
+async function givePasswordIfAsked(next) {
+  await next.or(page.getByLabel("Password of ann")).waitFor();
+  if (!(await next.isVisible())) {
+    await givePassword();
+  }
+}
+
+/** The page forgets the password a few seconds after a job. A new page has none. */
+async function beginJob(route) {
+  await visit(route);
+  await page.reload();
+  await see(page, "Live from alpha");
+}
+
+/** Agrees to each question until the procedure has ended, and returns its output. */
+async function agreeToTheEnd(name) {
+  const agree = page.getByRole("button", { name: /^(Continue|Yes)$/, disabled: false });
+  const end = page.getByRole("link", { name: /^(See the overview|Start again)$/ });
+  for (await agree.or(end).waitFor(SLOW); await agree.isVisible(); await agree.or(end).waitFor(SLOW)) {
+    await inspect(page, `${name}-plan`);
+    const button = await agree.elementHandle();
+    await button.click();
+    await button.waitForElementState("hidden");
+  }
+  const output = await page.getByRole("group", { name: "Output" }).innerText();
+  console.log(output);
+  await inspect(page, `${name}-end`);
+  assert.equal(await page.getByText(/^Done$/).count(), 1);
+  return output;
+}
+
+async function applyAndKeep(beforeKeeping = () => {}) {
+  await page.getByLabel("Roll back unless").selectOption("30 minutes");
+  await press(page, "Apply");
+  await see(page.getByRole("dialog"), /^Done$/);
+  await press(page, "Close");
+  await beforeKeeping();
+  await press(page, "Keep the change");
+  await page.getByText("is not confirmed").waitFor({ state: "detached" });
+}
+
+async function act(button, confirmation) {
+  await page.getByRole("button", { name: button }).click();
+  await press(page.getByRole("dialog"), confirmation);
+  await page
+    .getByRole("dialog")
+    .getByText(/^Done$/)
+    .waitFor(SLOW);
+  await press(page, "Close");
+}
+
+await step("a browser without https:// is led to the console, and the other roles are refused every change", async () => {
+  await sh("alpha", "clusterctl console --enable --operator otto; gpasswd -a rita clusterd");
+  const plain = await open(`http://${ALPHA}:7781/`, { ignoreHTTPSErrors: true });
+  assert.equal(plain.url(), `https://${ALPHA}:7781/`);
+  await plain.context().close();
+  const changes = [
+    ["operations", { action: "procedure", target: "protect", subject: "mosquitto" }],
+    ["operations", { action: "apply", xml: "<cluster/>", revision: 1 }],
+    ["operations/0", { question: 1, answer: "yes" }],
+    ["secrets", { secret: "x" }],
+    ["requests/files/push/", {}],
+    ["requests/operations/update/", {}],
+  ];
+  for (const user of ["otto", "rita", "ann"]) {
+    await page.context().close();
+    page = await logIn(ALPHA, user, passwordOf(user));
+    for (const [path, body] of changes) {
+      assert.equal(await statusOfPost(page, path, body, user === "ann" ? "" : passwordOf(user)), 403, `${user}: ${path}`);
+    }
+    if (user === "otto") {
+      await follow(page, "Add");
+      await see(page, "Only an administrator can add something");
+      await inspect(page, "wizard-of-operator");
+    }
+  }
+});
+
+await step("protect a service: the plan can be changed, and the procedure survives a closed tab", async () => {
+  await beginJob("");
+  await follow(page, "Add");
+  await page.getByRole("radio", { name: /^mosquitto .*TCP 1883/ }).check();
+  await page.getByLabel("Address for clients").fill("10.0.0.101");
+  await page.getByLabel("Storage for the data").selectOption("copy");
+  await inspect(page, "wizard-service");
+  await press(page, "Show the plan");
+  await givePassword("wrong");
+  await see(page, "The password is wrong");
+  await inspect(page, "password");
+  await givePassword();
+  await see(page, "/var/lib/mosquitto");
+  await page.getByLabel("Path, job or service").fill("postgresql@15-main.service");
+  await inspect(page, "plan-with-risk");
+  await press(page, "Leave it out");
+  await see(page, "and for two test moves");
+  await page.getByLabel("Path, job or service").fill("/etc/issue.net");
+  await press(page, "Also protect it");
+  await see(page, /^Files .*issue\.net|issue\.net.*kept equal/m);
+  assert.equal(await ownerOf("mosquitto"), undefined);
+
+  const closed = page;
+  page = await closed.context().newPage();
+  await closed.close();
+  await page.goto(`https://${ALPHA}:7781/`);
+  await see(page, "waits for an answer from ann");
+  await inspect(page, "procedure-banner");
+  await follow(page, "Open it");
+  await press(page, "Continue");
+  await givePassword();
+  await see(page, "In progress");
+  assert.match(await agreeToTheEnd("service"), /It has moved to beta and back/);
+  assert.equal(await sh("beta", "mosquitto_sub -h 10.0.0.101 -t door -C 1 -W 20"), "open\n");
+  assert.match(await sh("alpha", "clusterctl show config --history"), /\bann\b/);
+});
+
+await step("add a share", async () => {
+  await beginJob("add/share");
+  await page.getByLabel("Directory (required)").fill("/srv/office");
+  await page.getByLabel("Who may write").fill("ofice");
+  await page.getByLabel("Address for clients").fill("10.0.0.100");
+  await page.getByLabel("Storage for the data").selectOption("copy");
+  await press(page, "Show the plan");
+  await givePassword();
+  await see(page, "this node has no Unix group 'ofice'");
+  await inspect(page, "share-refused");
+  await follow(page, "Start again");
+  assert.equal(await page.getByLabel("Directory (required)").inputValue(), "/srv/office");
+  await page.getByLabel("Who may write").fill("office");
+  await inspect(page, "wizard-share");
+  await press(page, "Show the plan");
+  await givePasswordIfAsked(page.getByRole("group", { name: "Output" }));
+  assert.doesNotMatch(await agreeToTheEnd("share"), /^Accounts .*\bann\b/m, "an administrator's account stays on its node");
+  await sh("beta", "smbclient //10.0.0.100/office -U dora%secret -c 'put /etc/hostname letter'");
+});
+
+await step("add a database", async () => {
+  await beginJob("add/database");
+  await page.getByRole("radio", { name: /^postgresql@/ }).check();
+  await page.getByLabel("Address for clients").fill("10.0.0.102");
+  await page.getByLabel("Group", { exact: true }).fill("orders");
+  await inspect(page, "wizard-database");
+  await press(page, "Show the plan");
+  await givePassword();
+  await agreeToTheEnd("database");
+  await follow(page, "See the overview");
+  await see(page, /Replica of \S+ on beta: up to date/);
+  await see(page, /Data copied, .* free/);
+  await inspect(page, "overview");
+  assert.equal(await sh("beta", "cd /; runuser -u postgres -- psql -Atc 'select number from orders'"), "42\n");
+});
+
+await step("add a directory to a group", async () => {
+  await beginJob("group/mosquitto");
+  await follow(page, "Add a directory");
+  await page.getByLabel("Directory (required)").fill("/srv/reports");
+  await page.getByLabel("Storage for the data").selectOption("copy");
+  await inspect(page, "wizard-directory");
+  await press(page, "Show the plan");
+  await givePassword();
+  await agreeToTheEnd("directory");
+});
+
+await step("move a group, and see why it is where it is", async () => {
+  await beginJob("group/mosquitto");
+  await page.getByRole("button", { name: "Move to beta" }).click();
+  await page.getByLabel("Reason").fill("a new switch");
+  await press(page.getByRole("dialog"), "Move");
+  await see(page.getByRole("dialog"), /^Done$/);
+  await press(page, "Close");
+  assert.equal(await sh("beta", "cat /srv/reports/last"), "March\n");
+  await see(page.getByRole("region", { name: /^Why/ }), /ann.*a new switch/);
+  await see(region(page, "Data"), /free/);
+  await inspect(page, "group");
+});
+
+await step("change a policy", async () => {
+  await beginJob("group/mosquitto");
+  await press(page, "Change the policy");
+  await page.getByLabel("Preferred node", { exact: true }).selectOption("beta");
+  await page.getByLabel("Return to the preferred node").selectOption("Only at certain hours");
+  await page.getByLabel("Most failovers").fill("many");
+  await press(page, "Review the change");
+  await see(page.getByRole("alert"), 'Most failovers: "many"');
+  await inspect(page, "policy");
+  await page.getByLabel("Most failovers").fill("5");
+  await press(page, "Review the change");
+  await givePassword();
+  await see(page, "Most failovers: 5 instead of 2.");
+  await inspect(page, "policy-review");
+  await applyAndKeep();
+  const written = /<group name="mosquitto".*/.exec(await sh("beta", "clusterctl show config"))[0];
+  ['preferred="beta"', 'failback="22:00-04:00"', 'failover-limit="5"'].forEach((part) =>
+    assert.ok(written.includes(part), written),
+  );
+});
+
+await step("set up mail with a login, and test it from both nodes", async () => {
+  await beginJob("alerts");
+  await see(page, "The pair sends no alerts");
+  await press(page, "Add mail");
+  await page.getByLabel("Recipients").fill("ops@example.com");
+  await page.getByLabel("Mail server").fill(`${await lab("mail_server")}:587`);
+  await page.getByLabel("Account", { exact: true }).fill("pair");
+  await page.getByLabel("Password of the account").fill("s3cret <&> word");
+  await inspect(page, "alert");
+  await press(page, "Review the change");
+  await givePassword();
+  await see(page, "gets: warnings and errors");
+  await applyAndKeep(async () => {
+    await press(page, "Send a test alert");
+    await press(page.getByRole("dialog"), "Send a test alert");
+    await see(page.getByRole("dialog"), /^Done$/);
+    await inspect(page, "alert-test");
+    await press(page, "Close");
+  });
+  await inspect(page, "alerts");
+  const tests = (await lab("mails")).filter(([, text]) => /\bann\b/.test(text) && /test/i.test(text));
+  assert.deepEqual(new Set(tests.map(([sender]) => sender)).size, 2);
+  assert.doesNotMatch(await sh("alpha", "clusterctl show config; journalctl -q"), /s3cret|pass w/);
+});
+
+await step("resolve a file conflict", async () => {
+  await sh("alpha", "echo '# changed on the standby' >>/etc/mosquitto/mosquitto.conf");
+  await beginJob("group/mosquitto");
+  await follow(region(page, "Copied files"), "/etc/mosquitto");
+  await givePassword();
+  await see(region(page, "Comparison"), "# changed on the standby");
+  await inspect(page, "conflict");
+  await press(page, "Keep the files of beta");
+  const confirm = page.getByRole("button", { name: "Make these changes" });
+  await givePasswordIfAsked(confirm);
+  await confirm.click();
+  await press(page, "Close");
+  await see(region(page, "Comparison"), "The files are equal on both nodes.");
+  await sh("alpha", "! grep standby /etc/mosquitto/mosquitto.conf");
+  assert.doesNotMatch(await sh("alpha", "clusterctl events --since 1h; clusterctl files log /etc/mosquitto"), /uid 0/);
+});
+
+await step("drain a node, and bring it back", async () => {
+  await beginJob("actions");
+  await act("Pause (alpha)", "Pause");
+  assert.deepEqual(new Set((await status()).groups.map(({ owner }) => owner)), new Set(["beta"]));
+  await sh("alpha", "smbclient //10.0.0.100/office -U dora%secret -c 'get letter /tmp/letter'");
+  await inspect(page, "drained");
+  await act("Resume (alpha)", "Resume");
+  await until("the database's return", async () => (await ownerOf("orders")) === "alpha");
+});
+
+await step("update both nodes", async () => {
+  await beginJob("actions");
+  await press(page, "Update both nodes");
+  await page.getByLabel("Reboot").selectOption("Never");
+  await press(page.getByRole("dialog"), "Update both nodes");
+  await givePassword();
+  const update = region(page, "Update of both nodes");
+  await update
+    .getByText(/^(done|stopped|failed)$/)
+    .first()
+    .waitFor(SLOW);
+  await inspect(page, "updated");
+  await see(update, /by ann\b/);
+  assert.match(await update.innerText(), /^Update of both nodes\s+done/);
+});
+
+await step("hand an application back, and lose the role", async () => {
+  await beginJob("group/orders");
+  await press(page, "Stop protecting it…");
+  await givePassword();
+  await agreeToTheEnd("hand-back");
+  assert.equal(await sh("alpha", "cd /; runuser -u postgres -- psql -Atc 'select number from orders'"), "42\n");
+  assert.match(await sh("alpha", "journalctl -q -u 'clusterd-administer@*'"), /ann requested as an administrator: remove orders/);
+  await sh("beta", "clusterctl console --enable --revoke ann");
+  await page.getByLabel("User name").waitFor();
+  await sh("alpha", "! test -e /run/clusterd-administer.sock");
+});
+
+await finish();
