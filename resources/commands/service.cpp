@@ -4,6 +4,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "config/attributes.hpp"
+#include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
@@ -123,7 +124,8 @@ public:
         if (!started || !after->runs()) {
             std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
             std::string const logged = os::last_messages_of_unit(after->id, began);
-            return failed_with(fmt::format("{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")", unit_));
+            return failed_with(fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
+                                           os::remark_on_denial_since(began), unit_));
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
@@ -385,7 +387,7 @@ private:
             std::this_thread::sleep_for(std::chrono::milliseconds(20));
             logged = os::last_messages_of_unit(state.id, since);
         }
-        return logged.empty() ? logged : " (the unit logged: " + logged + ")";
+        return (logged.empty() ? logged : " (the unit logged: " + logged + ")") + os::remark_on_denial_since(since);
     }
     void ended_outside(UnitState const& state, unsigned which, std::string const& how) {
         std::string const logged = last_words(state);

@@ -1,5 +1,6 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/starts/line_formats.hpp"
@@ -28,6 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         std::abort();
     if (auto const assignment = clusterd::unit_assignment(text); assignment && assignment->first.empty()) std::abort();
     if (clusterd::os::most_telling_line(text).find_first_of("\n\033") != std::string::npos) std::abort();
+    if (clusterd::os::remark_on_denial(text).find_first_of("\n\033") != std::string::npos) std::abort();
     if (clusterd::os::absolute_paths_in(text).size() > size) std::abort();
     namespace machine = clusterd::machine;
     machine::references_in(machine::effective_lines("/postgresql.auto.conf", text));

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
+#include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/programs/agent/clients/trial_questions.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
@@ -52,9 +53,13 @@ TrialResult try_in_sandbox(trial::TrialPlan const& plan, TrialTask const& task, 
     };
     auto complaints = loader_complaints(plan);
     trial::NameRelay names;
+    auto const began = std::chrono::system_clock::now();
     auto const line = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, &names);
     auto result = line ? parse_trial_document<TrialResult>(*line) : line.failure();
     if (result) {
+        // The sandbox cannot read the kernel's log.
+        for (TrialAttempt& each : result->attempts)
+            if (each.status.outcome == trial_outcome::failed) each.status.message += os::remark_on_denial_since(began);
         result->names = names.names();
         result->name_servers = names.servers();
         return std::move(*result);
