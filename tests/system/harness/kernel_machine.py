@@ -95,6 +95,12 @@ class KernelMachine(Machine):
             return super().entrance()
         return ["nsenter", "-t", str(os.getpid()), "-m", "-n", "--", *self._ssh()]
 
+    def terminal_command(self, arguments):
+        if not self.has_kernel:
+            return super().terminal_command(arguments)
+        *ssh, host = self._ssh()
+        return [*ssh, "-qtt", host, "LANG=C.UTF-8 " + shlex.join(arguments)]
+
     def run(self, arguments, **options):
         if not self.has_kernel or not self.on():
             return super().run(arguments, **options)

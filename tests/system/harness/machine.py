@@ -181,6 +181,10 @@ class Machine:
         return ["nsenter", "-t", str(self.init[0]), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
                 "PATH=/usr/sbin:/usr/bin:/sbin:/bin"]
 
+    def terminal_command(self, arguments):
+        """The command line that runs a program in it, with the standard input as its terminal."""
+        return [*self.entrance(), "setsid", "--ctty", "--wait", *arguments]
+
     def systemctl(self, *arguments, **options):
         return self.run(["systemctl", *arguments], **options)
 

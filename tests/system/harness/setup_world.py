@@ -75,10 +75,8 @@ class Terminal:
     def __init__(self, node, arguments):
         self.master, slave = pty.openpty()
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 100, 0, 0))
-        command = ["nsenter", "-t", str(node.init[0]), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i",
-                   "LANG=C.UTF-8", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "setsid", "--ctty", "--wait", *arguments]
-        self.process = subprocess.Popen(command, stdin=slave, stdout=slave, stderr=slave, preexec_fn=dies_with_us,
-                                        env=environment())
+        self.process = subprocess.Popen(node.terminal_command(arguments), stdin=slave, stdout=slave, stderr=slave,
+                                        preexec_fn=dies_with_us, env=environment())
         os.close(slave)
         self.name, self.screen, self.seen = node.name, "", 0
 
