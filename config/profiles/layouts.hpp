@@ -1,7 +1,8 @@
-// Where the distributions put the database servers, and what they call their packages. Whatever a server or its unit can be asked
+// Where the distributions put the servers, and what they call their packages and units. Whatever a server or its unit can be asked
 // is not listed here. Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -13,8 +14,37 @@ namespace clusterd::layouts {
 // The first includes Ubuntu, and the second Fedora and the rebuilds of RHEL.
 enum class Family : std::uint8_t { debian, red_hat };
 
-inline std::string install_command(Family family, std::string const& packages) {
-    return (family == Family::debian ? "apt install " : "dnf install ") + packages;
+// ---- The system
+
+struct SystemNames {
+    char const* cron_package;
+    char const* cron_unit;
+    char const* cron_program;
+    char const* cron_tables;  // The directory of the users' tables.
+    char const* nfs_server_package;
+    char const* samba_unit;
+    char const* group_of_nobody;
+    std::uint32_t web_server_id;  // Unrelated applications share this account.
+};
+
+inline constexpr SystemNames debian_names{"cron", "cron.service", "cron", "/var/spool/cron/crontabs", "nfs-kernel-server",
+                                          "smbd", "nogroup",      33};
+inline constexpr SystemNames red_hat_names{"cronie", "crond.service", "crond", "/var/spool/cron", "nfs-utils", "smb", "nobody", 48};
+
+// Whether cron passes over a file with this name in /etc/cron.d and the similar directories.
+inline bool cron_ignores(Family family, std::string_view name) {
+    if (family == Family::debian) return name.find('.') != std::string_view::npos;
+    constexpr std::array endings{"~", ".rpmnew", ".rpmorig", ".rpmsave"};
+    return std::ranges::any_of(endings, [name](char const* ending) { return name.ends_with(ending); });
+}
+
+inline bool is_init_script(std::string_view path) {
+    return path.starts_with("/etc/init.d/") || path.starts_with("/etc/rc.d/init.d/");
+}
+
+// The directory of the common libraries, as opposed to one of a program's modules.
+inline bool is_library_directory(std::string_view path) {
+    return path.ends_with("-linux-gnu") || path == "/usr/lib64";
 }
 
 // ---- PostgreSQL

@@ -1,4 +1,5 @@
 // Whether this node's NFS server could serve an export as the owner's does.
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/shares.hpp"
@@ -89,8 +90,9 @@ void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& requ
 void inspect_kernel_nfs(ResourceSpec const& /*resource*/, InspectionRequest const& request, Inspection& found) {
     if (request.runs_here) return;
     if (find_program("exportfs").empty())
-        return found.lacks.push_back(
-            {.message = "exportfs isn't installed", .next = "install the package nfs-kernel-server", .definite = true});
+        return found.lacks.push_back({.message = "exportfs isn't installed",
+                                      .next = fmt::format("install the package {}", machine::system_names().nfs_server_package),
+                                      .definite = true});
     std::string const threads = read_inspected_file(path_for_tests_or("CLUSTERD_NFSD", "/proc/fs/nfsd") + "/threads").value_or("");
     if (std::strtol(threads.c_str(), nullptr, 10) == 0 && !request.provided)
         found.lacks.push_back(

@@ -1,4 +1,5 @@
 // Whether this node's Samba could serve a share as the owner's does.
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "config/resource_types/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -120,8 +121,8 @@ void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& re
         if (facts.parameter("interfaces").find(address) == std::string::npos)
             return found.lacks.push_back(
                 {.message = fmt::format("smbd would not listen on {}, because \"bind interfaces only\" is set", address),
-                 .next = "remove the line \"bind interfaces only\" from " + facts.configuration +
-                         ", then run: systemctl restart smbd"});
+                 .next = "remove the line \"bind interfaces only\" from " + facts.configuration + ", then run: systemctl restart " +
+                         machine::system_names().samba_unit});
 }
 
 }  // namespace
@@ -146,12 +147,15 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
         comes_with_group(facts.global.contains("statedirectory") ? facts.global.at("statedirectory") : "/var/lib/samba", request);
     if (!is_one_server) add_samba_settings(facts, found);
     if (request.runs_here) return;
-    if (!facts.responds && !request.provided) fail("smbd is not running, or does not respond", "systemctl enable --now smbd");
+    if (!facts.responds && !request.provided)
+        fail("smbd is not running, or does not respond",
+             fmt::format("systemctl enable --now {}", machine::system_names().samba_unit));
     std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
     if (!is_one_server && !comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
         !samba_includes(facts.configuration, include))
         lack(facts.configuration + " does not include the cluster's shares",
-             fmt::format("add the line \"include = {}\" to the section [global], then run: systemctl reload smbd", include));
+             fmt::format("add the line \"include = {}\" to the section [global], then run: systemctl reload {}", include,
+                         machine::system_names().samba_unit));
     std::string const share = share_name(resource.attributes, resource.name);
     if (testparm_section(facts.testparm.output, share) && !testparm_section(read_inspected_file(include).value_or(""), share))
         lack(fmt::format("Samba already defines a share [{}] on this node", share),

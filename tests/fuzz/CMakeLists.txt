@@ -10,7 +10,8 @@ if(CLUSTERD_CORE_ONLY)
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid resources/replication/mariadb/answers
       clusterd/adapters/connections/connection_list clusterd/adapters/connections/syn_packet clusterd/adapters/connections/tickle
       resources/replication/postgres/formats resources/replication/settings_exchange
-      clusterd/platform/machine/texts
+      clusterd/platform/machine/texts clusterd/platform/machine/system
+      clusterd/platform/machine/packages/package_manager clusterd/platform/machine/packages/dpkg clusterd/platform/machine/packages/rpm
       clusterd/adapters/accounts/record clusterd/adapters/accounts/tables clusterd/adapters/accounts/selection
       clusterd/adapters/accounts/recording clusterd/adapters/accounts/applying
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics

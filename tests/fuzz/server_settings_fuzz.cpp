@@ -1,4 +1,5 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
@@ -36,6 +37,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     machine::included_paths(text);
     machine::document_roots(text, {"root", "DocumentRoot"});
     machine::firewall_rules(text);
+    machine::family_in_os_release(text);
+    for (auto const family : {clusterd::layouts::Family::debian, clusterd::layouts::Family::red_hat})
+        if (machine::package_manager(family).read_simulation(0, text)->versions.size() > size) std::abort();
     machine::configured_routes(text, "default");
     if (machine::without_words(std::string(text), {"alpha", "10.0.0.1"}).size() > size) std::abort();
     static_cast<void>(machine::from_json<machine::Survey>(text));

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/applications/followers.hpp"
 
 #include "clusterd/adapters/accounts/account_files.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
 
 #include <pwd.h>
@@ -48,7 +49,7 @@ void add_followers(std::vector<procedures::NeededAccount>& needed, Followers con
                           id,
                           user->pw_dir,
                           std::string(os::shell_without_login),
-                          {primary == followers.groups.end() ? "nogroup" : primary->second}});
+                          {primary == followers.groups.end() ? machine::system_names().group_of_nobody : primary->second}});
     }
 }
 

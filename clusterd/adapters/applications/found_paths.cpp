@@ -5,6 +5,7 @@
 #include "clusterd/adapters/applications/scene.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "config/file_sets.hpp"
 
@@ -155,7 +156,7 @@ void FoundPaths::examine_one(std::string const& path, PathFacts& found, Ownershi
     if (root_may_write(path, found, !contents.files.empty(), ownership)) found.is_writable = true;
     Names local = contents.files;
     local.insert(path);
-    auto const packages = machine::packages_of_files(local);
+    auto const packages = machine::package_manager().owners(local);
     std::erase_if(local, [&](std::string const& each) {
         return packages && packages->contains(each) && !ownership.changed_files.contains(each);
     });

@@ -5,6 +5,7 @@
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
@@ -22,7 +23,9 @@ namespace {
 using machine::CronFormat;
 using machine::CronJob;
 
-constexpr std::array cron_file_patterns{"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/crontabs/*"};
+std::string user_cron_table(std::string const& user) {
+    return machine::system_names().cron_tables + ("/" + user);
+}
 
 void rewrite_cron_file(std::string const& path, std::string const& text) {
     using namespace procedures;
@@ -55,7 +58,7 @@ bool runs_marked_package(JobMarks const& marks, std::string const& command) {
 // Such as python3-certbot-nginx for certbot.
 Names plugins_of_package(std::string const& package) {
     Names plugins;
-    for (auto const& [name, other] : machine::installed_packages())
+    for (auto const& [name, other] : machine::package_manager().installed())
         if (name.find(package + "-") != std::string::npos && std::ranges::count(other.depends, package) > 0) plugins.insert(name);
     return plugins;
 }
@@ -90,8 +93,8 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
     std::string const name = std::filesystem::path(path).filename();
     CronFormat const format = machine::cron_format_of(path);
     JobFacts job{.name = path, .package = path == "/etc/crontab" ? "" : package_of(path)};
-    // cron ignores a name with a dot. A package's job that asks for systemd leaves the work to a timer.
-    bool const is_idle = (format != CronFormat::user_table && name.find('.') != std::string::npos) ||
+    // A package's job that asks for systemd leaves the work to a timer.
+    bool const is_idle = (format != CronFormat::user_table && layouts::cron_ignores(machine::distribution_family(), name)) ||
                          (!job.package.empty() && text.find("/run/systemd/system") != std::string::npos);
     if (is_idle) return;
     bool const is_whole = is_marked_whole(marks, job) || (format == CronFormat::user_table && marks.users.contains(name));
@@ -112,7 +115,7 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
         job.obstacle = "this job is a link or not a shell script, so it runs only on this node";
     if (std::ranges::any_of(all, &CronJob::is_at_boot))
         job.obstacle = "it has a job for @reboot, which cannot follow a group. Make that job a unit";
-    if (own < all.size() || path == "/etc/crontab" || path == "/var/spool/cron/crontabs/root")
+    if (own < all.size() || path == "/etc/crontab" || path == user_cron_table("root"))
         job.obstacle = "it has a job of the application, which runs only on this node. Give that job its own file in /etc/cron.d";
     if (job.package.empty() && job.obstacle.empty()) named.merge(paths);
     jobs.push_back(std::move(job));
@@ -143,9 +146,9 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
     for (std::string const& line : machine::words_between(*timers, "\n"))
         find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
-    for (char const* const pattern : cron_file_patterns)
+    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
         for (std::string const& path : machine::paths_matching(pattern))
-            if (!machine::program_path("cron").empty()) find_cron_file(marks, path, jobs, named);
+            if (!machine::program_path(machine::system_names().cron_program).empty()) find_cron_file(marks, path, jobs, named);
     return jobs;
 }
 
@@ -162,7 +165,7 @@ void guard_cron_files(Texts const& paths, std::string const& group, bool starts_
 }
 
 void release_cron_jobs(std::string const& unit) {
-    for (char const* const pattern : cron_file_patterns)
+    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
         for (std::string const& path : machine::paths_matching(pattern)) {
             std::string const text = std::filesystem::is_symlink(path) ? "" : machine::text_of_file(path);
             CronFormat const format = machine::cron_format_of(path);

@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
 
@@ -43,7 +44,7 @@ Names late_settings(Names const& mentioned, Names const& programs, std::set<std:
         std::string const real = zone_of(path) == Zone::settings ? real_path_of(path, is_trusted) : "";
         if (struct stat status{}; is_trusted && is_settings_file(real, status)) files.insert(real);
     }
-    if (auto const packages = machine::packages_of_files(files))
+    if (auto const packages = machine::package_manager().owners(files))
         std::erase_if(files, [&packages](std::string const& file) { return packages->contains(file); });
     return files;
 }

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/applications/logins.hpp"
 
 #include "clusterd/adapters/applications/scene.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 
 #include <grp.h>
 #include <pwd.h>
@@ -28,7 +29,7 @@ std::vector<Person> people_with_passwords() {
 std::string login_rules_of(Names const& packages, Names const& units, Names const& unused) {
     Texts files = machine::paths_matching("/etc/pam.d/*");
     std::erase_if(files, [&unused](std::string const& file) { return unused.contains(file_name_of(file)); });
-    auto owners = machine::packages_of_files({files.begin(), files.end()}).value_or(std::map<std::string, std::string>());
+    auto owners = machine::package_manager().owners({files.begin(), files.end()}).value_or(std::map<std::string, std::string>());
     for (std::string const& file : files)
         if (packages.contains(owners[file]) ||
             std::ranges::any_of(units, [&file](std::string const& unit) { return stem_of_unit(unit) == file_name_of(file); }))

@@ -4,7 +4,7 @@
 #include "clusterd/adapters/applications/named_accounts.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
-#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <grp.h>
@@ -50,7 +50,7 @@ Names places_for(Facts const& facts, Texts const& paths) {
 
 procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths) {
     procedures::Equipment equipment;
-    auto const installed = machine::installed_packages();
+    auto const installed = machine::package_manager().installed();
     for (std::string const& name : packages)
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users, .groups = facts.groups};

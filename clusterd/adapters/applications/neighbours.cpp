@@ -5,6 +5,7 @@
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
@@ -14,7 +15,7 @@
 namespace clusterd::applications {
 namespace {
 
-constexpr std::uint32_t web_server_id = 33, nobody_user_id = 65534;
+constexpr std::uint32_t nobody_user_id = 65534;
 
 // Any program of the machine may send mail or look up a name.
 bool serves_the_machine(std::string const& unit) {
@@ -79,7 +80,7 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
         if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
         Names files = activity.programs, packages;
         files.insert(properties_of(unit)["FragmentPath"]);
-        for (auto const& [path, package] : machine::packages_of_files(files).value_or(std::map<std::string, std::string>()))
+        for (auto const& [path, package] : machine::package_manager().owners(files).value_or(std::map<std::string, std::string>()))
             packages.insert(package);
         server.packages.assign(packages.begin(), packages.end());
         servers.push_back(std::move(server));
@@ -108,7 +109,8 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
     std::string const package = package_of(properties[properties["SourcePath"].empty() ? "FragmentPath" : "SourcePath"]);
     if (packages.contains(package)) return "it comes from the package " + package;
     bool const has_own_account = std::ranges::all_of(activity.users, [&facts](std::uint32_t user) {
-        return facts.users.contains(user) && user != web_server_id && user != nobody_user_id && (user < 1000 || user > 60000);
+        return facts.users.contains(user) && user != machine::system_names().web_server_id && user != nobody_user_id &&
+               (user < 1000 || user > 60000);
     });
     return package.empty() && has_own_account ? "it has the application's account" : "";
 }
@@ -139,7 +141,7 @@ std::string Neighbours::writer_in(std::string const& directory) const {
 bool Neighbours::shares_account(std::uint32_t user) const {
     return user == nobody_user_id || std::ranges::any_of(scene_.activities, [&](auto const& other) {
                auto const& [unit, activity] = other;
-               return !units_.contains(unit) && unit != "cron.service" && activity.users.contains(user) &&
+               return !units_.contains(unit) && unit != machine::system_names().cron_unit && activity.users.contains(user) &&
                       (unit.starts_with("user@") || (unit.empty() && user >= 1000) || group_of_unit(spec_, unit) != nullptr ||
                        (!unit.empty() && !machine::listeners_of(activity.processes).empty()));
            });

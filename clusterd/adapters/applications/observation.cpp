@@ -166,7 +166,8 @@ private:
             for (std::string const& path : *paths)
                 if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured)
                     found->is_hinted = true;
-        for (std::string const& name : preparation.units) named_units_[editing::unit_name(name)] = unit.name;
+        // One distribution's name may be an alias in another.
+        for (std::string const& name : preparation.units) named_units_[properties_of(editing::unit_name(name))["Id"]] = unit.name;
         facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
         std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));
         std::ranges::copy(preparation.refusals, std::back_inserter(facts_.refusals));
@@ -190,7 +191,7 @@ private:
         for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]}) {
             std::string const package = path.empty() ? "" : package_of(path);
             packages_.add_own(package);
-            if (package.empty() && path.starts_with("/etc/init.d/")) paths_.add_exactly(path, Clue::configured);
+            if (package.empty() && layouts::is_init_script(path)) paths_.add_exactly(path, Clue::configured);
         }
         for (std::string const& path : paths_of_commands(properties)) add_command_path(path);
         paths_.add_mentions(properties["Environment"] + " " + properties["ExecStart"]);

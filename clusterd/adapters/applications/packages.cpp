@@ -3,6 +3,7 @@
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
@@ -16,19 +17,14 @@ namespace {
 using machine::words_between;
 
 std::map<std::string, std::string> packages_or_stop(Names const& files) {
-    auto packages = machine::packages_of_files(files);
-    if (!packages) throw procedures::Stop{procedures::exit_failed, "dpkg-query does not respond. Repeat the command"};
+    auto packages = machine::package_manager().owners(files);
+    if (!packages) throw procedures::Stop{procedures::exit_failed, "the package manager does not respond. Repeat the command"};
     return std::move(*packages);
 }
 
-Texts paths_of_package(std::string const& package) {
-    return words_between(machine::output_of({"dpkg-query", "-L", "--", package}).value_or(""), "\n");
-}
-
 bool has_service(std::string const& package) {
-    return std::ranges::any_of(paths_of_package(package), [](std::string const& path) {
-        return path.ends_with(".service") || path.starts_with("/etc/init.d/");
-    });
+    return std::ranges::any_of(machine::package_manager().files(package),
+                               [](std::string const& path) { return path.ends_with(".service") || layouts::is_init_script(path); });
 }
 
 // Python reads a module from its cache, which no package lists.
@@ -71,10 +67,10 @@ void FoundPackages::add_programs(Names const& programs) {
             continue;
         }
         needed_.insert(packages.at(path));
-        if (!std::filesystem::path(path).parent_path().string().ends_with("-linux-gnu")) modules.insert(packages.at(path));
+        if (!layouts::is_library_directory(std::filesystem::path(path).parent_path().string())) modules.insert(packages.at(path));
     }
     for (std::string const& package : modules)
-        for (std::string const& path : machine::configuration_of_package(package))
+        for (std::string const& path : machine::package_manager().configuration(package))
             if (is_named_after(path, package)) paths_.add(path, Clue::used);
 }
 
@@ -111,7 +107,7 @@ void FoundPackages::add_files(Names const& files) {
     }
     for (std::string const& package : configured)
         if (!own_.contains(package))
-            for (std::string const& file : changed_files_of(package))
+            for (std::string const& file : machine::package_manager().changed_files(package))
                 if (sources.contains(file) && zone_of(file) == Zone::settings && !objection_to_path(file))
                     loose_settings.insert(file);
     add_loose_settings(loose_settings);
@@ -122,12 +118,12 @@ void FoundPackages::examine(Names* changed_files) {
     for (std::string const& package : own_) {
         if (examined_.insert(package).second) {
             paths_.add("/var/lib/" + package, Clue::used);
-            for (std::string const& path : paths_of_package(package))
+            for (std::string const& path : machine::package_manager().files(package))
                 if ((path.starts_with("/etc/") || path.starts_with("/var/")) && is_named_after(path, package))
                     paths_.add(path, Clue::used);
         }
         if (changed_files == nullptr || !verified_.insert(package).second) continue;
-        for (std::string const& path : changed_files_of(package)) {
+        for (std::string const& path : machine::package_manager().changed_files(package)) {
             changed_files->insert(path);
             if (path.starts_with("/etc/cron") || objection_to_path(path)) continue;
             // A changed file that its own application writes is state, and not a setting.
@@ -137,11 +133,8 @@ void FoundPackages::examine(Names* changed_files) {
 }
 
 void FoundPackages::add_extras() {
-    Texts query{"dpkg-query", "-W", "-f", "${Recommends},", "--"};
-    query.insert(query.end(), own_.begin(), own_.end());
-    if (!own_.empty())
-        for (std::string const& name : words_between(machine::output_of(query).value_or(""), ",| :"))
-            if (installed_.contains(name) && !has_service(name)) needed_.insert(name);
+    for (std::string const& name : machine::package_manager().recommended_by(own_))
+        if (installed_.contains(name) && !has_service(name)) needed_.insert(name);
     for (std::string const& package : own_)
         for (auto const& [name, other] : installed_) {
             bool const is_related = other.source == described(package).source || name.starts_with(package + "-");

@@ -3,6 +3,7 @@
 
 #include "clusterd/adapters/applications/found_paths.hpp"
 #include "clusterd/adapters/applications/scene.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 
 namespace clusterd::applications {
 

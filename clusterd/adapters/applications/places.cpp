@@ -34,6 +34,11 @@ constexpr auto machine_places = std::to_array<std::string_view>({"/proc",
                                                                  "/var/lib/clusterd-procedures",
                                                                  "/var/lib/sudo",
                                                                  "/var/lib/rpm",
+                                                                 "/var/lib/dnf",
+                                                                 "/var/lib/alternatives",
+                                                                 "/var/lib/selinux",
+                                                                 "/var/lib/authselect",
+                                                                 "/usr/lib/sysimage",
                                                                  "/var/lib/pam",
                                                                  "/var/lib/plymouth",
                                                                  "/var/lib/logrotate",
@@ -49,6 +54,18 @@ constexpr auto machine_settings = std::to_array<char const*>({"/etc/alternatives
                                                               "/etc/default/locale",
                                                               "/etc/default/rcS",
                                                               "/etc/dpkg",
+                                                              "/etc/dnf",
+                                                              "/etc/rpm",
+                                                              "/etc/yum.repos.d",
+                                                              "/etc/*-release",
+                                                              "/etc/authselect",
+                                                              "/etc/crypto-policies",
+                                                              "/etc/pam.d/system-auth",
+                                                              "/etc/pam.d/password-auth",
+                                                              "/etc/pam.d/postlogin",
+                                                              "/etc/pki/ca-trust",
+                                                              "/etc/pki/tls/cert.pem",
+                                                              "/etc/pki/tls/certs/ca-bundle.*",
                                                               "/etc/environment",
                                                               "/etc/fonts",
                                                               "/etc/fstab",
@@ -72,7 +89,6 @@ constexpr auto machine_settings = std::to_array<char const*>({"/etc/alternatives
                                                               "/etc/network",
                                                               "/etc/networks",
                                                               "/etc/nsswitch.conf",
-                                                              "/etc/os-release",
                                                               "/etc/pam.d/common-*",
                                                               "/etc/papersize",
                                                               "/etc/passwd*",
@@ -101,6 +117,8 @@ constexpr auto scratch_names = std::to_array<char const*>(
 // Each entry of these directories has its own owner.
 constexpr auto shared_places = std::to_array<std::string_view>({"/etc",
                                                                 "/etc/default",
+                                                                "/etc/pki",
+                                                                "/etc/sysconfig",
                                                                 "/home",
                                                                 "/media",
                                                                 "/mnt",
@@ -130,9 +148,9 @@ constexpr auto shared_places = std::to_array<std::string_view>({"/etc",
                                                                 "/var/spool"});
 
 // Packages mix their files in these.
-constexpr auto mixed_places =
-    std::to_array<std::string_view>({"/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64",
-                                     "/usr/libexec", "/etc/systemd", "/etc/init.d", "/etc/ssl", "/etc/pam.d", "/etc/tmpfiles.d"});
+constexpr auto mixed_places = std::to_array<std::string_view>(
+    {"/bin", "/sbin", "/lib", "/lib64", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/etc/systemd",
+     "/etc/init.d", "/etc/rc.d", "/etc/ssl", "/etc/pki/tls", "/etc/pam.d", "/etc/tmpfiles.d"});
 
 bool lies_in_any(std::string const& path, auto const& places) {
     return std::ranges::any_of(places, [&path](std::string_view place) { return lies_within(path, place); });

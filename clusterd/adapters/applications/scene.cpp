@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/scene.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 
 #include <thread>
@@ -7,7 +8,7 @@
 namespace clusterd::applications {
 
 Scene look_at_machine(int looks) {
-    Scene scene{.packages = machine::installed_packages(), .profiles = machine::load_profiles().profiles};
+    Scene scene{.packages = machine::package_manager().installed(), .profiles = machine::load_profiles().profiles};
     for (int look = 0; look < looks; ++look) {
         if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(250));
         look_at_processes(scene.activities);

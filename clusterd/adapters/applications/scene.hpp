@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "config/profiles/profile.hpp"
 

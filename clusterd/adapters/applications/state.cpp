@@ -5,6 +5,7 @@
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/trees.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
@@ -35,7 +36,7 @@ std::string file_of_state_in(std::string const& path, PathFacts const& found, Fa
                (found.is_hinted ? !file.ends_with(".log") || zone_of(file) != Zone::log : !is_scratch(file)) &&
                (is_for_state || is_new_of_roots || facts.users.contains(status.st_uid));
     });
-    auto const packages = machine::packages_of_files(files);
+    auto const packages = machine::package_manager().owners(files);
     auto const file =
         std::ranges::find_if(files, [&packages](std::string const& each) { return !packages || !packages->contains(each); });
     return file == files.end() ? "" : *file;

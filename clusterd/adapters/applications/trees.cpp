@@ -1,5 +1,6 @@
 #include "clusterd/adapters/applications/trees.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/directory_accounts.hpp"
@@ -141,17 +142,8 @@ Names directories_of_users(std::set<std::uint32_t> const& users) {
     return found;
 }
 
-// A line is "??5?????? c PATH", where 5 stands for another checksum.
-Names changed_files_of(std::string const& package) {
-    Names changed;
-    for (std::string const& line :
-         machine::words_between(machine::output_of({"dpkg", "--verify", "--", package}, 1).value_or(""), "\n"))
-        if (line.size() > 12 && line[2] == '5') changed.insert(line.substr(12));
-    return changed;
-}
-
 std::string package_of(std::string const& path) {
-    auto const packages = machine::packages_of_files({path});
+    auto const packages = machine::package_manager().owners({path});
     return packages && packages->contains(path) ? packages->at(path) : "";
 }
 

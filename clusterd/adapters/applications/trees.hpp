@@ -31,9 +31,6 @@ std::set<dev_t> boot_devices();
 // The directories of these users in the places where servers keep their state.
 Names directories_of_users(std::set<std::uint32_t> const& users);
 
-// The files of the package whose contents have been changed.
-Names changed_files_of(std::string const& package);
-
 // Empty if no package has the file.
 std::string package_of(std::string const& path);
 

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -208,7 +209,7 @@ void add_packaged_configuration(Footprint& footprint, std::map<std::string, std:
         auto const package = packages.find(file);
         if (package == packages.end()) continue;
         // A package also puts files into other programs' directories, such as /etc/logrotate.d.
-        for (std::string const& path : configuration_of_package(package->second)) {
+        for (std::string const& path : package_manager().configuration(package->second)) {
             std::string const entry = path.substr(5, path.find('/', 5) - 5);
             std::string const stem = entry.substr(0, entry.find('.'));
             if (!stem.empty() && (unit.starts_with(stem) || package->second.starts_with(stem)))

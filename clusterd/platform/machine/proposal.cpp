@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/machine/writers.hpp"
@@ -67,7 +68,7 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
     if (order.type == "redis") resource.attributes = {{"config", order.subject}};
     Footprint footprint = footprint_of(resource);
     if (!footprint.is_known)
-        if (auto const packages = packages_of_files(footprint.unit_files)) add_packaged_configuration(footprint, *packages);
+        if (auto const packages = package_manager().owners(footprint.unit_files)) add_packaged_configuration(footprint, *packages);
     ConfigurationWalk const walk = walk_configuration(footprint, order.mounts);
     footprint.local.insert({"/etc/letsencrypt/.certbot.lock", "/etc/ssl/private/ssl-cert-snakeoil.key"});
     std::vector<ProposedSet> sets;

@@ -1,6 +1,7 @@
 #include "clusterd/platform/machine/survey.hpp"
 
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/site_content.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
@@ -86,8 +87,8 @@ public:
     }
 
     Survey run() {
-        for (char const* const path : {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group",
-                                       "/etc/systemd/system", profile_directory})
+        watch_path(survey_, package_manager().traits.database);
+        for (char const* const path : {"/etc/passwd", "/etc/group", "/etc/systemd/system", profile_directory})
             watch_path(survey_, path);
         survey_network(spec_, survey_);
         std::vector<Subject> subjects = find_subjects();
@@ -130,9 +131,9 @@ private:
             paths.insert(subject.footprint.unit_files.begin(), subject.footprint.unit_files.end());
         }
         if (paths.empty()) return;
-        auto const owners = packages_of_files(paths);
+        auto const owners = package_manager().owners(paths);
         if (owners) owners_ = *owners;
-        packages_ = installed_packages();
+        packages_ = package_manager().installed();
         if (!owners || packages_.empty()) unknown_.insert({FactKind::package, FactKind::file});
     }
 

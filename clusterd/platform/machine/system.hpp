@@ -1,4 +1,4 @@
-// Questions to this machine's package manager and other tools. All functions block.
+// Questions to this machine and its tools. All functions block.
 #pragma once
 
 #include "config/profiles/layouts.hpp"
@@ -11,14 +11,11 @@
 
 namespace clusterd::machine {
 
-// By the package manager that is installed.
-layouts::Family distribution_family();
-
 // The path of an installed program, or an empty text.
 std::string program_path(std::string const& name);
 
-// Nothing if the program is missing, hangs, prints more than 4 MiB, or exits with a code above `worst_code`.
-std::optional<std::string> output_of(std::vector<std::string> command, int worst_code = 0);
+// Nothing if the program is missing, hangs, prints more than `most_bytes`, or exits with a code above `worst_code`.
+std::optional<std::string> output_of(std::vector<std::string> command, int worst_code = 0, std::size_t most_bytes = 4U << 20U);
 
 // An empty text if the file is unreadable or longer than `longest_text`.
 std::string text_of_file(std::string const& path);
@@ -27,15 +24,5 @@ std::vector<std::string> paths_matching(std::string const& pattern);
 
 // All but the loopback addresses.
 std::vector<std::string> own_addresses();
-
-struct Package {
-    std::string version, source;
-    std::vector<std::string> depends;
-};
-
-// These three work with dpkg and with rpm.
-std::map<std::string, Package> installed_packages();
-std::optional<std::map<std::string, std::string>> packages_of_files(std::set<std::string> const& paths);
-std::vector<std::string> configuration_of_package(std::string const& package);
 
 }  // namespace clusterd::machine

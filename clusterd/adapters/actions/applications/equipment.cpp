@@ -87,7 +87,7 @@ void equip_node(Equip const& action) {
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
         keep_socket_aliases(unit);
-        bool const has_init_script = unit_property(unit, "SourcePath").starts_with("/etc/init.d/");
+        bool const has_init_script = layouts::is_init_script(unit_property(unit, "SourcePath"));
         if (has_init_script || unit_property(unit, "UnitFileState") == "enabled")
             output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
         if (unit_property(unit, "ActiveState") != "inactive") output_or_stop({"systemctl", "stop", "--", unit});

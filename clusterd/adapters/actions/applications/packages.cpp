@@ -4,6 +4,7 @@
 #include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
@@ -20,6 +21,8 @@
 namespace clusterd::procedures {
 namespace {
 
+using machine::package_manager;
+
 constexpr char installation_log[] = "/var/log/clusterd-protect.log";
 constexpr char installation_unit[] = "clusterd-installation.service";
 // While an installation is unfinished, this file lists the units that were enabled before it.
@@ -31,54 +34,52 @@ struct Installation {
     bool is_exact = true;  // The missing packages get the wanted versions.
 };
 
-// apt prints "Inst NAME [OLD] (NEW ...)" and "Remv NAME [OLD]".
-void read_simulation(std::string const& listing, std::map<std::string, std::string>& versions, PreviewEquipment::Reply& preview) {
-    for (std::string_view const line : split_lines(listing)) {
-        Texts const words = machine::words_between(line, " ()");
-        if (words.size() > 1 && (words[0] == "Remv" || words[0] == "Purg")) preview.removed.push_back(words[1]);
-        if (words.size() < 4 || words[0] != "Inst") continue;
-        bool const is_upgrade = words[2].starts_with('[');
-        (is_upgrade ? preview.upgraded : preview.installed).push_back(words[1]);
-        versions[words[1]] = words[is_upgrade ? 3 : 2];
-    }
+Result<machine::Transaction> simulate_transaction(Texts const& arguments, std::string const& lists) {
+    if (arguments.empty()) return machine::Transaction();
+    Texts command = package_manager().simulation_command(arguments, lists);
+    if (!package_manager().can_install()) return Error{command.front() + " is not installed"};
+    command.front() = machine::program_path(command.front());
+    tool::ProgramResult const result =
+        tool::run_program(followed_by({"/usr/bin/env", "LC_ALL=C"}, command), std::chrono::minutes(5));
+    auto transaction = package_manager().read_simulation(result.code, result.out);
+    if (!transaction) return Error{result.failure};
+    return std::move(*transaction);
 }
 
-Installation simulate_installation(std::vector<NeededPackage> const& packages, Texts const& apt_options = {}) {
+Installation simulate_installation(std::vector<NeededPackage> const& packages, std::string const& lists = {}) {
+    machine::PackageManager const& manager = package_manager();
     std::map<std::string, std::string> versions;
-    for (std::string const& line :
-         machine::words_between(output_or_stop({"dpkg-query", "-W", "-f", "${db:Status-Status} ${Package} ${Version}\n"}), "\n"))
-        if (Texts const words = machine::words_between(line, " "); words.size() == 3 && words[0] == "installed")
-            versions[words[1]] = words[2];
+    for (auto const& [name, package] : manager.installed())
+        if (package.is_complete) versions[name] = package.version;
+    if (versions.empty()) throw Stop{exit_failed, "the package manager lists no installed packages. Repeat the command"};
     Installation installation;
     Texts names;
     for (NeededPackage const& package : packages) {
         if (versions.contains(package.name)) continue;
         names.push_back(package.name);
-        installation.arguments.push_back(package.name + "=" + package.version);
+        installation.arguments.push_back(manager.with_version(package.name, package.version));
     }
-    Texts const command = followed_by(followed_by({"env", "LC_ALL=C", "apt-get"}, apt_options),
-                                      {"--simulate", "--no-install-recommends", "install", "--"});
-    std::string listing;
-    auto const simulate = [&] { listing = output_or_stop(followed_by(command, installation.arguments)); };
-    if (!names.empty() && failure_from(simulate)) {
+    auto transaction = simulate_transaction(installation.arguments, lists);
+    if (!transaction) {
         installation.arguments = names;
         installation.is_exact = false;
-        if (auto const failure = failure_from(simulate))
-            throw Stop{exit_failed, fmt::format("apt cannot install {} ({}). Check that 'apt-get update' works there with the same "
-                                                "sources as here, or install them yourself",
-                                                listed(names), failure->message.substr(failure->message.find(": ") + 2))};
+        transaction = simulate_transaction(names, lists);
     }
-    read_simulation(listing, versions, installation.preview);
+    if (!transaction)
+        throw Stop{exit_failed, fmt::format("{} cannot install {} ({}). Check that '{}' works there with the same sources as here, "
+                                            "or install them yourself",
+                                            manager.traits.installer, listed(names), transaction.error(), manager.traits.refresh)};
+    installation.preview = {
+        .installed = transaction->installed, .upgraded = transaction->upgraded, .removed = transaction->removed};
+    for (auto const& [name, version] : transaction->versions) versions[name] = version;
     for (NeededPackage const& package : packages)
         if (versions[package.name] != package.version) installation.preview.other_versions.push_back(package.name);
     return installation;
 }
 
 // A source that fails leaves the others usable, and the simulation tells whether they suffice.
-void update_lists(Texts const& apt_options) {
-    failure_from([&] {
-        output_or_stop(followed_by({"apt-get", "-oAcquire::Retries=0", "-oAcquire::http::Timeout=20", "update"}, apt_options));
-    });
+void update_lists(std::string const& lists) {
+    failure_from([&] { output_or_stop(package_manager().refresh_command(lists)); });
 }
 
 std::optional<Installation> simulate_with_fresh_lists(std::vector<NeededPackage> const& packages) {
@@ -88,15 +89,14 @@ std::optional<Installation> simulate_with_fresh_lists(std::vector<NeededPackage>
     failure_from([&] {
         // apt downloads under an account of its own.
         std::filesystem::permissions(folder, std::filesystem::perms{0755});
-        Texts const options{"-oDir::State::lists=" + folder, "-oDir::Cache::pkgcache=", "-oDir::Cache::srcpkgcache="};
-        update_lists(options);
-        installation = simulate_installation(packages, options);
+        update_lists(folder);
+        installation = simulate_installation(packages, folder);
     });
     std::filesystem::remove_all(folder);
     return installation;
 }
 
-// apt goes on if the command that has started it ends.
+// An installation goes on if the command that has started it ends.
 void await_earlier_installation() {
     while (tool::run_program({"systemctl", "--quiet", "is-active", installation_unit}, std::chrono::seconds(30)).code == 0)
         std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -104,38 +104,32 @@ void await_earlier_installation() {
 
 // The program gets a unit of its own, so that nothing interrupts it. With SYSTEMD_OFFLINE, the packages' scripts start no unit.
 void run_installer(Texts const& command) {
-    Texts const runner{"systemd-run",
-                       "--quiet",
-                       "--wait",
-                       "--collect",
-                       fmt::format("--unit={}", installation_unit),
-                       "--setenv=DEBIAN_FRONTEND=noninteractive",
-                       "--setenv=SYSTEMD_OFFLINE=1",
-                       "--setenv=NEEDRESTART_SUSPEND=1",
-                       fmt::format("--property=StandardOutput=append:{}", installation_log)};
+    Texts runner{"systemd-run",
+                 "--quiet",
+                 "--wait",
+                 "--collect",
+                 fmt::format("--unit={}", installation_unit),
+                 "--setenv=SYSTEMD_OFFLINE=1",
+                 fmt::format("--property=StandardOutput=append:{}", installation_log)};
+    for (std::string const& variable : package_manager().traits.environment) runner.push_back("--setenv=" + variable);
     if (failure_from([&] { output_or_stop(followed_by(runner, command), std::chrono::hours(2)); }))
         throw Stop{exit_failed, fmt::format("the installation failed. See {} there", installation_log)};
 }
 
-void run_apt(char const* mode, Installation const& installation) {
-    run_installer(followed_by({"apt-get", "--yes", mode, "--no-remove", "--no-install-recommends", "-oDPkg::Lock::Timeout=300",
-                               "-oDPkg::Options::=--force-confold", "install", "--"},
-                              installation.arguments));
-}
-
 // Old lists lack a version, or name files that the mirror no longer has.
 Installation downloaded_installation(Equipment const& equipment) {
+    std::string const& installer = package_manager().traits.installer;
     Installation installation;
     auto const download = [&](bool must_be_exact) {
         installation = simulate_installation(equipment.packages);
         if (installation.arguments.empty()) return;
-        if (must_be_exact && !installation.is_exact) throw Stop{exit_failed, "apt's lists lack a version"};
+        if (must_be_exact && !installation.is_exact) throw Stop{exit_failed, installer + "'s lists lack a version"};
         PreviewEquipment::Reply const& preview = installation.preview;
-        if (!preview.removed.empty()) throw Stop{exit_failed, "apt would remove " + listed(preview.removed)};
+        if (!preview.removed.empty()) throw Stop{exit_failed, installer + " would remove " + listed(preview.removed)};
         for (std::string const& name : preview.upgraded)
             if (std::ranges::count(equipment.upgrades, name) == 0)
-                throw Stop{exit_failed, fmt::format("apt would now upgrade {}, which was not in the plan", name)};
-        run_apt("--download-only", installation);
+                throw Stop{exit_failed, fmt::format("{} would now upgrade {}, which was not in the plan", installer, name)};
+        run_installer(package_manager().download_command(installation.arguments));
     };
     if (!failure_from([&] { download(true); })) return installation;
     update_lists({});
@@ -165,12 +159,22 @@ void disable_new_units(Equipment const& equipment) {
     output_or_stop({"systemctl", "daemon-reload"});
 }
 
-// dpkg keeps a configuration file that is already there, so an empty one takes the job's place.
-void forestall_cron_files(Texts const& paths) {
+// A package keeps a configuration file that is already there, so an empty one takes the job's place. Returns the empty files.
+Texts forestall_cron_files(Texts const& paths) {
+    Texts empty;
     for (std::filesystem::path const path : paths) {
         std::filesystem::create_directories(path.parent_path());
         if (!std::filesystem::exists(std::filesystem::symlink_status(path))) std::ofstream{path};
+        if (std::error_code error; std::filesystem::file_size(path, error) == 0) empty.push_back(path);
     }
+    return empty;
+}
+
+// rpm replaces each file that its package does not mark with noreplace.
+void empty_cron_files(Texts const& paths) {
+    for (std::string const& path : paths)
+        if (std::error_code error; std::filesystem::is_regular_file(std::filesystem::symlink_status(path, error)))
+            std::filesystem::resize_file(path, 0);
 }
 
 }  // namespace
@@ -203,15 +207,18 @@ void install_packages(Equipment const& equipment) {
     await_earlier_installation();
     bool const was_interrupted = std::filesystem::exists(installation_record);
     // A failure here shows again in the installation, which may also cure it.
-    if (was_interrupted) failure_from([] { run_installer({"dpkg", "--force-confold", "--configure", "--pending"}); });
+    if (Texts const repair = package_manager().repair_command(); was_interrupted && !repair.empty())
+        failure_from([&] { run_installer(repair); });
+    Texts forestalled;
     auto const failure = failure_from([&] {
         Installation const installation = downloaded_installation(equipment);
         if (installation.arguments.empty()) return;
         if (!was_interrupted)
             value_or_stop(os::replace_file(installation_record, fmt::format("{}\n", fmt::join(units_wanted_at_boot(), "\n"))));
-        forestall_cron_files(equipment.cron_files);
-        run_apt("--quiet", installation);
+        forestalled = forestall_cron_files(equipment.cron_files);
+        run_installer(package_manager().installation_command(installation.arguments));
     });
+    empty_cron_files(forestalled);
     if (std::filesystem::exists(installation_record)) disable_new_units(equipment);
     std::filesystem::remove(installation_record);
     if (failure) throw Stop{*failure};

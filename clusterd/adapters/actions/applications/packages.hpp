@@ -1,4 +1,4 @@
-// Simulates and makes an installation with apt, in which no unit or job starts. All functions block, and throw Stop.
+// Simulates and makes an installation of packages, in which no unit or job starts. All functions block, and throw Stop.
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
@@ -6,7 +6,7 @@
 
 namespace clusterd::procedures {
 
-// It changes nothing, not even apt's lists. It fills in only what concerns packages.
+// It changes nothing, not even apt's lists, although dnf may renew its cache. It fills in only what concerns packages.
 PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packages);
 
 // It also completes an installation that was interrupted.

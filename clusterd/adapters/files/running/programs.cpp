@@ -1,6 +1,7 @@
 #include "clusterd/adapters/files/running/programs.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/writers.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_child.hpp"
@@ -14,15 +15,14 @@
 namespace clusterd::files {
 namespace {
 
-Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {},
-                                  std::size_t max_output = os::RunOptions{}.max_output) {
+Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {}) {
     std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"};
     return os::run_child({.argv = std::move(argv),
                           .environment = std::move(environment),
                           .descriptors = std::move(descriptors),
                           .own_process_group = true,
                           .parent_death_signal = SIGKILL},
-                         {.timeout = std::chrono::seconds(30), .max_output = max_output, .kill_leftovers = true});
+                         {.timeout = std::chrono::seconds(30), .kill_leftovers = true});
 }
 
 // A path may be a part of an argument, as in --config=/etc/app.conf or in a shell's command.
@@ -73,19 +73,14 @@ Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_r
 }
 
 Paths packaged_files(std::string const& root, Paths const& paths) {
-    constexpr std::size_t most_checked = 200, longest_listing = 16U << 20U;
+    constexpr std::size_t most_checked = 200;
     if (!root.starts_with("/etc/") || paths.size() > most_checked) return {};
-    // Each line is " PATH MD5".
-    auto const listed = run_program({"dpkg-query", "--show", "--showformat=${Conffiles}\\n"}, {}, longest_listing);
-    if (!listed || !listed->success()) return {};
+    std::set<std::string> files;
+    for (std::string const& path : paths) files.insert(joined(root, path));
+    auto const unchanged = machine::package_manager().unchanged_configuration(files);
     Paths packaged;
-    for (std::string const& path : paths) {
-        std::string const file = joined(root, path), start = " " + file + " ";
-        if (listed->output.find(start) == std::string::npos) continue;
-        auto const sum = run_program({"md5sum", "--", file});
-        if (sum && sum->success() && listed->output.find(start + sum->output.substr(0, 32)) != std::string::npos)
-            packaged.insert(path);
-    }
+    for (std::string const& path : paths)
+        if (unchanged.contains(joined(root, path))) packaged.insert(path);
     return packaged;
 }
 

@@ -9,7 +9,7 @@ namespace clusterd::files {
 // A server's configuration can load code, so the command gets no more rights than those who can write the files.
 // `also_read` names the other sets that the same command validates.
 Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_read = {});
-// Those of the files below `root` that have the content which dpkg installed.
+// Those of the files below `root` that have the content which their package installed.
 Paths packaged_files(std::string const& root, Paths const& paths);
 // Returns why it failed, or nothing. A unit that does not run is left alone.
 // `invocation` is empty for the first attempt. It lets a later attempt see that the unit has been restarted instead.

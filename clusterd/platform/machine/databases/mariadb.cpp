@@ -1,6 +1,7 @@
 // The server of mariadb.service. See servers.hpp.
 #include "clusterd/platform/machine/databases/programs.hpp"
 #include "clusterd/platform/machine/databases/servers.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/machine/unit_command.hpp"
@@ -121,7 +122,8 @@ DatabaseReply find_mariadb_server(std::string const& root_password) {
     for (std::string& path : words_between(options["--tmpdir"], ":")) server.directories.push_back(std::move(path));
     examine_running_mariadb(server, root_password);
     bool const lacks_backup = program_path("mariadb-backup").empty();
-    if (lacks_backup && distribution_family() == layouts::Family::debian) server.missing_package = "mariadb-backup";
+    if (lacks_backup && distribution_family() == layouts::Family::debian && package_manager().can_install())
+        server.missing_package = "mariadb-backup";
     if (lacks_backup && !server.missing_package)
         server.warnings.emplace_back(
             "The replica is built from a dump, which is slower and blocks schema changes. To avoid that, first install the package "
@@ -138,17 +140,21 @@ std::optional<ToolCall> mariadb_administrator(PackagedDatabase const& server, st
     return std::nullopt;
 }
 
-// Another version would upgrade and restart the server. The transient unit lets dpkg finish, whatever happens to this process.
+// Another version would upgrade and restart the server. The transient unit lets the installation finish, whatever happens to this
+// process.
 DatabaseReply install_mariadb_backup() {
     if (!program_path("mariadb-backup").empty()) return {};
     try {
-        std::string const owner = run_database_tool({{"dpkg-query", "--search", "/usr/sbin/mariadbd"}});
-        std::string const version =
-            run_database_tool({{"dpkg-query", "--show", "--showformat=${Version}", owner.substr(0, owner.find(':'))}});
-        run_database_tool({.argv = {"systemd-run", "--quiet", "--wait", "--pipe", "--collect",
-                                    "--setenv=DEBIAN_FRONTEND=noninteractive", "--setenv=NEEDRESTART_SUSPEND=1", "apt-get",
-                                    "install", "--yes", "--no-remove", "--no-install-recommends", "mariadb-backup=" + version},
-                           .timeout = std::chrono::minutes(8)});
+        PackageManager const& manager = package_manager();
+        std::string const program = program_path("mariadbd");
+        auto owners = manager.owners({program}).value_or(std::map<std::string, std::string>());
+        std::string const version = manager.installed()[owners[program]].version;
+        if (version.empty()) throw std::runtime_error("no package has " + program);
+        ToolCall call{.argv = {"systemd-run", "--quiet", "--wait", "--pipe", "--collect"}, .timeout = std::chrono::minutes(8)};
+        for (std::string const& variable : manager.traits.environment) call.argv.push_back("--setenv=" + variable);
+        std::ranges::copy(manager.installation_command({manager.with_version("mariadb-backup", version)}),
+                          std::back_inserter(call.argv));
+        run_database_tool(call);
         return {};
     } catch (std::runtime_error const& error) {
         return {.notes = {fmt::format("mariadb-backup could not be installed ({}). The replica is therefore built from a dump, "

@@ -1,8 +1,8 @@
 // See node_update.hpp.
 #include "clusterd/programs/agent/operations/node_update.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 
 #include <fmt/format.h>
@@ -98,7 +98,7 @@ TaskResult update_this_node(JobOrder const& order) {
         !cgroups || cgroups->find("/clusterd.service") == std::string::npos)
         return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
     if (order.kind != StepKind::reboot) return run_update_script(order);
-    if (package_manager_is_at_work()) return {State::failed, "another program is installing packages"};
+    if (machine::package_manager().is_at_work()) return {State::failed, "another program is installing packages"};
     auto const done = order.reboot ? ask_systemd({"systemctl", "reboot"})
                                    : ask_systemd({"systemctl", "--no-block", "restart", "clusterd.service"});
     return done ? TaskResult{} : TaskResult{State::failed, done.error()};

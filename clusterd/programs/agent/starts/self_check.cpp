@@ -1,9 +1,9 @@
 // Checks the files and addresses that clusterd reads only when it starts.
 #include "clusterd/adapters/store/verification.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/key_file.hpp"
-#include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
@@ -83,7 +83,7 @@ void watch_own_files(SelfCheckRequest const& request, SelfCheckResult& result) {
                                    "/run/systemd/system/clusterd.service.d",
                                    "/etc/systemd/system/clusterd.service",
                                    "/lib/systemd/system/clusterd.service",
-                                   "/var/lib/dpkg/status",
+                                   machine::package_manager().traits.database,
                                    "/proc/net/if_inet6",
                                    "/proc/net/fib_trie",
                                    request.state_dir};
@@ -108,7 +108,7 @@ void watch_for_self_check(std::string const& path, SelfCheckResult& result) {
 void run_self_check_job(JobChannel& channel) {
     auto const request = parse_start_check<SelfCheckRequest>(channel.receive());
     if (!request) throw std::runtime_error(request.error());
-    SelfCheckResult result{.installing = package_manager_is_at_work()};
+    SelfCheckResult result{.installing = machine::package_manager().is_at_work()};
     for (auto* const check : {watch_own_files, check_own_key, check_own_state, check_own_paths, check_own_addresses,
                               check_own_programs, check_own_unit, check_running_servers})
         check(*request, result);

@@ -1,6 +1,7 @@
 // See inputs.hpp.
 #include "clusterd/programs/agent/trial/inputs.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/programs/agent/starts/unit_settings.hpp"
@@ -20,27 +21,11 @@ constexpr std::size_t most_inputs = 3000;
 constexpr std::size_t most_searched_files = 500, largest_searched_file = 128U << 10U;
 
 // A start may depend on these without opening them.
-constexpr auto machine_inputs = std::to_array<char const*>({"/etc/passwd",
-                                                            "/etc/group",
-                                                            "/etc/hosts",
-                                                            "/etc/hostname",
-                                                            "/etc/resolv.conf",
-                                                            "/etc/nsswitch.conf",
-                                                            "/etc/ld.so.cache",
-                                                            "/etc/ld.so.preload",
-                                                            "/etc/default",
-                                                            "/etc/sysconfig",
-                                                            "/etc/pam.d",
-                                                            "/etc/security",
-                                                            "/etc/ssl",
-                                                            "/etc/tmpfiles.d",
-                                                            "/etc/systemd/system",
-                                                            "/etc/systemd/system.control",
-                                                            "/run/systemd/system",
-                                                            "/run/systemd/system.control",
-                                                            "/usr/lib/systemd/system",
-                                                            "/var/lib/dpkg/status",
-                                                            "/var/lib/rpm/rpmdb.sqlite"});
+constexpr auto machine_inputs = std::to_array<char const*>(
+    {"/etc/passwd", "/etc/group", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/ld.so.cache",
+     "/etc/ld.so.preload", "/etc/default", "/etc/sysconfig", "/etc/pam.d", "/etc/security", "/etc/ssl", "/etc/tmpfiles.d",
+     "/etc/systemd/system", "/etc/systemd/system.control", "/run/systemd/system", "/run/systemd/system.control",
+     "/usr/lib/systemd/system"});
 
 bool is_passing_place(std::string const& path) {
     return is_within_any(path, {"/run", "/var/run", "/var/lock", "/dev", "/proc", "/sys", "/tmp", "/var/tmp", "/etc/clusterd"});
@@ -138,6 +123,7 @@ void Inputs::add_unit(std::string const& unit) {
 
 void Inputs::add_expected() {
     for (char const* const path : machine_inputs) add(path, TrialInputKind::tree);
+    add(machine::package_manager().traits.database, TrialInputKind::tree);
     for (FilesSpec const& files : group_.files) add(files.path, TrialInputKind::tree);
     for (ResourceSpec const& resource : group_.resources) {
         Attributes const given(resource.attributes);

@@ -3,10 +3,10 @@
 
 #include "agents/text.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/os/apparmor_denials.hpp"
-#include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/programs/agent/clients/trial_questions.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
 #include "clusterd/programs/agent/trial/input_stamp.hpp"
@@ -103,7 +103,7 @@ void reject_full_filesystem(TrialResult& result) {
 }
 
 TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
-    if (package_manager_is_at_work()) return {.postponed = true};
+    if (machine::package_manager().is_at_work()) return {.postponed = true};
     ParseResult const parsed = parse_config(task.order.xml, "cluster.xml", Standing::counts);
     GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, task.order.group) : nullptr;
     if (group == nullptr)
@@ -120,7 +120,7 @@ TrialResult conduct_trial(TrialTask const& task, int cancel_fd) {
     plan.named = inputs.named();
     std::uint32_t const copies = stamp_of_copies(plan);
     TrialResult result = try_in_sandbox(plan, task, cancel_fd);
-    if (package_manager_is_at_work()) return {.postponed = true, .has_changed = has_changed};
+    if (machine::package_manager().is_at_work()) return {.postponed = true, .has_changed = has_changed};
     bool const is_outdated = inputs.have_changed();
     result.has_changed = has_changed || is_outdated;
     result.has_new_questions = has_new_questions;

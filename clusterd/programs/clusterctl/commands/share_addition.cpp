@@ -3,6 +3,7 @@
 #include "clusterd/adapters/applications/plan.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/protect/server_first.hpp"
@@ -60,7 +61,7 @@ bool has_server_on_each_node(Spec const& spec, std::vector<std::string> const& u
 
 std::string package_of_server(std::string const& unit) {
     if (unit == "smbd.service") return "samba";
-    return unit == "nfs-server.service" ? "nfs-kernel-server" : "nfs-ganesha nfs-ganesha-vfs";
+    return unit == "nfs-server.service" ? machine::system_names().nfs_server_package : "nfs-ganesha nfs-ganesha-vfs";
 }
 
 std::optional<gid_t> id_of_writers(std::string const& name) {
@@ -126,7 +127,7 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
         protect::can_protect_here(options) && with_files && choices.confirm.empty() && !choices.revision && !addition.depends;
     if (!share.storage.empty() && !can_protect)
         throw Stop{exit_usage,
-                   "--storage needs root on a node with apt, and excludes --no-files, --depends, --confirm and --revision"};
+                   "--storage needs root on a node with apt or dnf, and excludes --no-files, --depends, --confirm and --revision"};
     if (!share.writers.empty() && !can_protect)
         throw Stop{exit_usage, "--writers needs root on a node, and excludes --no-files, --depends, --confirm and --revision"};
     if (id_of_writers(share.writers) && is_smb && !share_of(addition).attributes.contains("valid-users"))

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 
@@ -49,7 +50,7 @@ std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish,
     if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
     if (std::ranges::count(on_replica.installed_series, server.series) == 0)
         return fmt::format("{} does not have {}. Install that version there: {}", plan.replica, procedures::database_title(server),
-                           layouts::install_command(wish.family, database_packages(server, wish.family)));
+                           machine::package_manager(wish.family).advice_to_install(database_packages(server, wish.family)));
     for (PackagedDatabase const& other : on_replica.servers)
         if (other.running && other.port == server.port && other.unit != server.unit)
             return fmt::format("{} uses port {} on {}. Stop and disable it, or give it another port", other.unit, other.port,

@@ -1,6 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 
-#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/edit/edits.hpp"

@@ -1,6 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/data_offer.hpp"
 
-#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/programs/clusterctl/protect/request.hpp"
 
@@ -21,9 +21,9 @@ std::string mirror_command_for(PackagedDatabase const& server, std::string const
         if (!address.empty()) words.insert(words.end(), {"--address", address});
         return protect::command_line_of(words);
     };
-    if (machine::distribution_family() == layouts::Family::debian)
+    if (machine::package_manager().can_install())
         return line({"clusterctl", "protect", server.unit, "--with", server.data, "--storage", "mirror"});
-    // `protect` needs apt.
+    // `protect` needs to install packages.
     return line({"clusterctl", "add", "service", server.unit}) + " && " +
            protect::command_line_of({"clusterctl", "add", "data", server.data, "--storage", "mirror"});
 }

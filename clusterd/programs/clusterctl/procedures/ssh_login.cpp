@@ -2,6 +2,8 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/packages/scripts.hpp"
 #include "clusterd/programs/clusterctl/procedures/own_package.hpp"
 #include "clusterd/programs/clusterctl/procedures/sudo_caller.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
@@ -26,9 +28,9 @@ constexpr int installation_failed = 100;
 std::string login_script(bool may_prompt) {
     return fmt::format(
         R"sh(as=; [ "$(id -u)" = 0 ] || as="sudo {0}"; command -v clusterctl >/dev/null && exec $as clusterctl {1}; )sh"
-        R"sh(format=none; command -v dnf >/dev/null && format=rpm; command -v apt-get >/dev/null && format=deb; )sh"
-        R"sh(echo "{2}$format $(uname -m)"; read -r size && exec $as sh -c "$1" sh "$size" $format)sh",
-        may_prompt ? fmt::format("-S -p {}%p:", sudo_prompt) : "-n", helper_argument, package_is_missing);
+        R"sh({3}; echo "{2}$format $(uname -m)"; read -r size && exec $as sh -c "$1" sh "$size" $format)sh",
+        may_prompt ? fmt::format("-S -p {}%p:", sudo_prompt) : "-n", helper_argument, package_is_missing,
+        machine::package_format_script);
 }
 
 // $1 is the package's size, and $2 its format. The output goes to a file, so that a lost connection does not break the
@@ -36,11 +38,9 @@ std::string login_script(bool may_prompt) {
 std::string installation_script() {
     return fmt::format(
         R"sh(umask 022; d=$(mktemp -d) && chmod 755 "$d" || exit {0}; file=$d/clusterd.$2; echo {1}; head -c "$1" >"$file"; )sh"
-        R"sh(export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1; )sh"
-        R"sh(deb() {{ apt-get -qy --no-remove -oDPkg::Lock::Timeout=300 -oDPkg::Options::=--force-confold install "$file"; }}; )sh"
-        R"sh(if [ "$2" = rpm ]; then dnf -y install "$file"; else deb || {{ apt-get -q update; deb; }}; fi </dev/null >"$d/log" 2>&1; )sh"
+        R"sh(format=$2; {3} </dev/null >"$d/log" 2>&1; )sh"
         R"sh(code=$?; [ $code = 0 ] || tail -n 8 "$d/log" >&2; rm -rf "$d"; [ $code = 0 ] || exit {0}; exec clusterctl {2})sh",
-        installation_failed, ready_for_package, helper_argument);
+        installation_failed, ready_for_package, helper_argument, machine::package_file_script);
 }
 
 std::vector<std::string> ssh_command(std::string const& host, bool ssh_may_prompt, bool sudo_may_prompt) {
@@ -123,7 +123,8 @@ private:
         dialog_.say(fmt::format(
             "{} does not have clusterd. Setup can install it there with {}, together with the packages that it needs. They stay "
             "installed if setup does not finish.",
-            host_, format == "deb" ? "apt" : "dnf"));
+            host_,
+            machine::package_manager(format == "deb" ? layouts::Family::debian : layouts::Family::red_hat).traits.installer));
         if (!dialog_.ask_yes_or_no("Install clusterd on " + host_ + "?")) leave_without_package();
         utsname own{};
         ::uname(&own);

@@ -3,7 +3,7 @@
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/adapters/applications/state.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/protect/protection.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
@@ -19,7 +19,7 @@ namespace clusterd::tool::protect {
 namespace {
 
 bool can_observe() {
-    return ::access("/run/systemd/system", F_OK) == 0 && !machine::program_path("apt-get").empty();
+    return ::access("/run/systemd/system", F_OK) == 0 && machine::package_manager().can_install();
 }
 
 std::string protect_command(Texts const& units, std::string const& address) {

@@ -101,7 +101,8 @@ std::string where_to_print(Spec const& spec, std::string const& group, PrinterWi
 
 int add_printer(Options const& options, PrinterWishes wishes) {
     check_printer_wishes(wishes);
-    if (!protect::can_protect_here(options)) throw data_refusal("this command needs root on a node that has systemd and apt");
+    if (!protect::can_protect_here(options))
+        throw data_refusal("this command needs root on a node that has systemd, and apt or dnf");
     {
         DaemonPair const pair(options, true);
         Spec const spec = parsed_configuration(pair.nodes[0]->configuration()).spec;

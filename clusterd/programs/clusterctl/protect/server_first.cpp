@@ -2,8 +2,8 @@
 
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
@@ -26,7 +26,8 @@ namespace {
 std::string installed_server(ServerNeed const& need) {
     for (std::string const& unit : need.units)
         if (auto properties = properties_of(unit); properties["LoadState"] == "loaded") return properties["Id"];
-    throw data_refusal(fmt::format("this node has no {}. First run 'apt install {}' here", need.units.front(), need.package));
+    throw data_refusal(fmt::format("this node has no {}. First run '{}' here", need.units.front(),
+                                   machine::package_manager().advice_to_install(need.package)));
 }
 
 // A directory on a filesystem of the cluster must not appear below its mount point. Returns those that it has created.
@@ -61,7 +62,7 @@ bool runs_on_peer(Options const& options, std::string const& unit) {
 }  // namespace
 
 bool can_protect_here(Options const& options) {
-    return is_root_on_a_node(options) && ::access("/run/systemd/system", F_OK) == 0 && !machine::program_path("apt-get").empty();
+    return is_root_on_a_node(options) && ::access("/run/systemd/system", F_OK) == 0 && machine::package_manager().can_install();
 }
 
 ProtectedServer protect_server_for(Options const& options, ServerNeed need) {

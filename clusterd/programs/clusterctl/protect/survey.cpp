@@ -7,6 +7,7 @@
 #include "clusterd/adapters/applications/processes.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -371,12 +372,12 @@ private:
         Texts paths = plan.data;
         std::erase_if(paths, [&plan](std::string const& path) { return plan.volumes.contains(path); });
         for (FilesSpec const& files : plan.files) paths.push_back(files.path);
-        if (!plan.cron_files.empty()) plan.packages.insert("cron");
+        if (!plan.cron_files.empty()) plan.packages.insert(machine::system_names().cron_package);
         procedures::Equipment& equipment = found_.equipment = equipment_for(found_.facts, plan.packages, paths);
         if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);
         equipment.units = new_units_of(plan);
         if (!plan.services.empty()) std::ranges::copy(found_.wrappers, std::back_inserter(equipment.units));
-        if (!plan.cron_files.empty()) equipment.helpers.emplace_back("cron.service");
+        if (!plan.cron_files.empty()) equipment.helpers.emplace_back(machine::system_names().cron_unit);
         for (std::string const& path : paths) equipment.directories.push_back(std::filesystem::path(path).parent_path());
         std::ranges::copy(mount_points(), std::back_inserter(equipment.directories));
         equipment.housekeeping = housekeeping_timers();
@@ -386,8 +387,8 @@ private:
         if (auto const failure = site_.pair.attempt([&] { preview = peer().perform(procedures::PreviewEquipment{equipment}); }))
             throw data_refusal(failure->message);
         if (!preview.removed.empty())
-            throw data_refusal(fmt::format("on {}, apt would remove {}. Remove that there yourself, and repeat the command",
-                                           peer().name, listed(preview.removed)));
+            throw data_refusal(fmt::format("on {}, {} would remove {}. Remove that there yourself, and repeat the command",
+                                           peer().name, machine::package_manager().traits.installer, listed(preview.removed)));
         equipment.upgrades = preview.upgraded;
     }
 
@@ -416,8 +417,9 @@ private:
 }  // namespace
 
 Protection survey_application(Site const& site, Request request, Facts const* observed) {
-    if (machine::program_path("apt-get").empty())
-        throw data_refusal("this command needs dpkg and apt. Use 'clusterctl add service' and 'clusterctl add data'");
+    if (!machine::package_manager().can_install())
+        throw data_refusal(fmt::format("this command needs {}. Use 'clusterctl add service' and 'clusterctl add data'",
+                                       machine::package_manager().traits.installer));
     return Surveyor(site, std::move(request)).run(observed);
 }
 

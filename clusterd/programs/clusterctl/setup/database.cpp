@@ -1,6 +1,6 @@
 #include "clusterd/programs/clusterctl/setup/database.hpp"
 
-#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
 #include "clusterd/programs/clusterctl/databases/data_offer.hpp"
@@ -24,7 +24,7 @@ namespace {
 std::string setup_on_mirror(Session const& session, AdoptionPlan const& adoption) {
     static std::set<std::string> const replaced{"--database", "--service", "--primary", "--root-password-file", "--storage"};
     PackagedDatabase const& server = adoption.server;
-    if (adoption.primary != session.plan.nodes[0] || machine::distribution_family() != layouts::Family::debian)
+    if (adoption.primary != session.plan.nodes[0] || !machine::package_manager().can_install())
         return "'clusterctl setup' without the database, and then: " + mirror_command_for(server, session.answers.address);
     Texts words{"clusterctl"};
     std::ifstream line("/proc/self/cmdline");

@@ -1,6 +1,7 @@
 // See software.hpp.
 #include "clusterd/programs/clusterctl/setup/software.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 
@@ -22,7 +23,7 @@ std::string package_of_one_path(std::string const& path) {
     std::error_code ignored;
     for (std::string const& spelling : {path, std::filesystem::canonical(path, ignored).string()}) {
         if (spelling.empty()) continue;
-        if (auto const found = machine::packages_of_files({spelling}); found && found->contains(spelling))
+        if (auto const found = machine::package_manager().owners({spelling}); found && found->contains(spelling))
             return found->at(spelling);
     }
     return {};

@@ -1,5 +1,6 @@
 #include "clusterd/platform/machine/databases/audit/report.hpp"
-#include "clusterd/platform/machine/system.hpp"
+
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -12,7 +13,7 @@ void name_packages_of_needs(std::vector<MachineNeed>& needs) {
     for (MachineNeed const& need : needs)
         if (need.name.starts_with("/usr/") && need.kind != NeedKind::icu) paths.insert(need.name);
     if (paths.empty()) return;
-    auto const packages = packages_of_files(paths);
+    auto const packages = package_manager().owners(paths);
     for (MachineNeed& need : needs)
         if (packages && packages->contains(need.name)) need.package = packages->at(need.name);
 }
