@@ -4,6 +4,7 @@
 #include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -177,6 +178,26 @@ void empty_cron_files(Texts const& paths) {
             std::filesystem::resize_file(path, 0);
 }
 
+std::filesystem::path blocking_drop_in(std::string const& unit) {
+    return fmt::format("/run/systemd/system/{}.d/clusterd-installation.conf", std::filesystem::path(unit).filename().string());
+}
+
+// `systemctl enable --now` ignores SYSTEMD_OFFLINE. The condition holds again when the installation ends, even if the file stays.
+void block_during_installation(Texts const& units) {
+    for (std::string const& unit : units) {
+        std::filesystem::create_directories(blocking_drop_in(unit).parent_path());
+        std::ofstream(blocking_drop_in(unit))
+            << "[Unit]\nConditionPathExists=!/run/systemd/transient/" << installation_unit << "\n";
+    }
+}
+
+void remove_blocking_drop_ins(Texts const& units) {
+    std::error_code ignored;
+    for (std::string const& unit : units)
+        if (std::filesystem::remove(blocking_drop_in(unit), ignored))
+            std::filesystem::remove(blocking_drop_in(unit).parent_path(), ignored);
+}
+
 }  // namespace
 
 std::string output_or_stop(Texts command, Duration timeout) {
@@ -216,8 +237,10 @@ void install_packages(Equipment const& equipment) {
         if (!was_interrupted)
             value_or_stop(os::replace_file(installation_record, fmt::format("{}\n", fmt::join(units_wanted_at_boot(), "\n"))));
         forestalled = forestall_cron_files(equipment.cron_files);
+        block_during_installation(equipment.units);
         run_installer(package_manager().installation_command(installation.arguments));
     });
+    remove_blocking_drop_ins(equipment.units);
     empty_cron_files(forestalled);
     if (std::filesystem::exists(installation_record)) disable_new_units(equipment);
     std::filesystem::remove(installation_record);
