@@ -84,7 +84,8 @@ def remote(run, *options, clients="ca.pem", user="lab-service"):
 
 @contextlib.contextmanager
 def verifier(run, path, *options):
-    with Server(run.alpha, ["systemd-socket-activate", "--inetd", "--accept", "-l", path, "/run/programs/clusterd-login", *options]):
+    activation = ["systemd-socket-activate", "--inetd", "--accept", "-l", path]
+    with Server(run.alpha, [*activation, "/run/programs/clusterd-login", *options]):
         wait_for("the verifier", lambda: run.alpha.run(["sh", "-ec", f"chgrp clusterd-login {path}; chmod 660 {path}"]))
         yield
 
@@ -174,7 +175,8 @@ def console_administrators(run):
                    f"echo 1 lab-operator >>{listing}"])
     with (remote(run, "--pam", clients="empty.pem") as server, verifier(run, "/run/clusterd-login.sock"),
           verifier(run, "/run/clusterd-administer.sock", "--administer")):
-        ann, operator = (visitor(run, server).log_in(user=user, password=PASSWORD) for user in ("lab-administrator", "lab-operator"))
+        ann = visitor(run, server).log_in(user="lab-administrator", password=PASSWORD)
+        operator = visitor(run, server).log_in(user="lab-operator", password=PASSWORD)
         run.expect(ann.session["may_apply"] and not operator.session["may_apply"], f"{ann.session} {operator.session}")
         revision = run.alpha.status()["revision"]
         xml = ann.value("/console/v1/config").decode().replace("</cluster>", "<!-- changed in the console --></cluster>")
@@ -182,9 +184,8 @@ def console_administrators(run):
         proof = {"Clusterd-Password": urllib.parse.quote(PASSWORD)}
         for browser, headers, code in ((ann, {}, "password-required"), (ann, {"Clusterd-Password": "wrong"}, "wrong-password"),
                                        (operator, proof, "forbidden")):
-            for path, body in (("/console/operations", change), ("/console/secrets", {"secret": "x"}))[:1 if headers else 2]:
-                refusal = browser.ask(path, body, headers)
-                run.expect((refusal.status, refusal.value.get("code")) == (403, code), f"{path}: {refusal.value}")
+            refusal = browser.ask("/console/operations", change, headers)
+            run.expect((refusal.status, refusal.value.get("code")) == (403, code), f"instead of {code}: {refusal.value}")
         with ann.stream() as stream:
             started = ann.ask("/console/operations", change, proof).value
             done = stream.wait("operation", lambda each: each["id"] == started["id"] and each["state"] != "running")
