@@ -150,7 +150,7 @@ await step("add a share", async () => {
   await page.getByLabel("Who may write").fill("office");
   await inspect(page, "wizard-share");
   await press(page, "Show the plan");
-  await givePasswordIfAsked(page.getByRole("group", { name: "Output" }));
+  await givePassword();
   assert.doesNotMatch(await agreeToTheEnd("share"), /^Accounts .*\bann\b/m, "an administrator's account stays on its node");
   await sh("beta", "smbclient //10.0.0.100/office -U dora%secret -c 'put /etc/hostname letter'");
 });

@@ -293,7 +293,7 @@ std::optional<Answer> Routes::ask_duty(Call const& call) {
     auto const entry = duty_requests_.open(id, call.caller.access, call.now);
     if (!entry) return wrong(503, "too many requests are in progress. Wait until some have finished");
     auto const order = ops::read_order(to.duty == "operations" ? call.request.body : "");
-    backend_.ask_duty(to, call.request.body, who(order && !order->user.empty() ? order->user : call.request.user, call.caller),
+    backend_.ask_duty(to, call.request.body, who(order && call.request.user.empty() ? order->user : call.request.user, call.caller),
                       [entry](Result<std::string> result) { entry->answer = std::move(result); });
     return Answer{202, accepted_json(id)};
 }

@@ -1,5 +1,5 @@
 // Requests to the console's server. The session's secret is sent in a header, never in a cookie, so another site cannot use it.
-import { forgetPassword, passwordForChange } from "../state/password";
+import { forgetPassword, jobOf, passwordForChange } from "../state/password";
 import { Store } from "../state/store";
 import { capitalised } from "../ui/format";
 import type { Session } from "./console-types";
@@ -19,8 +19,8 @@ export function endSession(message: string): void {
   login.set({ state: "out", message });
 }
 
-/** The user has not given the password. Repeating the request would only ask again. */
-export class Cancelled extends Error {}
+/** The failure of a request that needs the password. Only the user repeats such a request. */
+export class FinalError extends Error {}
 
 async function refusalOf(response: Response): Promise<{ error: string; code?: string }> {
   const body = (await response.json().catch(() => null)) as { error?: string; code?: string } | null;
@@ -63,11 +63,11 @@ export async function request(path: string, body?: object, limit: number | Abort
       forgetPassword();
     }
     if (code !== "wrong-password" && (code !== "password-required" || password)) {
-      throw new Error(error);
+      throw password ? new FinalError(error) : new Error(error);
     }
-    password = await passwordForChange(code === "wrong-password" ? `${capitalised(error)}.` : "");
+    password = await passwordForChange(jobOf(path, body), code === "wrong-password" ? `${capitalised(error)}.` : "");
   }
-  throw new Cancelled("This step needs your password, so it was not done.");
+  throw new FinalError("This step needs your password, so it was not done.");
 }
 
 export async function json<T>(path: string, body?: object): Promise<T> {

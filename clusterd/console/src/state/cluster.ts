@@ -11,6 +11,7 @@ import type {
   Role,
   Session,
 } from "../api/console-types";
+import { jobOf, passPasswordOn } from "./password";
 import { Store, useStore } from "./store";
 
 const MAX_EVENTS = 5000;
@@ -69,6 +70,8 @@ export async function startOperation(
   reason: string,
 ): Promise<string> {
   const operation = await json<Operation>("operations", { ...action, reason });
+  const next = action.action === "apply" ? "confirmation" : action.action === "procedure" ? `operations/${operation.id}` : null;
+  passPasswordOn(jobOf("operations", action), next);
   recordOperation(operation);
   return operation.id;
 }

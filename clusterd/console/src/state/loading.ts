@@ -1,6 +1,6 @@
 // Hooks that load data for a component.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Cancelled, errorText, json } from "../api/client";
+import { errorText, FinalError, json } from "../api/client";
 
 const MIN_PAUSE_MS = 300;
 const RETRY_MS = 3000;
@@ -41,7 +41,7 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
         clearTimeout(state.timer);
         latest.current.load().then(
           (data) => finish({ data }),
-          (error: unknown) => finish({ error: errorText(error) }, error instanceof Cancelled),
+          (error: unknown) => finish({ error: errorText(error) }, error instanceof FinalError),
         );
       }
     };

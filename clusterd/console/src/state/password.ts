@@ -12,8 +12,26 @@ export interface PasswordPrompt {
 
 export const passwordPrompt = new Store<PasswordPrompt | null>(null);
 
-let held: { password: string; typedAt: number; usedAt: number } | null = null;
+let held: { password: string; job: string; typedAt: number; usedAt: number } | null = null;
 let asking: Promise<string | null> | null = null;
+
+/** Names the job that a request is a step of. A password that was typed for one job is never sent for another. */
+export function jobOf(path: string, body: { action?: string; target?: string } = {}): string {
+  if (["secrets", "config/plan"].includes(path) || body.action === "apply") {
+    return "configuration";
+  }
+  if (body.action === "confirm" || body.action === "rollback") {
+    return "confirmation";
+  }
+  return body.action ? `${body.action} ${body.target}` : path.replace(/^requests\/files\/.*/, "files");
+}
+
+/** After a change has begun, its password serves only the step that completes it, if there is one. */
+export function passPasswordOn(job: string, next: string | null): void {
+  if (held?.job === job) {
+    held = next === null ? null : { ...held, job: next };
+  }
+}
 
 export function forgetPassword(): void {
   held = null;
@@ -27,15 +45,15 @@ export function expirePassword(jobIsOpen: boolean): void {
   }
 }
 
-/** Asks the user unless the password is still held. Requests that wait at the same time share one question. */
-export function passwordForChange(error: string): Promise<string | null> {
-  if (held) {
+/** Asks the user unless the password is still held for this job. Requests that wait at the same time share one question. */
+export function passwordForChange(job: string, error: string): Promise<string | null> {
+  if (held?.job === job) {
     held.usedAt = Date.now();
     return Promise.resolve(held.password);
   }
   return (asking ??= new Promise((resolve) => {
     const answer = (password: string | null) => {
-      held = password === null ? null : { password, typedAt: Date.now(), usedAt: Date.now() };
+      held = password === null ? null : { password, job, typedAt: Date.now(), usedAt: Date.now() };
       asking = null;
       passwordPrompt.set(null);
       resolve(password);

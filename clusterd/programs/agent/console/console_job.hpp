@@ -30,7 +30,10 @@ std::vector<RunningService> running_services(Spec const& spec);
 
 // Throws if a user who is to get a role does not exist.
 void require_console_users(ConsoleSetup const& setup);
-void assign_console_roles(ConsoleSetup const& setup);
+void revoke_console_roles(ConsoleSetup const& setup);
+void grant_console_roles(ConsoleSetup const& setup);
+// Throws if a user has kept a role through a group.
+void require_roles_revoked(ConsoleSetup const& setup);
 bool has_console_administrators();
 // Sets the reply's `users`, and adds notes on their roles and passwords.
 void describe_console_users(ConsoleReply& reply);

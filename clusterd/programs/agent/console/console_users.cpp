@@ -1,20 +1,30 @@
 // Who may log in to the permanent console on this node, and with which role.
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <grp.h>
 #include <shadow.h>
+#include <array>
 #include <map>
 
 namespace clusterd::console_job {
 namespace {
 
 using UserNames = std::vector<std::string>;
+
+constexpr std::array role_groups{"clusterd", "clusterd-admin"};
+
+void store_administrators(std::set<std::string> const& lines) {
+    if (lines != os::administrator_lines())
+        required(os::replace_file(os::administrators_file, lines.empty() ? "" : fmt::format("{}\n", fmt::join(lines, "\n"))));
+}
 
 UserNames members_of(char const* name) {
     UserNames members;
@@ -47,18 +57,31 @@ void require_console_users(ConsoleSetup const& setup) {
                 throw std::runtime_error("there is no user '" + user + "'. Each node needs the user, with a password");
 }
 
-void assign_console_roles(ConsoleSetup const& setup) {
-    auto const before = os::administrator_lines();
-    auto lines = before;
+void revoke_console_roles(ConsoleSetup const& setup) {
     for (std::string const& user : setup.revoked.value_or(UserNames())) {
+        auto lines = os::administrator_lines();
         std::erase_if(lines, [&user](std::string const& line) { return os::administrator_name(line) == user; });
-        for (char const* const name : {"clusterd", "clusterd-admin"})
-            if (std::ranges::count(members_of(name), user) != 0) required(output_of({"gpasswd", "--delete=" + user, name}));
+        store_administrators(lines);
+        for (char const* const name : role_groups) (void)output_of({"gpasswd", "--delete=" + user, name});
     }
+}
+
+void grant_console_roles(ConsoleSetup const& setup) {
     for (std::string const& user : setup.admins) required(output_of({"gpasswd", "--add=" + user, "clusterd-admin"}));
+    auto lines = os::administrator_lines();
     for (std::string const& user : setup.administrators.value_or(UserNames())) lines.insert(os::administrator_line(user));
-    if (lines != before)
-        required(os::replace_file(os::administrators_file, lines.empty() ? "" : fmt::format("{}\n", fmt::join(lines, "\n"))));
+    store_administrators(lines);
+}
+
+// A primary group, or a group of a directory service, cannot be left with gpasswd.
+void require_roles_revoked(ConsoleSetup const& setup) {
+    for (std::string const& user : setup.revoked.value_or(UserNames())) {
+        auto const groups = output_of({"id", "-Gn", "--", user});
+        for (char const* const name : role_groups)
+            if (groups && std::ranges::count(split_blanks(trim(*groups)), name) != 0)
+                throw std::runtime_error(
+                    fmt::format("{} is no administrator, but is still in the group {}. Remove the user from it", user, name));
+    }
 }
 
 bool has_console_administrators() {

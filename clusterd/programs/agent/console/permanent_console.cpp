@@ -106,11 +106,12 @@ ConsoleReply enable_console(ConsoleSetup const& setup) {
     require_systemd();
     require_console_users(setup);
     ConsoleReply reply{.fingerprint = provide_certificate(setup.names)};
-    assign_console_roles({.revoked = setup.revoked});  // The restart ends these users' sessions.
+    revoke_console_roles(setup);  // The restart ends these users' sessions.
     restart_with(setup);
     required(output_of({"systemctl", "enable", "--now", login_unit, remote_unit}));
-    assign_console_roles(setup);
+    grant_console_roles(setup);
     switch_helper(reply);
+    require_roles_revoked(setup);
     // The service's status is "ADDRESS port PORT".
     auto const status =
         split_blanks(trim(required(output_of({"systemctl", "show", "--value", "--property=StatusText", remote_unit}))));

@@ -141,7 +141,7 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
             return exit_done;
         }
         addition.group = server.group;
-        choices.yes = true;
+        choices.yes = choices.yes || server.was_agreed;
     }
     if (is_smb) choose_flushing(options, addition, share.no_sync);
     return std::nullopt;

@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <unistd.h>
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -35,6 +36,9 @@ void check_console_options(Options const& options, ConsoleOptions const& console
     if (console.port.value_or(0) > 65535) throw Stop{exit_usage, "--port must be a number from 0 to 65535"};
     if (console.enable && console.port && *console.port < 1024)
         throw Stop{exit_usage, "with --enable, --port must be at least 1024, because the permanent console is unprivileged"};
+    for (std::string const& user : console.revoked)
+        if (std::ranges::count(console.administrators, user) + std::ranges::count(console.operators, user) != 0)
+            throw Stop{exit_usage, "--revoke " + user + " contradicts the role for that user. Run two commands"};
     if (console.read_only && !console.administrators.empty())
         throw Stop{exit_usage, "--read-only allows no changes, so it excludes --administrator"};
     if (!console.fleet.empty() && options.files.certificate.empty())

@@ -1,5 +1,6 @@
 // `clusterctl console --enable` and `--disable`. Each node's daemon does the work (programs/agent/console).
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
@@ -121,9 +122,11 @@ int report_switch(Options const& options, bool on, ConsoleSetup const& wanted, S
 
 int switch_permanent_console(Options const& options, bool on, ConsoleSetup const& wanted) {
     SwitchedNodes switched = switch_nodes(options, on, wanted);
-    if (!options.json && !wanted.read_only && !wanted.revoked && user_can_answer() && switched.admits_nobody()) {
+    bool const is_attended = !options.json && user_can_answer() && stdout_paint().terminal;
+    if (is_attended && !wanted.read_only && !wanted.revoked && switched.admits_nobody()) {
         ConsoleSetup with_administrator = wanted;
-        with_administrator.administrators = ask_for_administrator(setup::Dialog(false, false));
+        // The console is on by now, so the end of the input only means "none".
+        procedures::failure_from([&] { with_administrator.administrators = ask_for_administrator(setup::Dialog(false, false)); });
         if (with_administrator.administrators) switched = switch_nodes(options, on, with_administrator);
     }
     return report_switch(options, on, wanted, switched);

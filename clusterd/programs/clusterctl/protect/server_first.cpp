@@ -89,7 +89,7 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
     auto const failure = procedures::failure_from([&] {
         if (present != nullptr && wishes.with.empty() && (!lacks_sync || group != present)) return;
         Outcome const outcome = protect_application(options, {wishes});
-        server = {outcome.group, true};
+        server = {outcome.group, true, outcome.changed};
     });
     bool const is_unchanged = failure && failure->code != exit_failed && Daemon(options.socket).get("/v1/config") == xml;
     bool const goes_on =

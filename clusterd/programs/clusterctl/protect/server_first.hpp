@@ -19,6 +19,7 @@ struct ServerNeed {
 struct ProtectedServer {
     std::string group = {};  // It is empty if the server stays outside the cluster.
     bool has_shown_plan = false;
+    bool was_agreed = false;  // The user has accepted that plan.
 };
 
 // Whether this program can run `protect` here.

@@ -75,7 +75,10 @@ void perform_for_administrator(int line, Cluster& cluster, std::string const& us
         if (role_for_call(message.call) != Role::apply)
             return refused_call(403, "forbidden", "the helper does not offer this call");
         fmt::print(stderr, "{}\n", printable_ascii(user + " requested as an administrator: " + logged_form(message.call)));
-        return cluster.call({user, Role::apply, LoginMethod::password}, message.call);
+        Answer answer = cluster.call({user, Role::apply, LoginMethod::password}, message.call);
+        if (message.call.kind == Call::Kind::procedure)
+            fmt::print(stderr, "The procedure has ended: {}\n", printable_ascii(answer.body));
+        return answer;
     });
 }
 

@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <cstdio>
 #include <cstring>
 
 namespace clusterd::console {
@@ -50,7 +51,11 @@ class AudienceOnLine final : public Audience {
 public:
     explicit AudienceOnLine(int line) : line_(line) {}
 
-    void show(std::string const& output) override { tell({output_status, output}); }
+    // Output that nobody receives goes to the log, because it may name a failure and its remedy.
+    void show(std::string const& output) override {
+        if (tell({output_status, output})) return;
+        for (std::string_view const text : split_lines(output)) std::fprintf(stderr, "%s\n", printable_ascii(text).c_str());
+    }
 
     std::optional<std::string> ask(std::string const& question) override {
         if (!tell({question_status, question})) return std::nullopt;

@@ -33,14 +33,16 @@ struct SocketEnds {
     UniqueFd ours, theirs;
 };
 
-void relay_question(std::string const& question, int input, Audience& audience) {
+// Returns false if the user has cancelled.
+bool relay_question(std::string const& question, int input, Audience& audience) {
     auto answer = audience.ask(question);
     if (!answer) {
         shutdown(input, SHUT_WR);
-        return;
+        return false;
     }
     answer->push_back('\n');
     send(input, answer->data(), answer->size(), MSG_NOSIGNAL);
+    return true;
 }
 
 }  // namespace
@@ -57,6 +59,7 @@ Result<os::ExitStatus> converse(os::ChildOptions clusterctl, Audience& audience)
     input.theirs.reset();
     output.theirs.reset();
     std::string question;
+    bool may_ask = true;
     for (bool has_exited = false; !has_exited;) {
         pollfd watched[] = {{input.ours.get(), POLLIN, 0}, {output.ours.get(), POLLIN, 0}, {child->exit_fd(), POLLIN, 0}};
         poll(watched, std::size(watched), 1000);
@@ -64,7 +67,8 @@ Result<os::ExitStatus> converse(os::ChildOptions clusterctl, Audience& audience)
         has_exited = child->wait_for({});
         question += input.take();
         if (std::string const text = output.take(); !text.empty()) audience.show(text);
-        if (!has_exited && question.ends_with('\n')) relay_question(std::exchange(question, {}), input.ours.get(), audience);
+        if (may_ask && !has_exited && question.ends_with('\n'))
+            may_ask = relay_question(std::exchange(question, {}), input.ours.get(), audience);
     }
     return child->reap();
 }

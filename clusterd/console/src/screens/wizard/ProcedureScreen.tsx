@@ -19,7 +19,7 @@ const TITLES: Record<string, string> = {
 const RESULTS = {
   running: "In progress. It continues if you close this page.",
   done: "Done",
-  cancelled: "Cancelled",
+  cancelled: "Not done, after your last answer.",
   refused: "Refused. The last lines say why.",
   failed: "Failed. The last lines say why, and what to do.",
 };
@@ -100,6 +100,20 @@ function QuestionForm({
   );
 }
 
+/** The same command completes or undoes what an interrupted one has left. */
+function RepeatButton({ operation: { target, subject = "", options = [] } }: { operation: Operation }) {
+  const { busy, error, submit } = useSubmission();
+  const repeat = () => submit(() => startProcedure(target as ProcedureAction["target"], subject, options));
+  return (
+    <div class="buttons end">
+      <ErrorNotice error={error} />
+      <button type="button" disabled={busy} onClick={repeat}>
+        Run it again
+      </button>
+    </div>
+  );
+}
+
 function Procedure({ operation }: { operation: Operation }) {
   const { id, state, question, user, output = "" } = operation;
   const isOwn = useSession()?.user === user;
@@ -141,6 +155,7 @@ function Procedure({ operation }: { operation: Operation }) {
           />
         </div>
         {question && isOwn && <QuestionForm key={question.number} id={id} output={output} question={question} />}
+        {state === "failed" && isOwn && <RepeatButton operation={operation} />}
       </Card>
     </>
   );

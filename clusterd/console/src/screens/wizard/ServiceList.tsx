@@ -1,9 +1,9 @@
 // The services that run on this node, of which the user chooses one.
+import { useState } from "preact/hooks";
 import { askNode } from "../../api/client";
 import type { RunningService } from "../../api/console-types";
 import { useLoaded } from "../../state/loading";
-import { count } from "../../ui/format";
-import { WhenLoaded } from "../../ui/parts";
+import { TextField, WhenLoaded } from "../../ui/parts";
 
 const DATABASE_UNIT = /^(postgresql|mariadb|mysqld?|redis|valkey)\b/;
 
@@ -11,7 +11,7 @@ interface Props {
   node: string;
   onlyDatabases: boolean;
   chosen: string;
-  onChange: (service: RunningService) => void;
+  onChange: (unit: string) => void;
 }
 
 function Rows({ services, chosen, onChange }: Pick<Props, "chosen" | "onChange"> & { services: RunningService[] }) {
@@ -19,7 +19,7 @@ function Rows({ services, chosen, onChange }: Pick<Props, "chosen" | "onChange">
     <>
       {services.map((service) => (
         <label key={service.unit} class="option">
-          <input type="radio" name="service" required checked={service.unit === chosen} onChange={() => onChange(service)} />
+          <input type="radio" name="service" checked={service.unit === chosen} onChange={() => onChange(service.unit)} />
           <span>
             <strong>{service.unit.replace(/\.service$/, "")}</strong>{" "}
             {service.group && <span class="tag">already in the group {service.group}</span>}
@@ -37,6 +37,7 @@ function Rows({ services, chosen, onChange }: Pick<Props, "chosen" | "onChange">
 function Lists({ node, onlyDatabases, all, ...choice }: Props & { all: RunningService[] }) {
   const services = all.filter(({ unit }) => !onlyDatabases || DATABASE_UNIT.test(unit));
   const applications = services.filter((each) => !each.serves_machine);
+  const [isUnlisted] = useState(choice.chosen !== "" && !applications.some(({ unit }) => unit === choice.chosen));
   const system = services.filter((each) => each.serves_machine);
   return (
     <>
@@ -47,12 +48,16 @@ function Lists({ node, onlyDatabases, all, ...choice }: Props & { all: RunningSe
         </p>
       )}
       <Rows services={applications} {...choice} />
-      {system.length > 0 && (
-        <details>
-          <summary>{count(system.length, "service")} of the system itself</summary>
-          <Rows services={system} {...choice} />
-        </details>
-      )}
+      <details open={isUnlisted || undefined}>
+        <summary>Other services</summary>
+        <TextField
+          label="Name of the unit"
+          help="For a job that was interrupted and has left its service stopped."
+          value={choice.chosen}
+          onChange={choice.onChange}
+        />
+        <Rows services={system} {...choice} />
+      </details>
     </>
   );
 }

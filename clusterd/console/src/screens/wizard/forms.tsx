@@ -63,7 +63,7 @@ function PlanForm({ target, subject, options, children }: PlanFormProps) {
       {children}
       <ErrorNotice error={error} />
       <div class="spread">
-        <span class="muted small">Nothing changes until you have read the plan and agreed.</span>
+        <span class="muted small">The plan is carried out only after you have agreed to it.</span>
         <button type="submit" class="primary" disabled={busy || !allowed || !live || !subject.trim()}>
           Show the plan
         </button>
@@ -97,7 +97,7 @@ export function ServiceForm({ status, again, onlyDatabases }: FormProps & { only
   const binding = useOptions(again);
   return (
     <PlanForm target="protect" subject={unit} options={binding.options}>
-      <ServiceList node={status.node} onlyDatabases={onlyDatabases} chosen={unit} onChange={(service) => setUnit(service.unit)} />
+      <ServiceList node={status.node} onlyDatabases={onlyDatabases} chosen={unit} onChange={setUnit} />
       <div class="fields">
         <AddressField status={status} binding={binding} />
         {!onlyDatabases && <StorageField binding={binding} />}
