@@ -20,7 +20,7 @@ struct ConsoleOptions {
     std::string fleet;
     std::string peer_url;
     std::string assets;
-    std::vector<std::string> operators, administrators, revoked;
+    std::vector<std::string> operators, admins, administrators, revoked;
     bool enable = false;
     bool disable = false;
     bool read_only = false;
@@ -77,10 +77,11 @@ void add_role_options(Syntax const& verb, Argument const& enable, ConsoleOptions
                     "Let this user change everything in the console. That equals root on both nodes")
         .type_name("USER")
         .needs(enable);
-    verb.add_option("--operator,--admin", console.operators,
+    verb.add_option("--operator", console.operators,
                     "Let this user move, start and stop groups, as a member of the group clusterd-admin on both nodes")
         .type_name("USER")
         .needs(enable);
+    verb.add_option("--admin", console.admins, "The same as --operator").type_name("USER").needs(enable);
     verb.add_option("--revoke", console.revoked, "Take every role away from this user").type_name("USER").needs(enable);
 }
 
@@ -122,6 +123,7 @@ void add_console(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--check-input", console->check_input,
                   "For the console's own use: check the configuration on standard input without running any agent, and print JSON");
     verb.callback([&options, &chosen, console] {
+        std::ranges::copy(console->admins, std::back_inserter(console->operators));
         chosen = [&options, console] {
             if (console->check_input) return check_console_input(options);
             check_console_options(options, *console);
