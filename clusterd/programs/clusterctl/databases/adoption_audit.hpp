@@ -10,6 +10,7 @@ struct AuditScope {
     std::function<bool(MachineNeed const&)> provides;
     bool copies_files = true;  // Otherwise the other node's configuration may name other files.
     std::string mirror_command;
+    bool installs_server = false;  // The replica's node has no server yet, so its audit can only be partial.
 };
 
 AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy, bool copies_files,

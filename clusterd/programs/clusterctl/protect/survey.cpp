@@ -299,7 +299,7 @@ private:
             return !rival || !need.package.empty() || need.name.starts_with("/etc/") || need.kind == NeedKind::option ||
                    need.kind == NeedKind::directory;
         };
-        audit_adoption(*adoption, wish, ask, {may_come, true, own_command_with("--with", adoption->server.data, false)});
+        audit_adoption(*adoption, wish, ask, {may_come, true, own_command_with("--with", adoption->server.data, false), !rival});
         warnings_ = adoption->warnings;
         return true;
     }
