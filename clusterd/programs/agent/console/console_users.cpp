@@ -11,6 +11,7 @@
 
 #include <grp.h>
 #include <shadow.h>
+#include <algorithm>
 #include <array>
 #include <map>
 
