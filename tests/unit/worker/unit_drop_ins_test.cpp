@@ -1,4 +1,5 @@
-// Which units a shutdown keeps running, and for how long the guard waits. tests/system/scenarios/containers/shutdown.py reboots a real systemd.
+// Which units a shutdown keeps running, and for how long the guard waits. tests/system/scenarios/containers/shutdown.py reboots a
+// real systemd.
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
 
 #include "clusterd/programs/worker/permit/pending_stops.hpp"

@@ -282,6 +282,26 @@ Argument add_resource_options(Syntax const& verb, EditRequest& request, Addition
         .type_name("NAMES");
 }
 
+void add_share_options(Syntax const& share, EditRequest& request) {
+    share.add_option("PATH", request.addition.subject, "The directory to share").required();
+    share.add_option("--protocol", request.options["protocol"], "smb or nfs").required().type_name("NAME");
+    share
+        .add_option("--clients", request.options["clients"], "NFS: the networks and hosts that may mount the export (default: all)")
+        .type_name("LIST");
+    share
+        .add_option("--writers", request.share.writers,
+                    "A Unix group that gets the directory if it is new. SMB then admits only the group's members")
+        .type_name("NAME");
+    share.add_flag("--read-only", request.read_only, "Clients can only read");
+    share
+        .add_option("--storage", request.share.storage,
+                    "Where the server's state and the directory go: mirror, copy, or a filesystem of the group (default: the "
+                    "group's storage, or else a mirror)")
+        .type_name("STORAGE");
+    share.add_flag("--no-sync", request.share.no_sync,
+                   "SMB: acknowledge saves before they are on disk, so that a failover can lose them");
+}
+
 void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<EditRequest>();
     Syntax const verb =
@@ -338,24 +358,7 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     address.add_option("ADDRESS", subject, "The address, such as 10.0.0.100 or 10.0.0.100/24").required();
 
     Syntax const share = command("share", Addition::Kind::share, "Add a Samba share or an NFS export");
-    share.add_option("PATH", subject, "The directory to share").required();
-    share.add_option("--protocol", request->options["protocol"], "smb or nfs").required().type_name("NAME");
-    share
-        .add_option("--clients", request->options["clients"],
-                    "NFS: the networks and hosts that may mount the export (default: all)")
-        .type_name("LIST");
-    share
-        .add_option("--writers", request->share.writers,
-                    "A Unix group that gets the directory if it is new. SMB then admits only the group's members")
-        .type_name("NAME");
-    share.add_flag("--read-only", request->read_only, "Clients can only read");
-    share
-        .add_option("--storage", request->share.storage,
-                    "Where the server's state and the directory go: mirror, copy, or a filesystem of the group (default: the "
-                    "group's storage, or else a mirror)")
-        .type_name("STORAGE");
-    share.add_flag("--no-sync", request->share.no_sync,
-                   "SMB: acknowledge saves before they are on disk, so that a failover can lose them");
+    add_share_options(share, *request);
 
     Syntax const database =
         command("database", Addition::Kind::database, "Adopt a database server, and replicate it to the other node");
