@@ -94,7 +94,7 @@ await step("a read-only user sees a node and its checks, but no log", async () =
   await see(region(page, "Links"), "10.0.0.12");
   await inspect(page, "node");
   await press(page, "Check both nodes");
-  await see(page.getByRole("group", { name: "Result" }), /beta (could|is not ready to) take over/);
+  await see(page.getByRole("group", { name: "Result" }), /found on beta|beta is not ready/);
   await inspect(page, "check");
   assert.equal(await statusOfPost(page, "requests/console/log/beta", {}), 403);
   await page.context().close();
