@@ -22,13 +22,10 @@ Answer wrong(unsigned status, Error const& error) {
 }
 
 Answer revisions_unread() {
-    return wrong(
-        503, "the configuration history is not loaded yet, because clusterd has just started on this node. Try again in a moment");
+    return wrong(503, "the configuration history is not loaded yet, because clusterd has just started on this node. Try again in a moment");
 }
 Answer unknown_command(std::string const& id) {
-    return wrong(404, "command '" + id +
-                          "' is not known on this node: the command finished long ago, or clusterd has restarted since the command "
-                          "was submitted");
+    return wrong(404, "command '" + id + "' is not known on this node: the command finished long ago, or clusterd has restarted since the command was submitted");
 }
 
 std::string spelt(Method method) {
@@ -127,33 +124,15 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
     return wrong(404, "there is no path '" + r.path + "'. The known paths are: " + known);
 }
 
-std::optional<Answer> Routes::status(Call const&) {
-    return Answer{200, status_json(backend_.status())};
-}
-std::optional<Answer> Routes::failovers(Call const&) {
-    return Answer{200, failovers_json(backend_.failovers())};
-}
-std::optional<Answer> Routes::timing(Call const&) {
-    return Answer{200, timing_json(backend_.timing())};
-}
-std::optional<Answer> Routes::addresses(Call const&) {
-    return Answer{200, node_addresses_json(backend_.node_addresses())};
-}
-std::optional<Answer> Routes::revisions(Call const&) {
-    return backend_.revisions_read() ? Answer{200, revisions_json(backend_.revisions())} : revisions_unread();
-}
-std::optional<Answer> Routes::readiness(Call const&) {
-    return Answer{200, readinesses_json(backend_.readiness())};
-}
-std::optional<Answer> Routes::key(Call const&) {
-    return Answer{200, key_info_json(backend_.key())};
-}
-std::optional<Answer> Routes::quorum_vote(Call const&) {
-    return Answer{200, quorum_vote_json(backend_.quorum_vote())};
-}
-std::optional<Answer> Routes::force_preview(Call const&) {
-    return Answer{200, backend_.force_preview(), false};
-}
+std::optional<Answer> Routes::status(Call const&) { return Answer{200, status_json(backend_.status())}; }
+std::optional<Answer> Routes::failovers(Call const&) { return Answer{200, failovers_json(backend_.failovers())}; }
+std::optional<Answer> Routes::timing(Call const&) { return Answer{200, timing_json(backend_.timing())}; }
+std::optional<Answer> Routes::addresses(Call const&) { return Answer{200, node_addresses_json(backend_.node_addresses())}; }
+std::optional<Answer> Routes::revisions(Call const&) { return backend_.revisions_read() ? Answer{200, revisions_json(backend_.revisions())} : revisions_unread(); }
+std::optional<Answer> Routes::readiness(Call const&) { return Answer{200, readinesses_json(backend_.readiness())}; }
+std::optional<Answer> Routes::key(Call const&) { return Answer{200, key_info_json(backend_.key())}; }
+std::optional<Answer> Routes::quorum_vote(Call const&) { return Answer{200, quorum_vote_json(backend_.quorum_vote())}; }
+std::optional<Answer> Routes::force_preview(Call const&) { return Answer{200, backend_.force_preview(), false}; }
 
 std::string Routes::configuration_for(Caller const& caller, std::string xml) {
     return caller.access == Access::look ? redaction_.configuration(xml) : std::move(xml);
@@ -161,10 +140,7 @@ std::string Routes::configuration_for(Caller const& caller, std::string xml) {
 
 std::optional<Answer> Routes::config(Call const& call) {
     std::string xml = backend_.config_xml();
-    if (xml.empty())
-        return wrong(404,
-                     "this node has no configuration yet. This node is waiting to get the configuration from the other node or the "
-                     "third vote");
+    if (xml.empty()) return wrong(404, "this node has no configuration yet. This node is waiting to get the configuration from the other node or the third vote");
     return Answer{200, configuration_for(call.caller, std::move(xml)), false};
 }
 
@@ -177,13 +153,11 @@ std::optional<Answer> Routes::give_command(Call const& call) {
     Caller const& caller = call.caller;
     auto parsed = parse_command(call.request.body);
     if (!parsed) return wrong(400, parsed.error());
-    if (Access const needed = needed_for(parsed->verb); caller.access < needed)
-        return refuse(in_words(*parsed), needed, caller, call.now);
+    if (Access const needed = needed_for(parsed->verb); caller.access < needed) return refuse(in_words(*parsed), needed, caller, call.now);
     parsed->id = fresh_id();
     parsed->user = who(parsed->user, caller);
     // Before submit: its first update may come from within.
-    if (!commands_.open(parsed->id, call.now))
-        return wrong(503, "too many commands are in progress. Wait until some commands have finished");
+    if (!commands_.open(parsed->id, call.now)) return wrong(503, "too many commands are in progress. Wait until some commands have finished");
     std::string const id = parsed->id;
     backend_.submit(std::move(*parsed));
     return Answer{202, accepted_json(id)};
@@ -225,18 +199,14 @@ std::optional<Answer> Routes::look_at_readiness(Call const&) {
 std::optional<Answer> Routes::revision(Call const& call) {
     if (!backend_.revisions_read()) return revisions_unread();
     std::uint64_t const number = std::strtoull(call.id.c_str(), nullptr, 10);
-    if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt)
-        return Answer{200, configuration_for(call.caller, std::move(*xml)), false};
-    return wrong(404, "revision '" + call.id +
-                          "' is not stored on this node: the revision is too old, or this node was down while the revision was "
-                          "active. `clusterctl show config --history` lists the stored revisions");
+    if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, configuration_for(call.caller, std::move(*xml)), false};
+    return wrong(404, "revision '" + call.id + "' is not stored on this node: the revision is too old, or this node was down while the revision was active. `clusterctl show config --history` lists the stored revisions");
 }
 
 std::optional<Answer> Routes::plan(Call const& call) {
     auto const asked = parse_command(call.request.body);
     if (!asked) return wrong(400, asked.error());
-    if (asked->verb == Verb::apply || asked->verb == Verb::maintenance || asked->verb == Verb::reset ||
-        asked->verb >= Verb::outdate)
+    if (asked->verb == Verb::apply || asked->verb == Verb::maintenance || asked->verb == Verb::reset || asked->verb >= Verb::outdate)
         return wrong(400, "the field 'verb': only 'move', 'pause', 'resume', 'online', 'offline' and 'fail' can be planned");
     if (auto json = backend_.plan(*asked)) return Answer{200, std::move(*json)};
     if (call.at_last) return wrong(503, "the plan is not ready yet. Try again in a moment");
@@ -268,8 +238,7 @@ std::optional<Answer> Routes::fence(Call const& call) {
     auto const done = order->on ? backend_.switch_on(order->node, user) : backend_.fence(order->node, order->confirmed, user);
     if (!done) return wrong(409, done.failure());
     if (order->on) return Answer{200, message_json("message", order->node + " is being powered on")};
-    return Answer{200, message_json("message", order->confirmed ? order->node + " is now treated as powered off"
-                                                                : order->node + " is being fenced")};
+    return Answer{200, message_json("message", order->confirmed ? order->node + " is now treated as powered off" : order->node + " is being fenced")};
 }
 
 std::optional<Answer> Routes::force(Call const& call) {
@@ -280,8 +249,7 @@ std::optional<Answer> Routes::force(Call const& call) {
     if (*typed != self) return wrong(409, "refused: the name of this node, '" + self + "', must be typed exactly");
     auto const done = backend_.force();
     if (!done) return wrong(409, done.failure());
-    return Answer{
-        200, message_json("message", "quorum is forced: this node now runs without the other node and without the third vote")};
+    return Answer{200, message_json("message", "quorum is forced: this node now runs without the other node and without the third vote")};
 }
 
 std::optional<Answer> Routes::ask_duty(Call const& call) {
@@ -293,8 +261,7 @@ std::optional<Answer> Routes::ask_duty(Call const& call) {
     auto const entry = duty_requests_.open(id, call.caller.access, call.now);
     if (!entry) return wrong(503, "too many requests are in progress. Wait until some have finished");
     auto const order = ops::read_order(to.duty == "operations" ? call.request.body : "");
-    backend_.ask_duty(to, call.request.body, who(order && call.request.user.empty() ? order->user : call.request.user, call.caller),
-                      [entry](Result<std::string> result) { entry->answer = std::move(result); });
+    backend_.ask_duty(to, call.request.body, who(order && call.request.user.empty() ? order->user : call.request.user, call.caller), [entry](Result<std::string> result) { entry->answer = std::move(result); });
     return Answer{202, accepted_json(id)};
 }
 

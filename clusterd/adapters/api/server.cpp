@@ -44,7 +44,7 @@ std::runtime_error cannot(std::string const& path, std::string const& what, int 
 
 // A socket left by a dead daemon is in the way; anything else at that path is not ours to remove.
 void remove_stale(std::string const& path) {
-    struct stat found{};
+    struct stat found {};
     if (lstat(path.c_str(), &found) != 0) return;
     if (!S_ISSOCK(found.st_mode))
         throw cannot(path, "the path exists but is not a socket. Rename the file, or specify another --run-dir", 0);
@@ -75,8 +75,8 @@ class Farewell;
 
 constexpr std::uint64_t least_body_bytes = 64 * 1024;  // enough for all but a configuration, which only root may send
 
-// The API shares its thread with what keeps this node alive, and who may only look must not take that away: it has a third of the
-// thread's time, and 50 ms at once. (A real-time thread that never sleeps is killed, besides: RLIMIT_RTTIME.)
+// The API shares its thread with what keeps this node alive, and who may only look must not take that away: it has a third of the thread's time,
+// and 50 ms at once. (A real-time thread that never sleeps is killed, besides: RLIMIT_RTTIME.)
 class Budget {
 public:
     Duration wait() {
@@ -115,7 +115,7 @@ struct ApiServer::Impl : std::enable_shared_from_this<ApiServer::Impl> {
           retry(io) {
         acceptor.assign(Local(), listening_socket(path));
         api::open_to(path, groups);
-        struct stat made{};
+        struct stat made {};
         if (lstat(path.c_str(), &made) == 0) inode = made.st_ino;
     }
 
@@ -145,8 +145,8 @@ struct ApiServer::Impl : std::enable_shared_from_this<ApiServer::Impl> {
 
 namespace {
 
-// A connection that has its last answer. Closed while the client still writes, or with what it wrote unread, that answer would be
-// lost to it (EPIPE, ECONNRESET); so what comes is thrown away until it hangs up, for ApiLimits::farewell at most.
+// A connection that has its last answer. Closed while the client still writes, or with what it wrote unread, that answer would be lost to it
+// (EPIPE, ECONNRESET); so what comes is thrown away until it hangs up, for ApiLimits::farewell at most.
 class Farewell : public std::enable_shared_from_this<Farewell> {
 public:
     Farewell(asio::io_context& io, Local::socket socket, Duration limit, std::function<void(std::shared_ptr<Farewell> const&)> gone)
@@ -231,11 +231,7 @@ template <class Impl>
 Session::Session(Impl server, Local::socket socket, api::Caller caller)
     : keep_server_(server), stream_(std::move(socket)), patience_(server->io), caller_(std::move(caller)) {
     auto* s = server.get();
-    owner_ = {&s->routes,
-              &s->budget,
-              &s->limits,
-              &s->counters,
-              [s] { return s->loop.now().mono; },
+    owner_ = {&s->routes, &s->budget, &s->limits, &s->counters, [s] { return s->loop.now().mono; },
               [s](std::shared_ptr<Session> const& self) { s->sessions.erase(self); },
               [s](Local::socket last) { s->let_go(std::move(last)); }};
     buffer_.max_size(s->limits.header_bytes + s->limits.body_bytes);
@@ -244,8 +240,7 @@ Session::Session(Impl server, Local::socket socket, api::Caller caller)
 void Session::read() {
     parser_.emplace();
     parser_->header_limit(static_cast<std::uint32_t>(owner_.limits->header_bytes));
-    parser_->body_limit(caller_.access == api::Access::all ? owner_.limits->body_bytes
-                                                           : std::min<std::uint64_t>(owner_.limits->body_bytes, least_body_bytes));
+    parser_->body_limit(caller_.access == api::Access::all ? owner_.limits->body_bytes : std::min<std::uint64_t>(owner_.limits->body_bytes, least_body_bytes));
     stream_.expires_after(owner_.limits->request);
     http::async_read(stream_, buffer_, *parser_,
                      [self = shared_from_this()](error_code failed, std::size_t) { self->got(failed); });
@@ -401,10 +396,10 @@ void ApiServer::Impl::accepted(Local::socket socket) {
 
 void ApiServer::Impl::let_go(Local::socket socket) {
     if (stopped || leaving.size() >= limits.connections) return;  // then it is closed at once: descriptors are bounded too
-    auto const farewell = std::make_shared<Farewell>(io, std::move(socket), limits.farewell,
-                                                     [s = weak_from_this()](std::shared_ptr<Farewell> const& self) {
-                                                         if (auto const owner = s.lock()) owner->leaving.erase(self);
-                                                     });
+    auto const farewell = std::make_shared<Farewell>(
+        io, std::move(socket), limits.farewell, [s = weak_from_this()](std::shared_ptr<Farewell> const& self) {
+            if (auto const owner = s.lock()) owner->leaving.erase(self);
+        });
     leaving.insert(farewell);
     farewell->begin();
 }
@@ -430,12 +425,11 @@ void ApiServer::Impl::stop() {
     for (auto const& session : open) session->close();
     auto const last = leaving;
     for (auto const& farewell : last) farewell->end();
-    struct stat there{};
+    struct stat there {};
     if (lstat(path.c_str(), &there) == 0 && there.st_ino == inode) unlink(path.c_str());  // a successor's stays
 }
 
-ApiServer::ApiServer(AsioLoop& loop, std::string socket_path, ApiBackend& backend, ApiLimits limits,
-                     api::AccessGroups const& groups)
+ApiServer::ApiServer(AsioLoop& loop, std::string socket_path, ApiBackend& backend, ApiLimits limits, api::AccessGroups const& groups)
     : impl_(std::make_shared<Impl>(loop, std::move(socket_path), backend, limits, groups)) {
     impl_->accept();
 }

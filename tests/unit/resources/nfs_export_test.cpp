@@ -1,5 +1,6 @@
 // The driver file-share with NFS servers of the test's own: an nfs-ganesha as far as the driver asks one, on a real message bus; and exportfs as a
-// script, which keeps its etab. The real nfs-ganesha is met in containers (tests/system/scenarios/containers/fileserver.py); the kernel's in a virtual machine (tests/vm/kernel_nfs).
+// script, which keeps its etab. The real nfs-ganesha is met in containers (tests/system/scenarios/containers/fileserver.py);
+// the kernel's in a virtual machine (tests/vm/kernel_nfs).
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/inspected.hpp"
 

@@ -1,19 +1,18 @@
-// What could stand where the cursor is, for bash and zsh (packaging/completion): read from the same command line that main parses
-// by, and names of groups, resources and nodes from the daemon, where one answers at once. It never complains: nothing is an
-// answer, too.
-#include "clusterd/diagnosis/glossary.hpp"
-#include "clusterd/diagnosis/status.hpp"
+// What could stand where the cursor is, for bash and zsh (packaging/completion): read from the same command line that main parses by, and
+// names of groups, resources and nodes from the daemon, where one answers at once. It never complains: nothing is an answer, too.
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/diagnosis/glossary.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "config/types.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <cstdio>
-#include <optional>
 #include <set>
+#include <optional>
 
 namespace clusterd::tool {
 namespace {
@@ -63,15 +62,12 @@ Place place_of(CLI::App const& app, std::vector<std::string> const& words, Optio
             std::size_t const equals = word.find('=');
             CLI::Option const* const option = find_option(place.verb, word.substr(0, equals));
             if (option != nullptr && takes_value(*option) && equals == std::string::npos) place.waits = option;
-            if (option != nullptr && equals != std::string::npos && option->check_lname("socket"))
-                options.socket = word.substr(equals + 1);
+            if (option != nullptr && equals != std::string::npos && option->check_lname("socket")) options.socket = word.substr(equals + 1);
         } else {
             auto const verbs = verbs_of(*place.verb);
             auto const verb = std::find_if(verbs.begin(), verbs.end(), [&](CLI::App const* v) { return v->get_name() == word; });
-            if (verb != verbs.end())
-                place.verb = *verb;
-            else
-                place.words.push_back(word);
+            if (verb != verbs.end()) place.verb = *verb;
+            else place.words.push_back(word);
         }
     }
     return place;
@@ -85,8 +81,7 @@ void add_live(Candidates& found, std::string_view what, Options const& options) 
     Daemon daemon(options.socket);
     if (what == "ID") {
         auto const failovers = parse_failovers(daemon.get("/v1/failovers", patience));
-        for (auto const& f : failovers ? *failovers : std::vector<FailoverRecord>{})
-            found.push_back({f.id, f.group + ": " + f.cause});
+        for (auto const& f : failovers ? *failovers : std::vector<FailoverRecord>{}) found.push_back({f.id, f.group + ": " + f.cause});
         return;
     }
     auto const status = parse_status(daemon.get("/v1/status", patience));
@@ -123,10 +118,8 @@ void add_options(Candidates& found, CLI::App const* verb) {
     for (; verb != nullptr; verb = verb->get_parent()) {
         for (CLI::Option const* option : verb->get_options()) {
             if (!option->nonpositional() || option->get_group().empty()) continue;
-            std::string const name =
-                option->get_lnames().empty() ? "-" + option->get_snames().front() : "--" + option->get_lnames().front();
-            if (std::none_of(found.begin(), found.end(), [&](Candidate const& c) { return c.word == name; }))
-                found.push_back({name, option->get_description()});
+            std::string const name = option->get_lnames().empty() ? "-" + option->get_snames().front() : "--" + option->get_lnames().front();
+            if (std::none_of(found.begin(), found.end(), [&](Candidate const& c) { return c.word == name; })) found.push_back({name, option->get_description()});
         }
     }
 }
@@ -184,9 +177,7 @@ int complete(CLI::App const& app, Options options, std::vector<std::string> word
         // No daemon, or none that this user may ask: then without live names.
     }
     for (Candidate const& c : found) {
-        if (c.word == ":files" || c.word.starts_with(begun))
-            std::printf("%s%s\t%s\n", c.word == ":files" ? "" : before.c_str(), printable(c.word).c_str(),
-                        printable(c.about).c_str());
+        if (c.word == ":files" || c.word.starts_with(begun)) std::printf("%s%s\t%s\n", c.word == ":files" ? "" : before.c_str(), printable(c.word).c_str(), printable(c.about).c_str());
     }
     return exit_done;
 }

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include <unistd.h>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <unistd.h>
 
 namespace clusterd::tool {
 
@@ -17,21 +17,14 @@ namespace {
 Stop unreachable(std::string const& socket, int error) {
     if (interrupted) return {exit_interrupted, "interrupted"};  // who tries again where there is no daemon mustn't try for ever
     if (error == EACCES || error == EPERM) {
-        return {
-            exit_refused,
-            fmt::format("permission denied on {}: you need to be in group clusterd for read-only access. To operate the cluster, "
-                        "you need to be root or in group clusterd-admin. Run 'sudo adduser NAME GROUP', then log in again",
-                        socket)};
+        return {exit_refused,
+                fmt::format("permission denied on {}: you need to be in group clusterd for read-only access. To operate the cluster, you need to be root or in group clusterd-admin. Run 'sudo adduser NAME GROUP', then log in again", socket)};
     }
-    if (error == ENAMETOOLONG)
-        return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
+    if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
     if (socket == Options().socket && ::access("/var/lib/clusterd-procedures/setup.json", F_OK) == 0)
-        return {exit_no_daemon,
-                "clusterd is not running, and 'clusterctl setup' or 'replace-node' did not finish on this machine. Unless that "
-                "command is still at work, run it again"};
-    return {exit_no_daemon,
-            fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,
-                        error == 0 ? "it closed the connection" : std::strerror(error))};
+        return {exit_no_daemon, "clusterd is not running, and 'clusterctl setup' or 'replace-node' did not finish on this machine. Unless that command is still at work, run it again"};
+    return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,
+                                        error == 0 ? "it closed the connection" : std::strerror(error))};
 }
 
 // The web console sets CLUSTERD_AS, so that a command has only the rights of the console's user. The header can never add a right.

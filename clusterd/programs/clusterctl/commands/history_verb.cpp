@@ -47,16 +47,13 @@ void print_events(std::vector<EventRecord> const& events, Options const& options
     std::fflush(stdout);
 }
 
-// They stand as they came to this node: after a while apart the other one's older events come last. Each node's own order stays,
-// whatever its clock did.
+// They stand as they came to this node: after a while apart the other one's older events come last. Each node's own order stays, whatever its clock did.
 void by_time(std::vector<EventRecord>& list) {
     if (list.empty()) return;
-    auto const others =
-        std::stable_partition(list.begin(), list.end(), [first = list.front().node](auto const& e) { return e.node == first; });
+    auto const others = std::stable_partition(list.begin(), list.end(), [first = list.front().node](auto const& e) { return e.node == first; });
     std::vector<EventRecord> merged;
     merged.reserve(list.size());
-    for (auto x = list.begin(), y = others; x != others || y != list.end();)
-        merged.push_back(std::move(y == list.end() || (x != others && x->time_ms <= y->time_ms) ? *x++ : *y++));
+    for (auto x = list.begin(), y = others; x != others || y != list.end();) merged.push_back(std::move(y == list.end() || (x != others && x->time_ms <= y->time_ms) ? *x++ : *y++));
     list = std::move(merged);
 }
 
@@ -84,8 +81,7 @@ std::int64_t earliest_event_ms(std::string const& since) {
         char const* const rest = ::strptime(since.c_str(), format, &local);
         if (rest != nullptr && *rest == 0) return std::int64_t{std::mktime(&local)} * 1000;
     }
-    throw Stop{exit_usage,
-               "--since needs a duration such as 2h, or a local time such as '2026-03-01 14:30', but got '" + since + "'"};
+    throw Stop{exit_usage, "--since needs a duration such as 2h, or a local time such as '2026-03-01 14:30', but got '" + since + "'"};
 }
 
 int events(Options const& options, bool follow, unsigned limit, std::int64_t earliest_ms) {
@@ -101,8 +97,7 @@ int events(Options const& options, bool follow, unsigned limit, std::int64_t ear
                      most_events);
     if (list.size() > limit) list.erase(list.begin(), list.end() - static_cast<std::ptrdiff_t>(limit));
     print_events(list, options, paint);
-    if (list.empty() && !follow && !options.json)
-        std::puts(earliest_ms == 0 ? "No events are recorded." : "No events are recorded since then.");
+    if (list.empty() && !follow && !options.json) std::puts(earliest_ms == 0 ? "No events are recorded." : "No events are recorded since then.");
     if (!follow) return exit_done;
     catch_interrupts();
     while (!interrupted) {
@@ -192,8 +187,7 @@ std::string time_line(FailoverRecord const& f, std::vector<FailoverRecord> const
     std::int64_t const total = std::max<std::int64_t>(total_ms(f), 1);
     int names = 0;
     for (auto const& p : f.phases) names = std::max(names, std::min(columns_of(p.name), 28));
-    bool const any_usual =
-        std::any_of(f.phases.begin(), f.phases.end(), [&](Phase const& p) { return usual(all, f, p.name).has_value(); });
+    bool const any_usual = std::any_of(f.phases.begin(), f.phases.end(), [&](Phase const& p) { return usual(all, f, p.name).has_value(); });
     std::int64_t const room = std::max(paint.width - names - 15 - (any_usual ? 18 : 0), 20);
     std::string out;
     std::int64_t before = 0;
@@ -226,8 +220,7 @@ int one_failover(Daemon& daemon, Options const& options, Paint const& paint, std
     }
     auto const all = parse_failovers(daemon.get("/v1/failovers"));
     if (!all) throw Stop{exit_failed, all.error()};
-    std::string const result =
-        f->may_have_succeeded() ? " in " + for_people(total_ms(*f)) : fmt::format(", {}: {}", spell(f->outcome), f->problem);
+    std::string const result = f->may_have_succeeded() ? " in " + for_people(total_ms(*f)) : fmt::format(", {}: {}", spell(f->outcome), f->problem);
     std::string const head = fmt::format("{}: {}, {}{}", f->id, f->group, from_to(*f), result);
     std::printf("%s\n", paint(Tone::strong, printable(head)).c_str());
     std::printf("Started at %s. Cause: %s\n\n", local_date_time(f->start_wall_ms).c_str(),
@@ -249,15 +242,13 @@ void add_history(Syntax const& app, Options const& options, Chosen& chosen) {
     ev.add_option("--since", *since,
                   "Show the events of the last DURATION, such as 2h, or since a local time, such as '2026-03-01 14:30'")
         .type_name("WHEN");
-    auto const limit_option =
-        ev.add_option("--limit,-n", *limit, "The number of recent events to show").range(1U, most_events).capture_default_str();
+    auto const limit_option = ev.add_option("--limit,-n", *limit, "The number of recent events to show").range(1U, most_events).capture_default_str();
     ev.callback([&options, &chosen, follow, limit, since, limit_option] {
         if (!since->empty() && !limit_option.given()) *limit = most_events;
         chosen = [&options, follow, limit, since] { return events(options, *follow, *limit, earliest_event_ms(*since)); };
     });
 
-    auto const fo = app.add_subcommand("failovers",
-                                       "List past failovers and moves, oldest first, or show the timeline of one failover or move");
+    auto const fo = app.add_subcommand("failovers", "List past failovers and moves, oldest first, or show the timeline of one failover or move");
     auto const id = std::make_shared<std::string>();
     fo.add_option("ID", *id, "The ID of a failover or move, as listed by `clusterctl failovers`");
     fo.callback([&options, &chosen, id] {

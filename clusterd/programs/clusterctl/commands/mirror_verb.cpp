@@ -94,8 +94,7 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         .internal()
         .callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
     add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated",
-        &mark)
-        .internal();
+        &mark).internal();
     auto const caught_up = verb.add_subcommand(
         "caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
     caught_up.internal();

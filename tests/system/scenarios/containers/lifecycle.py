@@ -176,7 +176,7 @@ def shut_down(world):
 
 
 def lose_guard(world, node, how, limit):
-    """The guard of the active node is lost; systemd ends the rest of the unit and starts it anew."""
+    """The guard of the active node is lost; systemd ends the rest of the unit and starts it again."""
     main, restarts = node.main_pid(), int(node.unit("NRestarts")["NRestarts"])
     pids = [int(each.split()[0]) for each in node.in_unit()]
     probe = Probe(world, ADDRESS)
