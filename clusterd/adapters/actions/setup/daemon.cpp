@@ -39,6 +39,8 @@ void remove_daemon_leftovers() {
                     unit_files::remove_drop_in(file);
     run_systemctl({"stop", unit_files::shutdown_target});
     fs::remove_all("/run/clusterd");
+    // The package's own files there would otherwise be missing until the next boot.
+    run_program({"systemd-tmpfiles", "--create", "--prefix=/run/clusterd"}, std::chrono::seconds(30));
     run_systemctl({"daemon-reload"});
 }
 
