@@ -27,6 +27,10 @@ class Containers:
     def power_cut(self, node):
         self.world[node].power_cut()
 
+    def boot(self, node):
+        self.world[node].down()
+        self.world[node].boot()
+
     def console_url(self, *options):
         """The console listens on the browser's loopback, as an ssh tunnel would."""
         daemon = f"/proc/{self.world['alpha'].init[0]}/root/run/clusterd/clusterd.sock"
@@ -50,9 +54,9 @@ def drive(name, world, bin_dir, pictures, calls=Containers):
         return script.wait()
 
 
-def parse_options(description):
+def option_parser(description):
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--bin", default=DEFAULT_BIN, type=os.path.abspath, help="bin/ of a build tree with page and manual")
     parser.add_argument("--pictures", default="", metavar="DIRECTORY", help="also save every screen there")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    return parser.parse_args()
+    return parser

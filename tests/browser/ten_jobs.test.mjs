@@ -4,6 +4,7 @@ import { finish, lab, until } from "./lab.mjs";
 import { follow, inspect, logIn, open, press, region, see, statusOfPost, step } from "./pages.mjs";
 
 const ALPHA = "10.0.0.11";
+const BETA = "10.0.0.12";
 const SLOW = { timeout: 600_000 };
 const sh = (node, script) => lab("sh", node, script);
 const passwordOf = (user) => `pass wörd of ${user}`;
@@ -37,7 +38,7 @@ async function beginJob(route) {
 /** Agrees to each question until the procedure has ended, and returns its output. */
 async function agreeToTheEnd(name) {
   const agree = page.getByRole("button", { name: /^(Continue|Yes)$/, disabled: false });
-  const end = page.getByRole("link", { name: /^(See the overview|Start again)$/ });
+  const end = page.getByRole("link", { name: /^(See the overview|Back to the form)$/ });
   for (await agree.or(end).waitFor(SLOW); await agree.isVisible(); await agree.or(end).waitFor(SLOW)) {
     await inspect(page, `${name}-plan`);
     const button = await agree.elementHandle();
@@ -145,7 +146,7 @@ await step("add a share", async () => {
   await givePassword();
   await see(page, "this node has no Unix group 'ofice'");
   await inspect(page, "share-refused");
-  await follow(page, "Start again");
+  await follow(page, "Back to the form");
   assert.equal(await page.getByLabel("Directory (required)").inputValue(), "/srv/office");
   await page.getByLabel("Who may write").fill("office");
   await inspect(page, "wizard-share");
@@ -153,6 +154,22 @@ await step("add a share", async () => {
   await givePassword();
   assert.doesNotMatch(await agreeToTheEnd("share"), /^Accounts .*\bann\b/m, "an administrator's account stays on its node");
   await sh("beta", "smbclient //10.0.0.100/office -U dora%secret -c 'put /etc/hostname letter'");
+});
+
+await step("a cancelled share leaves no directory, also if its server needs no change", async () => {
+  for (const parent of ["/srv/archive", "/srv/office/archive"]) {
+    await beginJob("add/share");
+    await page.getByLabel("Directory (required)").fill(`${parent}/scans`);
+    await press(page, "Show the plan");
+    await givePassword();
+    await page
+      .getByRole("main")
+      .getByRole("button", { name: /^(Cancel|No)$/ })
+      .click(SLOW);
+    await see(page, "Not done");
+    await sh("alpha", `! test -e ${parent}`);
+  }
+  await inspect(page, "share-cancelled");
 });
 
 await step("add a database", async () => {
@@ -241,6 +258,19 @@ await step("set up mail with a login, and test it from both nodes", async () => 
   assert.doesNotMatch(await sh("alpha", "clusterctl show config; journalctl -q"), /s3cret|pass w/);
 });
 
+await step("set up a webhook, whose URL stays out of the configuration", async () => {
+  await beginJob("alerts");
+  await press(page, "Add a webhook");
+  await page.getByLabel("URL").fill(`http://${await lab("mail_server")}:8080/t0ken?a=1&b=2`);
+  await inspect(page, "webhook");
+  await press(page, "Review the change");
+  await givePassword();
+  await applyAndKeep();
+  await act("Send a test alert", "Send a test alert");
+  assert.deepEqual(await lab("posted_paths"), ["/t0ken?a=1&b=2"]);
+  assert.doesNotMatch(await sh("beta", "clusterctl show config; journalctl -q"), /t0ken/);
+});
+
 await step("resolve a file conflict", async () => {
   await sh("alpha", "echo '# changed on the standby' >>/etc/mosquitto/mosquitto.conf");
   await beginJob("group/mosquitto");
@@ -282,6 +312,58 @@ await step("update both nodes", async () => {
   await inspect(page, "updated");
   await see(update, /by ann\b/);
   assert.match(await update.innerText(), /^Update of both nodes\s+done/);
+});
+
+await step("a job whose helper dies withdraws its question, and can be repeated", async () => {
+  await beginJob("add");
+  await page.getByRole("radio", { name: /^memcached/ }).check();
+  await page.getByLabel("Address for clients").fill("10.0.0.103");
+  await press(page, "Show the plan");
+  await givePassword();
+  await see(page, "Continue?");
+  await sh("alpha", "systemctl kill -s KILL --kill-whom=main 'clusterd-administer@*'");
+  await see(page, "helper ended without a result");
+  await inspect(page, "helper-died");
+  await press(page, "Run it again");
+  await givePasswordIfAsked(page.getByRole("button", { name: "Continue" }));
+});
+
+await step("after a power cut of the console's node, the overview offers the interrupted job", async () => {
+  await sh("alpha", "touch /run/hold-memcached");
+  await press(page, "Continue");
+  await page.getByText("Restarting the application in the cluster").waitFor(SLOW);
+  await until("the unit's stop", () => sh("alpha", "systemctl is-active memcached | grep deactivating || true"));
+  await lab("power_cut", "alpha");
+  await see(page, "the result is unknown");
+  await inspect(page, "procedure-lost");
+
+  await page.context().close();
+  page = await logIn(BETA, "ann", passwordOf("ann"));
+  await visit("group/mosquitto");
+  await see(page.locator("button:not(.primary)"), "(down)");
+  await inspect(page, "group-without-peer");
+  await page.context().close();
+
+  await lab("boot", "alpha");
+  await until("the console on alpha", () => sh("alpha", "ss -Hltn sport = 7781"));
+  await until("alpha's return", async () => (await status()).nodes?.every(({ state }) => state === "up"));
+  page = await logIn(ALPHA, "ann", passwordOf("ann"));
+  await see(page, "did not finish");
+  await inspect(page, "interrupted");
+  await page.getByRole("button", { name: /^Protect memcached/ }).click();
+  await givePassword();
+  await see(page, "must first be completed or undone");
+  await inspect(page, "interrupted-question");
+  await press(page, "Yes");
+  await page.getByText("the group memcached is on beta").waitFor(SLOW);
+  await inspect(page, "refused-with-remedy");
+  await act(/^Move memcached/, "Move");
+  await page.reload();
+  await press(page, "Run it again");
+  await givePassword();
+  await see(page, "Continue?");
+  assert.match(await agreeToTheEnd("repeated"), /It has moved to beta and back/);
+  await until("the database's return", () => sh("alpha", "clusterctl move orders --to alpha >/dev/null && echo moved || true"));
 });
 
 await step("hand an application back, and lose the role", async () => {

@@ -69,6 +69,8 @@ public:
     virtual void sleep(Duration time) = 0;
     virtual void say(std::string const& text) = 0;
     virtual void warn(std::string const& text) = 0;
+    // Throws Stop if an earlier command that did not finish is to be left as it is.
+    virtual void allow_settling(std::string const& /*command*/) {}
 
     // The runner uses these. An interruption makes every action and sleep throw, except while it is ignored.
     virtual void ignore_interruptions(bool ignore) = 0;

@@ -7,7 +7,9 @@
 
 #include <gtest/gtest.h>
 
+#include <poll.h>
 #include <sys/socket.h>
+#include <csignal>
 #include <thread>
 
 namespace clusterd::console {
@@ -17,7 +19,7 @@ class ScriptedAudience final : public Audience {
 public:
     explicit ScriptedAudience(std::optional<std::string> answer) : answer_(std::move(answer)) {}
     void show(std::string const& output) override { seen += output; }
-    std::optional<std::string> ask(std::string const& question) override {
+    std::optional<std::string> ask(std::string const& question, int /*asker*/) override {
         seen += "? " + question;
         return answer_;
     }
@@ -58,15 +60,32 @@ TEST(ConsoleProcedures, NoAnswerAndAnAnswerOfTwoLinesEndTheInput) {
     }
 }
 
+TEST(ConsoleProcedures, AQuestionIsWithdrawnWhenItsCommandDies) {
+    struct Killer final : Audience {
+        void show(std::string const& /*output*/) override {}
+        std::optional<std::string> ask(std::string const& process, int asker) override {
+            pollfd watched{asker, POLLIN, 0};
+            EXPECT_EQ(poll(&watched, 1, 0), 0);
+            kill(std::stoi(process), SIGKILL);
+            OpenQuestion question;
+            question.open();
+            return question.await_answer(std::chrono::minutes(1), [&] { return was_withdrawn = poll(&watched, 1, 0) > 0; });
+        }
+        bool was_withdrawn = false;
+    } audience;
+    EXPECT_TRUE(converse_over_line("echo $$ >&0; read -r answer", audience));
+    EXPECT_TRUE(audience.was_withdrawn);
+}
+
 TEST(ConsoleProcedures, AnAnswerCountsOnceAndOnlyForItsQuestion) {
     OpenQuestion question;
     std::int64_t const first = question.open();
     EXPECT_TRUE(question.answer(first, "yes"));
     EXPECT_FALSE(question.answer(first, "no"));
-    EXPECT_EQ(question.await_answer(std::chrono::hours(1)), "yes");
+    EXPECT_EQ(question.await_answer(std::chrono::hours(1), [] { return false; }), "yes");
     std::int64_t const second = question.open();
     EXPECT_FALSE(question.answer(first, "yes"));
-    EXPECT_EQ(question.await_answer({}), std::nullopt);
+    EXPECT_EQ(question.await_answer({}, [] { return false; }), std::nullopt);
     EXPECT_FALSE(question.answer(second, "yes"));
 }
 

@@ -36,6 +36,7 @@ std::optional<Procedure> settle_addition(MachinePair& pair, bool dry_run) {
     if (dry_run)
         throw Stop{exit_refused, "refused: 'clusterctl " + head->command + "' did not finish. Run it again, without --dry-run"};
     Procedure const procedure = addition_of_journal(*head);
+    pair.allow_settling(head->command);
     return settle_procedure(pair, procedure) ? std::optional(procedure) : std::nullopt;
 }
 

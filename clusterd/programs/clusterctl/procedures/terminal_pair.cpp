@@ -38,6 +38,14 @@ void TerminalPair::sleep(Duration time) {
     throw_if_interrupted();
 }
 
+// A user of the console has only asked to see a plan, whereas a typed command is the documented way to end an earlier one.
+void TerminalPair::allow_settling(std::string const& command) {
+    if (!console_relays_questions()) return;
+    say(fmt::format("The job '{}' was interrupted. It must first be completed or undone, which can restart its services.",
+                    command));
+    if (!user_agrees("Do that now?")) throw Stop{exit_failed, "the command was cancelled"};
+}
+
 void TerminalPair::ignore_interruptions(bool ignore) {
     if (!ignore) return catch_interrupts({SIGHUP});
     for (int const signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_IGN);

@@ -17,6 +17,7 @@ public:
     void sleep(Duration time) override;
     void say(std::string const& text) override { dialog.say(text); }
     void warn(std::string const& text) override { dialog.say(text, "Warning: ", Tone::warn); }
+    void allow_settling(std::string const& command) override;
     void ignore_interruptions(bool ignore) override;
     void show_progress(std::string const& json) override;
 

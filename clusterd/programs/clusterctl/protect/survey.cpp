@@ -426,8 +426,10 @@ Protection survey_application(Site const& site, Request request, Facts const* ob
 void require_group_here(DaemonPair const& pair, std::string const& group) {
     Status const status = pair.nodes[0]->status();
     if (settled_group(pair, status, group).owner != status.self)
-        throw data_refusal(fmt::format("the group {0} is on {1}. Run the command there, or first run 'clusterctl move {0} {2}'",
-                                       group, pair.nodes[1]->name, pair.nodes[0]->name));
+        throw data_refusal(
+            fmt::format("the group {0} is on {1}. If the application runs here, first run 'clusterctl move {0} {2}'. If it runs on "
+                        "{1}, repeat the command there",
+                        group, pair.nodes[1]->name, pair.nodes[0]->name));
 }
 
 Texts new_units_of(Plan const& plan) {

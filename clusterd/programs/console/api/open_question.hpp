@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -21,10 +22,12 @@ public:
         return ++number_;
     }
 
-    // There is no value if the user has cancelled, or has not answered in time.
-    std::optional<std::string> await_answer(std::chrono::milliseconds limit) {
+    // There is no value if the user has cancelled, or has not answered in time. `is_withdrawn` is called twice a second.
+    std::optional<std::string> await_answer(std::chrono::milliseconds limit, std::function<bool()> const& is_withdrawn) {
         std::unique_lock lock(mutex_);
-        answered_.wait_for(lock, limit, [this] { return !is_open_; });
+        auto const end = std::chrono::steady_clock::now() + limit;
+        while (is_open_ && std::chrono::steady_clock::now() < end && !is_withdrawn())
+            answered_.wait_for(lock, std::chrono::milliseconds(500));
         is_open_ = false;
         return std::exchange(answer_, std::nullopt);
     }

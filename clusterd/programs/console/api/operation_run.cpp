@@ -4,6 +4,7 @@
 #include "clusterd/wire/actions/stop.hpp"
 #include "config/client_address.hpp"
 
+#include <poll.h>
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -151,16 +152,20 @@ void OperationRun::show(std::string const& output) {
     publish();
 }
 
-std::optional<std::string> OperationRun::ask(std::string const& question) {
+std::optional<std::string> OperationRun::ask(std::string const& question, int asker) {
     json::value const asked = parse_json(question);
     std::string const text = text_member(asked, "text");
     std::string const kind = text_member(asked, "kind");
     document_["question"] =
         json::object{{"number", question_.open()}, {"text", text}, {"kind", kind}, {"proposal", text_member(asked, "proposal")}};
     publish();
-    auto answer = question_.await_answer(longest_wait_for_answer);
+    auto const is_withdrawn = [asker] {
+        pollfd watched{asker, POLLIN, 0};
+        return poll(&watched, 1, 0) > 0;
+    };
+    auto answer = question_.await_answer(longest_wait_for_answer, is_withdrawn);
     document_.erase("question");
-    was_declined_ = !answer || (answer == "no" && (kind == "plan" || kind == "yes-no"));
+    was_declined_ = answer ? answer == "no" && (kind == "plan" || kind == "yes-no") : !is_withdrawn();
     show(text + " " + (!answer ? "(no answer)" : kind == "secret" ? "(hidden)" : *answer) + "\n");
     return answer;
 }

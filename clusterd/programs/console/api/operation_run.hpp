@@ -31,7 +31,7 @@ private:
     void run_offered();
     void run_procedure();
     void show(std::string const& output) override;
-    std::optional<std::string> ask(std::string const& question) override;
+    std::optional<std::string> ask(std::string const& question, int asker) override;
     void publish();
     void roll_back();
     std::set<std::string> known_failovers();

@@ -5,6 +5,7 @@
 #include "clusterd/programs/console/access/request_checks.hpp"
 
 #include <arpa/inet.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <cstdio>
@@ -57,9 +58,13 @@ public:
         for (std::string_view const text : split_lines(output)) std::fprintf(stderr, "%s\n", printable_ascii(text).c_str());
     }
 
-    std::optional<std::string> ask(std::string const& question) override {
+    std::optional<std::string> ask(std::string const& question, int asker) override {
         if (!tell({question_status, question})) return std::nullopt;
-        limit_waiting(line_, SO_RCVTIMEO, longest_wait_for_answer + std::chrono::minutes(1));
+        constexpr std::chrono::duration<int, std::milli> limit = longest_wait_for_answer + std::chrono::minutes(1);
+        pollfd watched[] = {{line_, POLLIN, 0}, {asker, POLLIN, 0}};
+        while (poll(watched, std::size(watched), limit.count()) < 0 && errno == EINTR) {
+        }
+        if (watched[0].revents == 0) return std::nullopt;
         auto reply = receive_message(line_, largest_reply);
         if (!reply || reply->empty() || reply->find('\n') != reply->size() - 1) return std::nullopt;
         reply->pop_back();
@@ -96,7 +101,7 @@ std::optional<Answer> call_over(int line, SignedCall const& message) {
         if (answer->status == output_status) {
             if (audience != nullptr) audience->show(answer->body);
         } else if (answer->status == question_status) {
-            auto const reply = audience != nullptr ? audience->ask(answer->body) : std::nullopt;
+            auto const reply = audience != nullptr ? audience->ask(answer->body, line) : std::nullopt;
             send_message(line, reply ? *reply + "\n" : "");
         } else {
             return std::move(*answer);

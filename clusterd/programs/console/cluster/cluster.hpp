@@ -20,7 +20,8 @@ public:
 
     virtual void show(std::string const& output) = 0;
     // The question is JSON (clusterctl/text/questions.hpp). It blocks until the user has answered. No value cancels the procedure.
-    virtual std::optional<std::string> ask(std::string const& question) = 0;
+    // The descriptor `asker` becomes readable if the asking process ends, which withdraws the question.
+    virtual std::optional<std::string> ask(std::string const& question, int asker) = 0;
 };
 
 inline constexpr auto longest_wait_for_answer = std::chrono::minutes(15);

@@ -35,7 +35,7 @@ struct SocketEnds {
 
 // Returns false if the user has cancelled.
 bool relay_question(std::string const& question, int input, Audience& audience) {
-    auto answer = audience.ask(question);
+    auto answer = audience.ask(question, input);
     if (!answer) {
         shutdown(input, SHUT_WR);
         return false;

@@ -194,6 +194,8 @@ Answer DirectCluster::run_procedure(Identity const& identity, Call const& call) 
     if (call.audience == nullptr) return forbidden_call();
     auto const status = converse(clusterctl(identity, call, std::move(*arguments), true), *call.audience);
     if (!status) return failed_call(500, "internal", settings_.clusterctl + " cannot be run: " + status.error());
+    if (status->signal != 0)
+        return failed_call(502, "internal", fmt::format("the command was killed by signal {}. Run it again", status->signal));
     return {200, fmt::format(R"({{"exit_code":{}}})", status->code)};
 }
 

@@ -55,7 +55,7 @@ constexpr std::pair<std::string_view, Role> request_table[] = {
 
 // Each procedure with its options. None has --yes, because the user is to read the plan.
 constexpr std::pair<std::string_view, std::string_view> procedure_table[] = {
-    {"protect", "--address --group --storage --no-test"},
+    {"protect", "--address --group --storage --with --without --no-test"},
     {"add share", "--protocol --address --group --storage --name --writers --clients --read-only"},
     {"add data", "--group --storage"},
     {"remove", "--hand-back"},
@@ -102,6 +102,8 @@ Result<std::vector<std::string>> procedure_arguments(std::string_view procedure,
             return Error{"the console does not offer the option '" + printable_ascii(line.substr(0, 40)) + "'"};
         arguments.emplace_back(line);
     }
+    // An option that can be repeated takes the "--" as the end of its values.
+    if (arguments.back().starts_with("--with")) arguments.emplace_back("--");
     arguments.insert(arguments.end(), {"--", subject});
     return arguments;
 }

@@ -10,7 +10,7 @@ import { lookOf, lookOfGroup, State } from "../../ui/State";
 import { UpdateButton } from "../operations/UpdateDialog";
 import { matchingGroups } from "../overview/GroupLists";
 import { CommandButton } from "../steps/CommandDialog";
-import { titleOfProcedure } from "../wizard/ProcedureScreen";
+import { titleOfProcedure } from "../wizard/ProcedureButton";
 import { GroupButtons, MaintenanceButton, NodeButton } from "./buttons";
 import { gapText, OperationView } from "./OperationView";
 

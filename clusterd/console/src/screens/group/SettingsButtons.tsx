@@ -1,16 +1,14 @@
 // The buttons with which an administrator changes a group as a whole.
 import type { Group, Status } from "../../api/cluster-types";
 import { useHasRole, useIsLive } from "../../state/cluster";
-import { useSubmission } from "../../state/loading";
 import { linkTo } from "../../state/route";
 import { openDialog } from "../../ui/Dialog";
 import { Lazy } from "../../ui/Lazy";
-import { Card, ErrorNotice } from "../../ui/parts";
-import { startProcedure } from "../wizard/ProcedureScreen";
+import { Card } from "../../ui/parts";
+import { ProcedureButton } from "../wizard/ProcedureButton";
 
 export function SettingsButtons({ status, group: { name } }: { status: Status; group: Group }) {
   const live = useIsLive();
-  const { busy, error, submit } = useSubmission();
   const policy = (
     <Lazy name="form" load={() => import("./PolicyDialog")}>
       {({ PolicyDialog }) => <PolicyDialog status={status} name={name} />}
@@ -25,15 +23,8 @@ export function SettingsButtons({ status, group: { name } }: { status: Status; g
         <a class="button" href={linkTo("add", "directory", name)}>
           Add a directory
         </a>
-        <button
-          type="button"
-          disabled={!live || busy}
-          onClick={() => submit(() => startProcedure("remove", name, ["--hand-back"]))}
-        >
-          Stop protecting it…
-        </button>
+        <ProcedureButton call={{ target: "remove", subject: name, options: ["--hand-back"] }} label="Stop protecting it…" />
       </div>
-      <ErrorNotice error={error} />
     </Card>
   ) : null;
 }

@@ -1,17 +1,21 @@
 // The buttons below a problem.
-import type { Finding } from "../../api/cluster-types";
 import { offeredCommands, status, useHasRole, useIsLive } from "../../state/cluster";
 import { useStore } from "../../state/store";
 import { openDialog } from "../../ui/Dialog";
 import { ActionDialog } from "../actions/ActionDialog";
 import { wordingOf } from "../actions/wording";
-import { offerFor, type Step, stepsOf } from "./advice";
+import { ProcedureButton, titleOfProcedure } from "../wizard/ProcedureButton";
+import { type Advice, offerFor, type Step, stepsOf } from "./advice";
 import { CommandButton } from "./CommandDialog";
 import { LogButton } from "./LogDialog";
 
 function StepButton({ step }: { step: Step }) {
   const live = useIsLive();
   const mayOperate = useHasRole("operate");
+  const mayApply = useHasRole("apply");
+  if ("procedure" in step) {
+    return mayApply ? <ProcedureButton call={step.procedure} label={`${titleOfProcedure(step.procedure)}…`} /> : null;
+  }
   if ("command" in step) {
     return <CommandButton command={step.command} />;
   }
@@ -29,12 +33,14 @@ function StepButton({ step }: { step: Step }) {
   ) : null;
 }
 
-export function NextSteps({ finding }: { finding: Finding }) {
+export function NextSteps({ finding }: { finding: Advice }) {
   const current = useStore(status);
   const offered = useStore(offeredCommands);
   const isRoot = useHasRole("apply");
   const steps = current ? stepsOf(finding, current) : [];
-  const needsRoot = steps.some((step) => "command" in step && offerFor(offered, step.command)?.role === "apply");
+  const needsRoot = steps.some(
+    (step) => "procedure" in step || ("command" in step && offerFor(offered, step.command)?.role === "apply"),
+  );
   const owner = current?.groups.find((group) => group.name === finding.group)?.owner;
   return (
     <div class="buttons next-steps">

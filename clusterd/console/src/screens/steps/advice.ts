@@ -2,15 +2,17 @@
 import type { Finding, Status } from "../../api/cluster-types";
 import type { Action, OfferedCommand } from "../../api/console-types";
 import { linkTo } from "../../state/route";
+import type { ProcedureCall } from "../wizard/ProcedureButton";
 
-export type Step = { action: Action } | { link: string; label: string } | { command: string };
+export type Advice = Pick<Finding, "next" | "node" | "group" | "resource">;
+export type Step = { action: Action } | { link: string; label: string } | { procedure: ProcedureCall } | { command: string };
 
 const COMMAND = /\bclusterctl ([^'`]+?)(?=['`)]|[.,;](?:\s|$)|$)/g;
 
 /** General advice has placeholders. A command is left out if the finding does not say what they stand for. */
-function commandsIn({ next, group, resource, node }: Finding): string[] {
+function commandsIn({ next, group, resource, node }: Advice): string[] {
   const names: Record<string, string | null> = { GROUP: group, RESOURCE: resource, NODE: node };
-  const placeholder = /(?<= )(GROUP|RESOURCE|NODE|NAME|FILE|PATH)(?= |$)/g;
+  const placeholder = /(?<= )(GROUP|RESOURCE|NODE|NAME|FILE|PATH|UNIT)(?= |$)/g;
   return [...next.matchAll(COMMAND)]
     .map(([, command = ""]) => command.replace(placeholder, (word) => names[word] ?? word))
     .filter((command) => command.search(placeholder) < 0);
@@ -37,13 +39,14 @@ const ACTIONS: Record<string, Omit<Action, "target">> = {
   "reset *": { action: "reset" },
   "drill *": { action: "drill" },
   "move *": { action: "move" },
+  "move * *": { action: "move" },
   "move * --to *": { action: "move" },
   "resume *": { action: "resume", failback: false },
   "pause * --drain": { action: "pause", drain: true },
   "maintenance off *": { action: "maintenance", on: false },
 };
 
-function screenFor(command: string, finding: Finding, status: Status): Step | undefined {
+function screenFor(command: string, finding: Advice, status: Status): Step | undefined {
   const [verb, name, set = ""] = command.split(" ");
   switch (verb) {
     case "why":
@@ -64,7 +67,20 @@ function screenFor(command: string, finding: Finding, status: Status): Step | un
   return undefined;
 }
 
-export function stepsOf(finding: Finding, status: Status): Step[] {
+const PROCEDURE =
+  /^(protect|add data|remove) ([^\s-]\S*)((?: --no-test| --hand-back| --(?:address|group|storage|with|without) \S+)*)$/;
+
+function procedureFor(command: string): Step | undefined {
+  const [, target, subject, rest = ""] = PROCEDURE.exec(command) ?? [];
+  const options = rest
+    .split(/ (?=--)/)
+    .filter(Boolean)
+    .map((option) => option.replace(" ", "="));
+  const isOffered = subject && (target !== "remove" || options.includes("--hand-back"));
+  return isOffered ? { procedure: { target: target as ProcedureCall["target"], subject, options } } : undefined;
+}
+
+export function stepsOf(finding: Advice, status: Status): Step[] {
   const steps = commandsIn(finding).map((command): Step => {
     for (const [pattern, action] of Object.entries(ACTIONS)) {
       const [target, to] = matching(pattern, command) ?? [];
@@ -72,7 +88,7 @@ export function stepsOf(finding: Finding, status: Status): Step[] {
         return { action: { ...action, target, to } };
       }
     }
-    return screenFor(command, finding, status) ?? { command };
+    return screenFor(command, finding, status) ?? procedureFor(command) ?? { command };
   });
   return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
 }

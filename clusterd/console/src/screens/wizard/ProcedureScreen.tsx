@@ -2,20 +2,16 @@
 import { useState } from "preact/hooks";
 import { json } from "../../api/client";
 import type { Operation, ProcedureAction, Question } from "../../api/console-types";
-import { operations, startOperation, useIsLive, useSession } from "../../state/cluster";
+import { operations, useIsLive, useSession } from "../../state/cluster";
 import { useSubmission } from "../../state/loading";
 import { linkTo, route } from "../../state/route";
 import { useStore } from "../../state/store";
 import { Card, ErrorNotice, Form, Notice, Output, TextField, Time } from "../../ui/parts";
 import { lookOf } from "../../ui/State";
 import { inPlainWords } from "../../ui/words";
+import { NextSteps } from "../steps/NextSteps";
+import { ProcedureButton, titleOfProcedure } from "./ProcedureButton";
 
-const TITLES: Record<string, string> = {
-  protect: "Protect",
-  "add share": "Share",
-  "add data": "Add the directory",
-  remove: "Hand back",
-};
 const RESULTS = {
   running: "In progress. It continues if you close this page.",
   done: "Done",
@@ -23,14 +19,6 @@ const RESULTS = {
   refused: "Refused. The last lines say why.",
   failed: "Failed. The last lines say why, and what to do.",
 };
-
-export function titleOfProcedure({ target, subject }: Operation): string {
-  return `${TITLES[target] ?? target} ${subject ?? ""}`;
-}
-
-export async function startProcedure(target: ProcedureAction["target"], subject: string, options: string[]): Promise<void> {
-  location.hash = linkTo("procedure", await startOperation({ action: "procedure", target, subject, options }, ""));
-}
 
 interface PlanChangesProps {
   output: string;
@@ -100,16 +88,13 @@ function QuestionForm({
   );
 }
 
-/** The same command completes or undoes what an interrupted one has left. */
-function RepeatButton({ operation: { target, subject = "", options = [] } }: { operation: Operation }) {
-  const { busy, error, submit } = useSubmission();
-  const repeat = () => submit(() => startProcedure(target as ProcedureAction["target"], subject, options));
+/** The last line of a refusal names what must be done first. The same command completes or undoes what an interrupted one has left. */
+function Remedies({ operation: { state, target, subject = "", options = [], output = "" } }: { operation: Operation }) {
+  const next = output.trim().split("\n").at(-1) ?? "";
   return (
-    <div class="buttons end">
-      <ErrorNotice error={error} />
-      <button type="button" disabled={busy} onClick={repeat}>
-        Run it again
-      </button>
+    <div class="spread">
+      {state === "refused" && <NextSteps finding={{ next, node: null, group: null, resource: null }} />}
+      <ProcedureButton call={{ target: target as ProcedureAction["target"], subject, options }} label="Run it again" />
     </div>
   );
 }
@@ -138,7 +123,7 @@ function Procedure({ operation }: { operation: Operation }) {
         </p>
         {state !== "running" && (
           <a class="button" href={isOver ? linkTo() : linkTo("add", "again", id)}>
-            {isOver ? "See the overview" : "Start again"}
+            {isOver ? "See the overview" : "Back to the form"}
           </a>
         )}
       </Notice>
@@ -155,7 +140,7 @@ function Procedure({ operation }: { operation: Operation }) {
           />
         </div>
         {question && isOwn && <QuestionForm key={question.number} id={id} output={output} question={question} />}
-        {state === "failed" && isOwn && <RepeatButton operation={operation} />}
+        {(state === "failed" || state === "refused") && isOwn && <Remedies operation={operation} />}
       </Card>
     </>
   );
@@ -169,7 +154,8 @@ export function ProcedureScreen({ id }: { id: string }) {
     <div class="card">
       <h1>This console does not know that procedure</h1>
       <p>
-        The console may have been restarted. The <a href={linkTo("history", "events")}>events</a> show what was done.
+        The console may have been restarted. The <a href={linkTo("history", "events")}>events</a> show what was done. If the job was
+        interrupted, the <a href={linkTo()}>overview</a> offers to run it again.
       </p>
     </div>
   );

@@ -6,7 +6,7 @@ import type { Operation, ProcedureAction } from "../../api/console-types";
 import { useHasRole, useIsLive } from "../../state/cluster";
 import { useSubmission } from "../../state/loading";
 import { Checkbox, Choice, ErrorNotice, Form, TextField } from "../../ui/parts";
-import { startProcedure } from "./ProcedureScreen";
+import { startProcedure } from "./ProcedureButton";
 import { ServiceList } from "./ServiceList";
 
 const STORAGES = [
@@ -59,7 +59,7 @@ function PlanForm({ target, subject, options, children }: PlanFormProps) {
   const allowed = useHasRole("apply");
   const live = useIsLive();
   return (
-    <Form onSubmit={() => submit(() => startProcedure(target, subject.trim(), argumentsOf(options)))}>
+    <Form onSubmit={() => submit(() => startProcedure({ target, subject: subject.trim(), options: argumentsOf(options) }))}>
       {children}
       <ErrorNotice error={error} />
       <div class="spread">
