@@ -13,9 +13,11 @@
 
 namespace clusterd::tool {
 
-AdditionCommand::AdditionCommand(Options const& options, ApplyChoices const& choices, bool dry_run)
+AdditionCommand::AdditionCommand(Options const& options, ApplyChoices const& choices, bool dry_run,
+                                 protect::NewDirectories& directories)
     : options_(options),
       choices_(choices),
+      directories_(directories),
       pair_(options, choices.yes),
       plan_{.source = pair_.nodes[0]->name, .target = pair_.nodes[1]->name} {
     settle_addition(pair_, dry_run);
@@ -95,8 +97,10 @@ procedures::Procedure AdditionCommand::procedure(Spec const& proposed) const {
 int AdditionCommand::apply(std::string const& original, CheckedFile file) {
     files_->before_apply();
     procedures::Procedure const steps = procedure(file.spec);
-    return apply_edit(options_, original, std::move(file), choices_,
-                      [&](std::function<int()> const& give) { return steps.final_steps.empty() ? give() : perform(steps, give); });
+    return apply_edit(options_, original, std::move(file), choices_, [&](std::function<int()> const& give) {
+        directories_.keep();
+        return steps.final_steps.empty() ? give() : perform(steps, give);
+    });
 }
 
 // The command's own failure is reported as it is. A resource that fails to start stays in the configuration.

@@ -4,13 +4,14 @@
 
 #include "clusterd/programs/clusterctl/compare/service_files.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+#include "clusterd/programs/clusterctl/protect/new_directories.hpp"
 
 namespace clusterd::tool {
 
 class AdditionCommand {
 public:
-    // It first ends an unfinished procedure.
-    AdditionCommand(Options const& options, ApplyChoices const& choices, bool dry_run);
+    // It first ends an unfinished procedure. It keeps `directories` once the user has agreed to the change.
+    AdditionCommand(Options const& options, ApplyChoices const& choices, bool dry_run, protect::NewDirectories& directories);
 
     Result<editing::Edit> edit(std::string const& xml, Spec const& spec, editing::Addition addition, bool with_files);
     // These need a successful edit().
@@ -25,6 +26,7 @@ private:
 
     Options const& options_;
     ApplyChoices const& choices_;
+    protect::NewDirectories& directories_;
     DaemonPair pair_;
     procedures::ResourceAddition plan_;
     std::vector<std::string> running_on_, notes_;

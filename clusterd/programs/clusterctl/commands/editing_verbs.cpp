@@ -204,7 +204,9 @@ int add_resource(Options const& options, EditRequest request) {
             if (addition.subject == "redis") complete_from_installed_redis(addition);
         }
     }
-    if (auto const code = prepare_share(options, addition, request.share, request.choices, !request.no_files, request.dry_run))
+    protect::NewDirectories directories;
+    if (auto const code =
+            prepare_share(options, addition, request.share, request.choices, !request.no_files, request.dry_run, directories))
         return *code;
     if (addition.kind == Addition::Kind::service) {
         // `protect` has none of these options.
@@ -221,7 +223,7 @@ int add_resource(Options const& options, EditRequest request) {
     if (addition.kind == Addition::Kind::address)
         return edit_configuration(options, request,
                                   [&](std::string const& xml, Spec const& spec) { return with_addition(xml, spec, addition); });
-    AdditionCommand adding(options, request.choices, request.dry_run);
+    AdditionCommand adding(options, request.choices, request.dry_run, directories);
     auto const change = [&](std::string const& xml, Spec const& spec) {
         if (addition.kind == Addition::Kind::database) add_regular_comparison(options, xml, spec, addition);
         return adding.edit(xml, spec, addition, !request.no_files);

@@ -73,7 +73,7 @@ std::optional<gid_t> id_of_writers(std::string const& name) {
 
 // It returns the result of the plan, if the server had to be protected.
 protect::ProtectedServer protect_server(Options const& options, editing::Addition& addition, ShareChoices const& share, bool yes,
-                                        bool dry_run) {
+                                        bool dry_run, protect::NewDirectories& directories) {
     CheckedFile const active = active_configuration(options);
     auto const units = editing::server_units_of(share_of(addition));
     GroupSpec const* const present = protect::group_of_application(active.spec, units);
@@ -95,7 +95,8 @@ protect::ProtectedServer protect_server(Options const& options, editing::Additio
                                 .dry_run = dry_run};
     if (share.no_sync) wishes.without = {applications::sync_setting};
     return protect::protect_server_for(
-        options, {units, package_of_server(units.front()), wishes, share.storage.empty(), id_of_writers(share.writers)});
+        options, {units, package_of_server(units.front()), wishes, share.storage.empty(), id_of_writers(share.writers)},
+        directories);
 }
 
 void choose_flushing(Options const& options, editing::Addition& addition, bool no_sync) {
@@ -119,7 +120,7 @@ void choose_flushing(Options const& options, editing::Addition& addition, bool n
 }  // namespace
 
 std::optional<int> prepare_share(Options const& options, editing::Addition& addition, ShareChoices const& share,
-                                 ApplyChoices& choices, bool with_files, bool dry_run) {
+                                 ApplyChoices& choices, bool with_files, bool dry_run, protect::NewDirectories& directories) {
     if (addition.kind != editing::Addition::Kind::share) return std::nullopt;
     bool const is_smb = share_of(addition).attributes["protocol"] == "smb";
     if (share.no_sync && !is_smb) throw Stop{exit_usage, "--no-sync needs '--protocol smb'"};
@@ -134,7 +135,7 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
         addition.attributes.emplace_back("valid-users", "@" + share.writers);
     if (can_protect && !is_smb) choose_nfs_server(addition);
     if (auto const server =
-            can_protect ? protect_server(options, addition, share, choices.yes, dry_run) : protect::ProtectedServer();
+            can_protect ? protect_server(options, addition, share, choices.yes, dry_run, directories) : protect::ProtectedServer();
         server.has_shown_plan) {
         if (dry_run && !options.json) {
             fmt::print("{} would then be shared. This was a dry run. Nothing was changed.\n", printable(addition.subject));

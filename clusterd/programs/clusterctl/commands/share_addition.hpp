@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/programs/clusterctl/protect/new_directories.hpp"
 #include "config/edit/edits.hpp"
 
 namespace clusterd::tool {
@@ -14,6 +15,6 @@ struct ShareChoices {
 
 // Completes `addition`, and sets `choices.yes` once the user has accepted a plan. It returns an exit code if the command has ended.
 std::optional<int> prepare_share(Options const& options, editing::Addition& addition, ShareChoices const& share,
-                                 ApplyChoices& choices, bool with_files, bool dry_run);
+                                 ApplyChoices& choices, bool with_files, bool dry_run, protect::NewDirectories& directories);
 
 }  // namespace clusterd::tool

@@ -120,8 +120,9 @@ int add_printer(Options const& options, PrinterWishes wishes) {
     }
     bool const exists = has_queue_already(wishes);
     if (::access("/var/spool/cups", F_OK) == 0) wishes.server.with = {"/var/spool/cups"};
+    protect::NewDirectories directories;
     protect::ProtectedServer const server =
-        protect::protect_server_for(options, {.units = {"cups.service"}, .package = "cups", .wishes = wishes.server});
+        protect::protect_server_for(options, {.units = {"cups.service"}, .package = "cups", .wishes = wishes.server}, directories);
     DaemonPair pair(options, true);
     if (wishes.server.dry_run) {
         if (!exists) pair.say(fmt::format("The queue {} will be created for {}.", wishes.name, wishes.device));

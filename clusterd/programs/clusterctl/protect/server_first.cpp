@@ -31,7 +31,8 @@ std::string installed_server(ServerNeed const& need) {
 }
 
 // A directory on a filesystem of the cluster must not appear below its mount point. Returns those that it has created.
-Texts create_directories(Options const& options, Spec const& spec, Texts const& paths, std::optional<gid_t> writers) {
+Texts create_directories(Options const& options, Spec const& spec, Texts const& paths, std::optional<gid_t> writers,
+                         NewDirectories& directories) {
     Texts created;
     for (std::string const& path : paths) {
         if (std::error_code error; std::filesystem::exists(path, error)) continue;
@@ -42,9 +43,8 @@ Texts create_directories(Options const& options, Spec const& spec, Texts const& 
                                     [&path](std::string const& place) { return lies_within(path, place); }))
                 require_group_here(DaemonPair(options, true), group.name);
         }
-        std::error_code error;
-        std::filesystem::create_directories(path, error);
-        if (error) throw data_refusal(fmt::format("{} cannot be created: {}", path, error.message()));
+        if (std::error_code const error = directories.create(path))
+            throw data_refusal(fmt::format("{} cannot be created: {}", path, error.message()));
         if (writers && (::chown(path.c_str(), 0, *writers) != 0 || ::chmod(path.c_str(), 02770) != 0))
             throw data_refusal(fmt::format("{} cannot be given to its group: {}", path, errno_text()));
         created.push_back(path);
@@ -65,7 +65,7 @@ bool can_protect_here(Options const& options) {
     return is_root_on_a_node(options) && ::access("/run/systemd/system", F_OK) == 0 && machine::package_manager().can_install();
 }
 
-ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
+ProtectedServer protect_server_for(Options const& options, ServerNeed need, NewDirectories& directories) {
     std::string const xml = Daemon(options.socket).get("/v1/config");
     Spec const spec = parsed_configuration(xml).spec;
     Wishes& wishes = need.wishes;
@@ -84,24 +84,24 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need) {
                             !editing::unsynced_filesystems(*group, wanted).empty();
     std::erase_if(wishes.with, follows);
     if (wishes.dry_run) wanted = wishes.with;
-    Texts const created = create_directories(options, spec, wanted, need.writers);
+    Texts const created = create_directories(options, spec, wanted, need.writers, directories);
     ProtectedServer server{.group = present != nullptr ? present->name : ""};
     auto const failure = procedures::failure_from([&] {
         if (present != nullptr && wishes.with.empty() && (!lacks_sync || group != present)) return;
         Outcome const outcome = protect_application(options, {wishes});
         server = {outcome.group, true, outcome.changed};
     });
-    bool const is_unchanged = failure && failure->code != exit_failed && Daemon(options.socket).get("/v1/config") == xml;
+    bool const is_unchanged = failure && failure->code != exit_failed && failure->code != exit_interrupted &&
+                              Daemon(options.socket).get("/v1/config") == xml;
     bool const goes_on =
         is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, wishes.units.front()));
+    if (failure && !goes_on) throw Stop{*failure};
+    if (server.was_agreed) directories.keep();
     for (std::string const& path : created)
-        if (wishes.dry_run || (failure && !goes_on))
-            ::rmdir(path.c_str());
-        else if (!need.writers)
+        if (!wishes.dry_run && !need.writers)
             fmt::print(stderr,
                        "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n",
                        printable(path));
-    if (failure && !goes_on) throw Stop{*failure};
     if (failure)
         fmt::print(stderr, "clusterctl: warning: {}, because 'clusterctl {}' is not possible: {}\n",
                    present != nullptr ? "a failover can lose files" : "each node keeps its own server",

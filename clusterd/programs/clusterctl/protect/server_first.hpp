@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/programs/clusterctl/protect/new_directories.hpp"
 #include "clusterd/programs/clusterctl/protect/request.hpp"
 
 #include <sys/types.h>
@@ -26,6 +27,6 @@ struct ProtectedServer {
 bool can_protect_here(Options const& options);
 
 // It does nothing if the cluster has the server and the directories already. It makes no test move, and throws Stop.
-ProtectedServer protect_server_for(Options const& options, ServerNeed need);
+ProtectedServer protect_server_for(Options const& options, ServerNeed need, NewDirectories& directories);
 
 }  // namespace clusterd::tool::protect
