@@ -11,6 +11,7 @@ from harness.probe import Probe, expect
 from tools import LabError, wait_for
 
 MOST_EXPOSED = 8.6  # of `systemd-analyze security`; what runs for resources inherits the unit's limits, so they can't be tight: a filesystem may need its module
+BUNDLED_LIBRARIES = ("/usr/lib/clusterd/lib", "/usr/share/doc/clusterd/licenses/")  # Only the portable package has them.
 
 
 # ---- the steps
@@ -57,7 +58,7 @@ def same_as_from_source(world, node):
     stage = world._install()
     source = {os.path.join("/", os.path.relpath(os.path.join(folder, name), stage)) for folder, _, names in os.walk(stage) for name in names}
     package = {path for path in node.run(["dpkg", "-L", "clusterd"]).stdout.splitlines() if not os.path.isdir(node.root + path)}
-    packed = {re.sub(r"\.gz$", "", path) for path in package}
+    packed = {re.sub(r"\.gz$", "", path) for path in package if not path.startswith(BUNDLED_LIBRARIES)}
     differs = {re.sub(r"\.gz$", "", path) for path in source} ^ packed
     expected = {"/usr/share/doc/clusterd/LICENSE", "/usr/share/doc/clusterd/copyright", "/usr/share/doc/clusterd/changelog", "/usr/share/doc/clusterd/changelog.Debian",
                 "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/etc/pam.d/clusterd", "/usr/libexec/clusterd/apt-hook",
