@@ -25,6 +25,7 @@ class Reader:
         self.handle = None
         self.said = ""    # of the last read that was refused
         self.last = None  # when the last read was answered
+        self.patient_read = threading.Lock()
         self.ending = threading.Event()
         self.changed = threading.Condition()
         self.thread = threading.Thread(target=self._go_on, daemon=True)
@@ -59,9 +60,14 @@ class Reader:
                 self.errors, self.said = self.errors + 1, said
             self.changed.notify_all()
 
-    @staticmethod
-    def _output(command):
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=PATIENCE, text=True)
+    def _output(self, command):
+        """One read at a time may take longer. On a slow machine, the reads would otherwise keep each other from ever finishing."""
+        is_patient = self.patient_read.acquire(blocking=False)
+        try:
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE * (9 if is_patient else 1), text=True)
+        finally:
+            if is_patient:
+                self.patient_read.release()
         return done.stdout if done.returncode == 0 else done.stdout + done.stderr
 
     def _smbclient(self):
