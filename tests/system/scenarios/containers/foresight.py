@@ -13,6 +13,8 @@ HOLD_LOCK = "import fcntl, time; file = open('/var/lib/dpkg/lock-frontend', 'w')
 
 class ForesightWorld(World):
     cluster = CLUSTER.replace('profile="default"', 'permit="5s" suspect="2s"')
+    # Each node has its own nginx.conf there, which names the node.
+    cluster = cluster.replace("</cluster>", '<expected-difference in="state:/var/lib/web"/></cluster>')
 
 
 def shell(node, script):
