@@ -51,4 +51,13 @@ struct StateReport {
     WatchOrder watch = {};
 };
 
+// The path of a <data> on a node that does not mount it, and the newest file that was written there. Times are the wall clock's.
+struct StandbyDirectory {
+    std::string path = {};
+    std::int64_t since_ms = 0;
+    std::string file = {};
+    std::int64_t written_ms = 0;
+};
+using StandbyDirectories = std::vector<StandbyDirectory>;
+
 }  // namespace clusterd::procedures

@@ -97,9 +97,11 @@ CLUSTERD_MESSAGE(SeenWrite, (group, path));
 CLUSTERD_PACKABLE(std::vector<SeenWrite>);
 CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes));
 BOOST_DESCRIBE_STRUCT(WatchedGroup, (), (name, units, users, candidates, settled))
-BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command))
+BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command, is_advice))
 CLUSTERD_MESSAGE(WatchOrder, (groups, mounts));
 CLUSTERD_MESSAGE(StateReport, (error, states, watch));
+BOOST_DESCRIBE_STRUCT(StandbyDirectory, (), (path, since_ms, file, written_ms))
+CLUSTERD_PACKABLE(StandbyDirectories);
 
 BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
 BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))

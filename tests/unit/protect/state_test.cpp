@@ -2,6 +2,7 @@
 #include "clusterd/adapters/applications/state.hpp"
 #include "clusterd/adapters/applications/host_names.hpp"
 #include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/wire/application_state.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>
@@ -33,6 +34,11 @@ protected:
     std::string elements;
     Facts facts;
 };
+
+TEST(StateReports, AnOptionalSettingReachesTheWorkerAsAdvice) {
+    procedures::StateReport const report{.states = {{.name = "setting:sync", .is_advice = true}}};
+    EXPECT_TRUE(procedures::unpack<procedures::StateReport>(procedures::pack(report)).states.at(0).is_advice);
+}
 
 TEST_F(StateLeftBehind, LogsCachesAndTemporaryFilesAreNone) {
     for (char const* const directory : {"/var/log/shop", "/var/cache/shop", "/run/shop", "/var/tmp/shop", "/srv/shop"})

@@ -44,6 +44,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"compare", run_compare_job});
     all.push_back({"space", run_space_job});
     all.push_back({"state", run_state_job});
+    all.push_back({"standby-writes", run_standby_writes_job});
     all.push_back({"writes", run_writes_job});
     all.push_back({"trial", run_trial_job});
     return all;
