@@ -33,7 +33,7 @@ constexpr std::array<NeedWording, 13> need_wordings{{
      "Give both nodes the same release of the distribution, or run REINDEX DATABASE after each move and failover."},
     {"icu", "The nodes have different versions of ICU, so indexes can give wrong results on {0}",
      "Install the same build of PostgreSQL on both nodes, or run REINDEX DATABASE after each move and failover."},
-    {"time-zone", "The server uses the machine's time zone, which differs between the nodes",
+    {"time-zone", "The nodes have different time zones, and the server's configuration names none",
      "Give both nodes the same zone with 'timedatectl set-timezone', or name a zone in the server's configuration."},
     {"architecture", "The nodes have different processors, between which PostgreSQL does not support replication",
      "Use two machines of the same architecture."},

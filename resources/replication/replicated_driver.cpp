@@ -300,7 +300,8 @@ private:
         auto const blocked = units_.block(std::min(deadline, boot_now() + unit_blocking_timeout));
         blocking_failure_ =
             blocked ? ""
-                    : "The server's systemd units cannot be blocked: " + blocked.error() + ". Mask them with 'systemctl mask'.";
+                    : "The server's systemd units are not blocked yet, so do not start them: " + blocked.error() +
+                          ". clusterd tries again every minute. If that keeps failing, mask them with 'systemctl mask'.";
         next_blocking_ = blocked ? forever : boot_now() + unit_blocking_pace;
     }
 

@@ -121,7 +121,9 @@ private:
         if (!server.group.empty()) {
             if (server.is_used) doubt(server.unit, "the application uses it, but it moves with the group " + server.group);
         } else if (!server.is_used) {
-            doubt(server.unit, "this database runs here. If the application uses it, name it as a further unit");
+            doubt(server.unit,
+                  "this database runs here, but the application was not seen to use it. If it does, name the database as a further "
+                  "unit");
         } else if (server.database.empty()) {
             doubt(server.unit, "the application uses this server. To protect it too, name it as a further unit");
         } else if (is_left_out(server.unit)) {

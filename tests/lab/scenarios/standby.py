@@ -75,7 +75,7 @@ def standby_with_another_uid(run):
         node.run(["mount", "--bind", "/run/lab/passwd", "/etc/passwd"], check=True)
     try:
         run.alpha.run(["install", "-d", "-o", "shop", "/run/data/shop"], check=True)
-        expect_not_ready(run, "user shop has uid 4712 on this node, but 4711 on alpha")
+        expect_not_ready(run, "user shop has uid 4712 on beta, but 4711 on alpha")
     finally:
         for node in (run.alpha, run.beta):
             node.run(["umount", "--lazy", "/etc/passwd"], check=True)  # An inspection may have the file open.

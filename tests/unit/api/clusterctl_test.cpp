@@ -97,7 +97,7 @@ TEST(Clusterctl, StatusIsPlainWhenPiped) {
     FakeDaemon daemon;
     Ran const r = run({"status", "--socket", daemon.socket()}, "", {"TERM=xterm-256color"});
     EXPECT_EQ(r.code, 0);
-    EXPECT_THAT(r.out, StartsWith("shop: all well, since 2025-11-24 16:00\n"));
+    EXPECT_THAT(r.out, StartsWith("shop: all well, last change 2025-11-24 16:00\n"));
     EXPECT_THAT(r.out, HasSubstr("  web-server     process     online  ok      2025-11-24 16:00\n"));
     EXPECT_THAT(r.out, Not(HasSubstr("\x1b")));
     std::istringstream lines(r.out);

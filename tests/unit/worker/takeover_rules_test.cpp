@@ -69,10 +69,12 @@ TEST_F(PairWithADatabase, DifferentUidIsReportedOnceForTheStandby) {
     EXPECT_EQ(lacks_of_beta(), "");
     for (auto& entry : both.peer->settings) entry.setting.value = "112";
     EXPECT_EQ(lacks_of_beta(),
-              "user mysql has uid 112 on this node, but 107 on alpha, so files that move with the group would "
+              "user mysql has uid 112 on beta, but 107 on alpha, so files that move with the group would "
               "change their owner\n");
     set_type(filesystem(), "dummy");
     EXPECT_EQ(lacks_of_beta(), "") << "no files move";
+    add_differences(both, config.spec, decision);
+    EXPECT_EQ(both.peer->remarks.at(0).next, "") << "an account is not renumbered without need";
 }
 
 TEST_F(PairWithADatabase, MissingAccountAndDifferentDiskAreLacks) {
@@ -80,7 +82,7 @@ TEST_F(PairWithADatabase, MissingAccountAndDifferentDiskAreLacks) {
     EXPECT_EQ(lacks_of_beta(), "") << "an older peer reports no settings";
     EXPECT_THAT(InspectionRequests(config.spec, group(), both.own).of(filesystem(), false).groups, testing::ElementsAre("staff"));
     both.peer->settings = {{"data", {Setting::group, "staff", ""}}, {"data", {Setting::filesystem, "/dev/sdb1", "bb"}}};
-    EXPECT_THAT(lacks_of_beta(), testing::AllOf(HasSubstr("does not exist on this node"), HasSubstr("is a different disk")));
+    EXPECT_THAT(lacks_of_beta(), testing::AllOf(HasSubstr("does not exist on beta"), HasSubstr("is a different disk")));
 }
 
 TEST_F(PairWithADatabase, NoThirdVoteIsALack) {

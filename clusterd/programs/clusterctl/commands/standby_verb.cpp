@@ -135,6 +135,7 @@ int check(Options const& options, bool with_trials) {
         ready = print_node(peer, both.peer, paint) && own_ready;
         print_items(other_results(status), "Note: ", paint);
         std::printf("%s", evidence_text(status, paint, wall_now_ms()).c_str());
+        if (ready) std::printf("\n%s\n", wrapped("The checks found no obstacle to a failover. To test a group with a real move, run 'clusterctl drill GROUP'.", paint.width, 0).c_str());
     }
     return ready ? exit_done : exit_failed;
 }

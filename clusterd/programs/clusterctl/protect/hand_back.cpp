@@ -8,6 +8,7 @@
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
+#include "clusterd/programs/clusterctl/protect/request.hpp"
 #include "clusterd/wire/actions/units.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
@@ -60,6 +61,10 @@ public:
             data_hand_back_procedure(plan_, {before_.xml, rest.xml, {removed.begin(), removed.end()}});
         procedures::Procedure const outline = with_database(first, rest);
         for (std::string const& note : whole.notes) pair_.dialog.say(note, "Note: ");
+        if (Texts const addresses = virtual_addresses(before_.spec, group_.name); !addresses.empty())
+            pair_.dialog.say(
+                fmt::format("No node will have {} any longer. Clients will need an address of {}.", listed(addresses), plan_.owner),
+                "Note: ");
         pair_.dialog.print("The steps are:\n");
         pair_.list(changes_of(outline));
         if (dry_run) return pair_.finish_dry_run(outline);

@@ -15,7 +15,7 @@ std::string downtime_of(Protection const& protection) {
                           !plan.settings.empty() || !plan.synced.empty();
     if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
     std::string const start = !plan.databases.empty() && plan.restarts()
-                                  ? "The application will be down while its database restarts, for one restart of its own"
+                                  ? "The application will be down for its database's restart and its own"
                                   : "The application will be down for one restart";
     return start + (protection.tests() ? ", and for two test moves." : ". No test move will be made.");
 }

@@ -145,7 +145,11 @@ private:
         Wishes& wishes = found_.request.wishes;
         Texts const addresses = virtual_addresses(spec_, "");
         if (addresses.size() == 1 && wishes.group.empty()) return addresses.front();
-        std::string const choices = addresses.empty() ? "" : ", or one of these to join its group: " + listed(addresses);
+        Texts known;
+        for (GroupSpec const& group : spec_.groups)
+            for (std::string const& address : virtual_addresses(spec_, group.name))
+                known.push_back(fmt::format("{} ({})", address, group.name));
+        std::string const choices = known.empty() ? "" : ", or one of these to join its group: " + listed(known);
         if (!site_.pair.dialog.asks())
             throw Stop{exit_usage, "--address is missing. Name an unused address for the application's clients" + choices};
         site_.pair.say("The application's clients need a virtual IP address. Name an unused one" + choices + ".");

@@ -77,7 +77,7 @@ std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
 Headline headline(Status const& s, std::int64_t now_ms) {
     Diagnosis const diagnosis = diagnosis_at(s, now_ms);
     Headline h{diagnosis.severity == Severity::info ? Tone::good : diagnosis.severity == Severity::warning ? Tone::warn : Tone::bad, diagnosis.headline};
-    if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms) h.text += ", since " + local_time(since, now_ms);
+    if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms) h.text += (diagnosis.impact == Impact::none ? ", last change " : ", since ") + local_time(since, now_ms);
     return h;
 }
 

@@ -2,6 +2,8 @@
 
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/wire/rfc3339.hpp"
+#include "config/resource_types/data.hpp"
+#include "config/text/words.hpp"
 
 #include <fmt/format.h>
 
@@ -85,7 +87,8 @@ void CopyReports::add_findings(Now now, std::vector<Finding>& findings) const {
         add(Cause::data_preserved,
             fmt::format("{} keeps its files of {} from before a failover in {}{}.", names_.node, names_.path, kept_.text,
                         kept_.count > 1 ? fmt::format(", and {} older states beside it", kept_.count - 1) : ""),
-            "Delete them when you have taken what you need.");
+            fmt::format("Take what you need, and delete the folder. To list the differences, run on {}: {}", names_.node,
+                        join_words({"diff", "-rq", kept_.text, data_home_on("", names_.path) + "/files"})));
 }
 
 std::optional<Duration> CopyReports::received_age(Instant now) const {

@@ -24,34 +24,38 @@ bool is_account_setting(Setting const& setting) {
     return setting.kind == Setting::user || setting.kind == Setting::group;
 }
 
-Finding describe_account_difference(Setting const& here, std::string const& there, std::string const& owner) {
+Finding describe_account_difference(SettingDifference const& each) {
+    Setting const& here = each.here;
     bool const is_user = here.kind == Setting::user;
-    std::string const option = fmt::format("-{} {} {}", is_user ? 'u' : 'g', there, here.name);
+    std::string const option = fmt::format("-{} {} {}", is_user ? 'u' : 'g', each.there, here.name);
     if (here.value.empty())
-        return {.message = fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind,
-                                       here.name, owner),
+        return {.message = fmt::format("{} {} owns files of the resource group on {}, but does not exist on {}", here.kind,
+                                       here.name, each.owner, each.standby),
                 .next = fmt::format("create the account with the same ID: {}add {}", here.kind, option)};
-    return {.message =
-                fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
-                            here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
-            .next = fmt::format("on this node, run '{}mod {}', and correct the ownership of the account's local files", here.kind,
-                                option)};
+    std::string const ids = fmt::format("{} {} has {} {} on {}, but {} on {}", here.kind, here.name, is_user ? "uid" : "gid",
+                                        here.value, each.standby, each.there, each.owner);
+    if (!each.breaks_takeover) return {.message = ids + ", which matters only if the nodes share its files, as on NFS"};
+    return {.message = fmt::format("{}, so files that move with the group would change their {}", ids, is_user ? "owner" : "group"),
+            .next = fmt::format("on {}, run '{}mod {}', and correct the ownership of the account's local files", each.standby,
+                                here.kind, option)};
 }
 
-Finding describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
-    if (is_account_setting(here)) return describe_account_difference(here, there, owner);
+// The texts name both nodes, because their reader may be on either.
+Finding describe_difference(SettingDifference const& each) {
+    Setting const& here = each.here;
+    if (is_account_setting(here)) return describe_account_difference(each);
     if (here.kind == Setting::container)
-        return {
-            .message = fmt::format("the container {} has been created again on one node, so it may differ from that on {}",
-                                   here.name, owner),
-            .next = fmt::format("run 'clusterctl protect {}' on {}, which copies the container and its image", here.name, owner)};
+        return {.message = fmt::format("the container {} has been created again on one node, so it may differ from that on {}",
+                                       here.name, each.owner),
+                .next = fmt::format("run 'clusterctl protect {}' on {}, which copies the container and its image", here.name,
+                                    each.owner)};
     if (here.kind == Setting::filesystem)
-        return {.message = fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name,
-                                       here.value, there, owner),
+        return {.message = fmt::format("{} is a different disk on each node: the UUID is {} on {}, but {} on {}", here.name,
+                                       here.value, each.standby, each.there, each.owner),
                 .next = "use a name that means the same disk on both nodes, such as a name in /dev/disk/by-id"};
-    return {
-        .message = fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
-        .next = "use the same value on both nodes"};
+    return {.message = fmt::format("the nodes differ in {}: \"{}\" on {}, \"{}\" on {}", here.name, here.value, each.standby,
+                                   each.there, each.owner),
+            .next = "use the same value on both nodes"};
 }
 
 // A <data> maps the IDs, so it needs only the account. Its filesystem reports the owners of any other files itself.
@@ -175,7 +179,7 @@ void add_differences(Readinesses& both, Spec const& spec, Decision const& decisi
     for (SettingDifference const& each : differing_settings(both, spec, decision)) {
         Readiness& standby = each.standby == both.own->node ? *both.own : *both.peer;
         auto& list = each.breaks_takeover ? standby.lacks : standby.remarks;
-        list.emplace_back(describe_difference(each.here, each.there, each.owner)).resource = each.resource;
+        list.emplace_back(describe_difference(each)).resource = each.resource;
     }
 }
 

@@ -43,7 +43,7 @@ class Job:
 
 class WebApplication(Job):
     page_name, packages = "web-application.md", WordPress.packages + WordPress.available
-    everyday = ("clusterctl restart apache2", "clusterctl check-standby", "clusterctl remove apache2 --hand-back")
+    everyday = ("clusterctl restart apache2-server", "clusterctl check-standby", "clusterctl remove apache2 --hand-back")
 
     def prepare(self):
         self.make_pair()
