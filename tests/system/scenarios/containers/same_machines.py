@@ -101,6 +101,8 @@ def set_up(world):
     has(world.shell("alpha", f"clusterctl add service haproxy --yes --address {PROXY}"),
         'trial="yes"', "replaces these files on beta: /etc/haproxy/haproxy.cfg.", 'validate="/usr/sbin/haproxy -c -f')
     world.shell("alpha", f"clusterctl add share /srv/docs --protocol smb --set guest=yes --yes --address {SHARE}")
+    status_has(world, "has state in smbd.service")
+    world.shell("alpha", "clusterctl compare --acknowledge state:smbd.service")
     world.shell("alpha", f"clusterctl add database postgres --cluster {CLUSTER} --password-file /etc/clusterd/secrets/pg --yes "
                          f"--address {DATABASE}")
     no_problem(world)
