@@ -122,11 +122,13 @@ Result<OpenSockets> list_open_sockets(std::set<IpAddress> const& addresses, std:
 // The id includes the socket's cookie, so a newer connection with the same ports is never hit.
 void abort_connections(IpAddress const& address) {
     std::vector<DiagRequest> requests;
-    (void)for_each_socket([&](inet_diag_msg const& socket) {
+    auto const take = [&](inet_diag_msg const& socket) {
         if (address_of_socket(socket.idiag_family, socket.id.idiag_src) != address) return;
         requests.push_back(diag_request(SOCK_DESTROY, NLM_F_REQUEST, socket.idiag_family));
         requests.back().body.id = socket.id;
-    });
+    };
+    // If the address returns, a socket in TIME_WAIT would answer a client that has reused its port, which then gets no reset.
+    (void)for_each_socket(take, waiting_states | 1U << TCP_TIME_WAIT);
     // The address may have come back while this work waited for its thread.
     if (auto const here = net::find_address(address); !here || !here->empty()) return;
     DiagSocket const socket = open_diag_socket();

@@ -157,6 +157,27 @@ def faults_end_finishing_connections(run):
 
 
 @finishing_scenario
+def reused_ports_are_reset(run):
+    """Clients connect to beta from ports whose earlier connections alpha has just closed. They are reset when beta loses power."""
+    def use_ports(ports):
+        on_client(run, "sysctl", f"net.ipv4.ip_local_port_range={ports}")
+
+    start(run)
+    use_ports("40000 40099")
+    with Clients(run, 0, "before") as clients:
+        wait_for("requests from most ports", lambda: clients.seen()["short"].get("alpha", 0) > 400, limit=60)
+    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+    wait_until_finished(run)
+    with Clients(run) as clients:
+        use_ports("41000 60000")
+        wait_for("requests on beta", lambda: clients.seen()["short"].get("beta", 0) > 400, limit=60)
+        run.beta.power_cut()
+        clients.wait_for_resets()
+    run.beta.power_on()
+    run.settled("alpha")
+
+
+@finishing_scenario
 def clean_stop_lets_connections_finish(run):
     """clusterd is stopped on the owner, and exits after the last connection."""
     start(run)
