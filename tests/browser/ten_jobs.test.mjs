@@ -112,7 +112,8 @@ await step("protect a service: the plan can be changed, and the procedure surviv
   await inspect(page, "password");
   await givePassword();
   await see(page, "/var/lib/mosquitto");
-  await page.getByLabel("Path, job or service").fill("postgresql@15-main.service");
+  const version = (await sh("alpha", "ls /etc/postgresql")).trim();
+  await page.getByLabel("Path, job or service").fill(`postgresql@${version}-main.service`);
   await inspect(page, "plan-with-risk");
   await press(page, "Leave it out");
   await see(page, "and for two test moves");
