@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import textwrap
+from html import unescape
 from pathlib import Path
 from typing import Any
 
@@ -89,7 +90,7 @@ def on_post_build(config: Any) -> None:
     """A page that is opened from the disk may load a script, but not a JSON file."""
     site = Path(config["site_dir"])
     sections = json.loads((site / "search/search_index.json").read_text("utf-8"))["docs"]
-    sections = [{**section, "text": re.sub(r" ([.,:;])(?= |$)", r"\1", section["text"])}
+    sections = [{**section, "title": unescape(section["title"]), "text": re.sub(r" ([.,:;])(?= |$)", r"\1", section["text"])}
                 for section in sections if "#" in section["location"]]
     (site / "sections.js").write_text(f"window.manualSections = {json.dumps(sections, indent=0)};\n", "utf-8")
     shutil.rmtree(site / "search")

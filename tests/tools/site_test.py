@@ -57,6 +57,7 @@ class Site(unittest.TestCase):
         index = (SITE / "sections.js").read_text("utf-8")
         for expected in ("messages.html#newer-format", "events.html#fencing", "peer-down", "tutorial.html#install"):
             self.assertTrue(expected in index, expected)
+        self.assertTrue('"title": "<real-server>"' in index, "a title is text, and not HTML")
 
     def test_the_internals_are_left_out(self):
         self.assertFalse((SITE / "internals").exists())
