@@ -144,9 +144,10 @@ void throw_if_resource_failed(MachinePair& pair, Status const& status) {
         }
 }
 
+// The next start cannot be judged yet, because only the last step enables clusterd.service.
 void note_warnings(Status const& status, Texts& warnings) {
     for (Finding const& finding : diagnose(status, rfc3339).findings)
-        if (finding.severity != Severity::info)
+        if (finding.severity != Severity::info && finding.cause != Cause::next_start_at_risk)
             warnings.push_back(fmt::format("{}. {}", trim_end(finding.message, ". "), finding.next));
 }
 

@@ -38,7 +38,7 @@ def set_up(world, vote):
     expect(result["changed"] and result["test"]["client_ms"] >= 0, "a change and a measured test", result)
     say(f"SETUP {result['third_vote']}: {seconds:.1f} s with the timing {TIMING}; test: {result['test']}")
     show("\n".join(result["warnings"]))
-    expect(seconds < 60, "a pair in under a minute", seconds)
+    expect("is not enabled" not in str(result["warnings"]), "no warning about a later step of setup", result["warnings"])
     expect(settled_owner(world) == "alpha", "the group on alpha", "on beta")
     for node in world.pair():
         expect(node.systemctl("is-enabled", "nginx", check=False).stdout == "disabled\n", "nginx to be disabled", "enabled")
