@@ -34,6 +34,8 @@ CLUSTER = f"""<cluster name="system" version="1">
   <group name="kept" preferred="alpha" start="manual">
     <file-share name="locks" protocol="nfs" path="{MOUNT}/locks" grace="yes"/>
   </group>
+  <expected-difference in="state:smbd.service"/>
+  <expected-difference in="state:nfs-ganesha.service"/>
 </cluster>
 """
 # Records of clients on the shared filesystem; a grace period as short as a test wants it.
