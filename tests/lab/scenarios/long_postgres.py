@@ -179,6 +179,9 @@ def postgres_hindering_settings(run):
         alpha, beta = pair.nodes
         shell(pair, alpha, f"printf '%s\\n' {settings} >>$PGDATA/postgresql.conf; postgres --single -F </dev/null")
         pair.start()
+        # The first copy of the primary's settings would undo an edit on the replica.
+        shell(pair, alpha, "echo '# copied' >>$PGDATA/postgresql.conf")
+        pair.wait("the settings to be copied", lambda: shell(pair, beta, "grep -x '# copied' $PGDATA/postgresql.conf"))
         for file, line, phrase in ("postgresql.conf", "shared_buffers = 1XB", "1XB"), ("pg_hba.conf", "hots all", "hots"):
             shell(pair, beta, f"echo '{line}' >>$PGDATA/{file}")
             await_finding(pair, alpha, "server-warning", phrase)
