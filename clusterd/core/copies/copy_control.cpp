@@ -92,9 +92,12 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
         if (situation.record != nullptr) next.properties = situation.record->properties;
     } else {
         if (situation.moves_away) next.properties[copy_moving_key] = "1";
+        // The positions are left out, because they would send a new view for each write.
         if (situation.peer != nullptr) {
             next.peer.emplace().attributes = situation.peer->attributes;
             next.peer->role = situation.peer->role;
+            next.peer->following = situation.peer->following;
+            next.peer->streaming = situation.peer->streaming;
         }
         if (situation.record != nullptr && situation.record->is_current(other(situation.self)))
             next.properties[peer_current_key] = "1";

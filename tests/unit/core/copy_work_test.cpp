@@ -1,4 +1,5 @@
 // Lengthy work on a copy: a rewind in place, a long recovery, and the preparation of a move.
+#include "clusterd/core/copies/copy_control.hpp"
 #include "clusterd/core/copies/replica_steps.hpp"
 #include "clusterd/core/model/copy_backlog.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
@@ -21,6 +22,30 @@ TEST(CopyWork, AHalfRebuiltCopyIsNeverStartedOrChosen) {
         pair.cluster.power_on(alpha);
         EXPECT_TRUE(pair.becomes_synced());
     }
+}
+
+// A primary delays a move for its new databases and slots only while the replica can get them.
+TEST(CopyWork, TheDriverSeesThatTheReplicaFollowsButNotEachWrite) {
+    GroupSpec const group{};
+    ResourceSpec const resource{};
+    CopyControl control(group, resource, {});
+    CopyState peer;
+    auto const new_view = [&] {
+        Effects out;
+        std::uint64_t action = 1;
+        control.advance({.now = {}, .resource = resource, .own = control.state(), .peer = &peer}, {}, action, out);
+        for (Effect const& each : out)
+            if (auto const* const shown = std::get_if<effect::ShowCopyView>(&each)) return shown->view.peer;
+        return std::optional<CopyState>();
+    };
+    peer.role = CopyRole::replica;
+    EXPECT_EQ(new_view(), peer);
+    peer.following = true;
+    EXPECT_EQ(new_view(), peer);
+    peer.streaming = true;
+    EXPECT_EQ(new_view(), peer);
+    peer.position = {"history", 100};
+    EXPECT_EQ(new_view(), std::nullopt);
 }
 
 TEST(CopySteps, OnlyAnOutdatedCopyBesideACurrentPrimaryIsRewound) {
