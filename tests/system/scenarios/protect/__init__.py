@@ -18,3 +18,7 @@ APPLICATIONS = {
     "dynamic-user": untidy.DynamicUser,
     "added-service": untidy.AddedMosquitto,
 }
+# A whole run takes these pairs in turn. Applications that use the same unit or account cannot share one.
+PAIRS = (("mosquitto", "own", "samba", "jobs"), ("openldap", "bind", "mail", "wordpress"),
+         ("dhcp", "openvpn", "squid", "freeradius"), ("notes", "dynamic-user", "added-service"))
+assert sorted(sum(PAIRS, ())) == sorted(APPLICATIONS)

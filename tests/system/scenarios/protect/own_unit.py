@@ -38,7 +38,7 @@ class OwnUnit(Application):
                          "[Timer]\nOnCalendar=*:*:0/15\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
         shell(self.alpha, "useradd --system shop; systemctl daemon-reload; systemctl enable --now shop report.timer")
         for node in (self.alpha, self.beta):
-            shell(node, "useradd clerk")  # It has another ID on each node, and no files yet.
+            shell(node, "useradd -s /usr/sbin/nologin clerk")  # It has another ID on each node, and no files yet.
 
     def write(self, word):
         fetch(self.address + ":8080", "/" + word)
