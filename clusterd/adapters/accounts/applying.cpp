@@ -97,11 +97,14 @@ private:
                                is_ordinary_id(id) ? "privileged" : "a system account", node_),
                    "Change it on each node. To end this message, run: " + exception_of(account));
         } else {
+            bool const is_free = tables_.holder_of(account.is_of_group(), number(account)).empty();
+            std::int64_t const common = is_free ? number(account) : spare_id(account.is_of_group());
             report(account, Weight::differs,
                    fmt::format("The {} has the ID {} on {}, but {} on {}, so it does not follow.", account_in_words(account), id,
                                node_, number(account), peer_),
                    fmt::format("If both are the same, run '{}' on {}, and give its files there that ID. If not, rename one.",
-                               command_line(renumbering(account.is_of_group(), account.name, number(account))), node_));
+                               command_line(renumbering(account.is_of_group(), account.name, common)),
+                               is_free ? node_ : "both nodes"));
         }
     }
 
@@ -116,12 +119,10 @@ private:
     // A group has no lock. The option --force is for the primary group of a removed user.
     void delete_group(Key const& account) {
         std::int64_t const id = tables_.id_of(account);
-        if (id < 0 || std::ranges::any_of(
-                          tables_.users,
-                          [&](auto const& user) {
-                              Key const member{Kind::uid, user.first};
-                              return user.second.group_id == id && !(admitted_.contains(member) && is_removed(record_, member));
-                          }))
+        if (id < 0 || std::ranges::any_of(tables_.users, [&](auto const& user) {
+                Key const member{Kind::uid, user.first};
+                return user.second.group_id == id && !(admitted_.contains(member) && is_removed(record_, member));
+            }))
             return;
         order(account, {"groupdel", "--force", account.name});
         tables_.groups.erase(account.name);

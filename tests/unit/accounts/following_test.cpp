@@ -271,6 +271,19 @@ TEST_F(Following, ATakenIdIsReportedAndBothRemediesWork) {
     EXPECT_THAT(beta.problems, IsEmpty());
 }
 
+TEST_F(Following, ANamesakeIsNotAdvisedToTakeAnIdThatIsInUse) {
+    beta.adduser("first", 1001);
+    beta.adduser("bob", 1002);
+    exchange();
+    EXPECT_THAT(beta.problems.at({Kind::uid, "bob"}).next, HasSubstr("'usermod -u 50000 bob' on both nodes"));
+    for (char const* const command : {"usermod -u 50000 bob", "groupmod -g 50000 bob"}) {
+        alpha.type(command);
+        beta.type(command);
+    }
+    exchange();
+    EXPECT_THAT(beta.problems, IsEmpty());
+}
+
 TEST_F(Following, AnotherIdServesWhereIdsDoNotMatter) {
     alpha.selection().needs_equal_ids = beta.selection().needs_equal_ids = false;
     beta.adduser("first", 1001);
