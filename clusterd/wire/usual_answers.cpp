@@ -77,8 +77,9 @@ std::string request_text(Question const& question) {
     if (question.dialect.ends_with("http")) {
         std::string const address =
             question.address.find(':') == std::string::npos ? question.address : "[" + question.address + "]";
-        return fmt::format("GET http{}://{}{}/", is_tls ? "s" : "", has_name ? question.name : address,
-                           question.port == (is_tls ? 443 : 80) ? "" : fmt::format(":{}", question.port));
+        return fmt::format("GET http{}://{}{}/{}", is_tls ? "s" : "", has_name ? question.name : address,
+                           question.port == (is_tls ? 443 : 80) ? "" : fmt::format(":{}", question.port),
+                           question.asker == Asker::outsider ? " from outside the nodes' subnet" : "");
     }
     std::string const port = fmt::format("{} port {}", question.udp ? "UDP" : "TCP", question.port);
     if (question.dialect.ends_with("dns"))

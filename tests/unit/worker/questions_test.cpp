@@ -89,6 +89,16 @@ TEST_F(Questions, ANewAllowListIsNamedWithoutABan) {
     EXPECT_EQ(refusals[Asker::outsider], 3);
 }
 
+TEST_F(Questions, OnlyThePresentQuestionOfOutsidersIsKeptForTrials) {
+    std::string const key = "answer to outsiders: apache 10.0.0.100 80 tcp http ";
+    learn();
+    EXPECT_EQ(notes.get(key + "shop.test"), "good HTTP status 200");
+    std::ranges::reverse(service.reading.names);
+    learn();
+    EXPECT_EQ(notes.get(key + "shop.test"), "");
+    EXPECT_EQ(notes.get(key + "blog.test"), "good HTTP status 200");
+}
+
 TEST_F(Questions, ARefusalOfOthersEndsWithItsRepair) {
     learn();
     auto const healthy = answer;

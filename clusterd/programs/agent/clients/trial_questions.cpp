@@ -20,6 +20,11 @@ std::vector<Question> questions_for_trial(std::vector<Note> const& notes, std::s
         return each.answer.grade < Grade::refused || each.name == "." || each.dialect == "none" ||
                each.dialect != noted(notes, dialect_key(each));
     });
+    for (Question each : std::vector(questions)) {
+        each.asker = Asker::outsider;
+        each.answer = noted_answer(noted(notes, answer_key(each)));
+        if (each.answer.grade > Grade::refused) questions.push_back(std::move(each));
+    }
     return questions;
 }
 

@@ -30,9 +30,7 @@ void judge_answer(Verdicts& verdicts, Service const& service, Question const& qu
     if (rank_of(answer.grade) >= rank_of(usual.grade)) return;
     bool const is_status = question.dialect.ends_with("http") && answer.grade >= Grade::failing;
     bool const is_restricted = question.asker != Asker::owner && answer.grade == Grade::refused;
-    std::string const from = question.asker == Asker::standby    ? " from " + verdicts.peer
-                             : question.asker == Asker::outsider ? " from outside the nodes' subnet"
-                                                                 : "";
+    std::string const from = question.asker == Asker::standby ? " from " + verdicts.peer : "";
     std::string_view before = usual.text;
     if (is_status && answer.grade != Grade::empty && usual.grade != Grade::empty) before.remove_prefix(before.rfind(' ') + 1);
     bool const is_silent = answer.grade == Grade::silent;

@@ -48,16 +48,18 @@ void note_certified_names(Verdicts& verdicts, Question const& question) {
     verdicts.notes.set(certified_names_key(question), names);
 }
 
-// A name that has left the configuration is no longer expected, also by trials.
+// Trials must not expect an answer that the owner no longer asks for, such as that of a name that has left the configuration.
 void forget_other_questions(Notes& notes, std::string const& resource, std::vector<Question> const& wanted) {
-    for (Question const& old : usual_questions(notes.all(), resource)) {
+    for (Question old : usual_questions(notes.all(), resource)) {
         auto const is_same_port = [&old](Question const& each) { return dialect_key(each) == dialect_key(old); };
         auto const is_same = [&](Question const& each) {
-            return each.name == old.name && each.dialect == old.dialect && is_same_port(each);
+            return each.name == old.name && each.asker == old.asker && each.dialect == old.dialect && is_same_port(each);
         };
-        if (old.name == sign_of_life || std::ranges::any_of(wanted, is_same) || std::ranges::none_of(wanted, is_same_port))
-            continue;
-        notes.set(answer_key(old), "");
+        if (old.name == sign_of_life || std::ranges::none_of(wanted, is_same_port)) continue;
+        for (Asker const asker : {Asker::owner, Asker::outsider}) {
+            old.asker = asker;
+            if (std::ranges::none_of(wanted, is_same)) notes.set(answer_key(old), "");
+        }
     }
 }
 
