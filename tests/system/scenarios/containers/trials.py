@@ -208,6 +208,7 @@ def takeover(world):
     began = time.monotonic()
     wait_for("the trial to end", lambda: not sleeps(node) and not sandboxes(node), limit=5)
     say(f"the sandbox was gone {time.monotonic() - began:.2f} s after the address came")
+    node.write("/etc/in-trial", "true\n")
     world["alpha"].boot()
     settled(world, "beta")
 
