@@ -45,10 +45,16 @@ void look_at_mappings(std::string const& folder, Activity& activity) {
     }
 }
 
+// A file server takes a person's ID for that person's requests, and keeps root's as its saved ID. It still runs as root.
+std::uint32_t account_of_process(std::string const& effective, std::string const& saved) {
+    auto const user = static_cast<std::uint32_t>(std::strtoul(effective.c_str(), nullptr, 10));
+    return saved == "0" && user >= 1000 ? 0 : user;
+}
+
 void look_at_process(std::string const& folder, Activity& activity) {
     Texts const status = words_between(machine::text_of_file(folder + "/status"), " \t\n");
-    if (auto const ids = std::ranges::find(status, "Uid:"); status.end() - ids > 2)
-        activity.users.insert(static_cast<std::uint32_t>(std::strtoul(ids[2].c_str(), nullptr, 10)));
+    if (auto const ids = std::ranges::find(status, "Uid:"); status.end() - ids > 3)
+        activity.users.insert(account_of_process(ids[2], ids[3]));
     look_at_descriptors(folder, activity);
     look_at_mappings(folder, activity);
     activity.directories.insert({target_of(folder + "/cwd"), target_of(folder + "/root")});

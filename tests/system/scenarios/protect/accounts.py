@@ -121,6 +121,15 @@ class Accounts(Application):
         expect(entry(self.beta, "shadow", "gus")[1] == "*", "gus not locked on beta", "locked")
         self.check_access()
 
+    def open_session(self):
+        """smbd has the ID of gus meanwhile, which does not make his home the server's."""
+        self.workstation.run(["systemd-run", "--unit=session", "sh", "-c",
+                              f"while echo ls; do sleep 0.2; done | smbclient //{self.address}/office -U gus%secret"])
+        wait_for("the session", lambda: self.alpha.run(["pgrep", "-u", "gus", "smbd"]), limit=60)
+        plan = clusterctl(self.alpha, "protect", "smbd", "--dry-run")
+        expect("/home/gus" not in plan, "no home", plan)
+        self.workstation.systemctl("stop", "session")
+
     def later_administrator(self):
         shell(self.alpha, "adduser gus sudo; adduser gus sales")
         expect("gus is privileged" in clusterctl(self.alpha, "add", "accounts"), "a note", "none")
@@ -206,8 +215,8 @@ class Accounts(Application):
         plan = json.loads(clusterctl(self.alpha, "protect", "smbd", "--dry-run", "--json"))
         expect(not plan["at_risk"], "nothing at risk", plan)
         for step in (self.changes_just_before_a_move, self.no_login, self.changes_on_the_second_owner, self.restored_files,
-                     self.later_administrator, self.clash, self.power_cut, self.node_that_was_off, self.replacement,
-                     self.narrower_selection):
+                     self.open_session, self.later_administrator, self.clash, self.power_cut, self.node_that_was_off,
+                     self.replacement, self.narrower_selection):
             announce("accounts: " + step.__name__.replace("_", " "))
             step()
 
