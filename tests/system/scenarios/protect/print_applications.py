@@ -99,12 +99,14 @@ class OldQueue(ExistingServer):
         for node in (self.alpha, self.beta):
             shell(node, "cupsctl --remote-any --share-printers")
         group = (f'<group name="cups" preferred="alpha"><print-queue name="laser" device="{SWITCHED_OFF}" model="raw"/>'
-                 f'<ip-address name="cups-ip" address="{self.service_address}/24" depends="laser"/></group>')
+                 f'<ip-address name="cups-ip" address="{self.service_address}/24" depends="laser"/></group>'
+                 '<expected-difference in="state:cups.service"/>')
         xml = shell(self.alpha, "clusterctl show config")
         self.alpha.write("/root/cluster.xml", xml.replace("</cluster>", group + "</cluster>"))
         clusterctl(self.alpha, "apply", "/root/cluster.xml", "--yes")
         for node in (self.beta, self.alpha):
             self.timed_move(node)
+        clusterctl(self.alpha, "compare", "--forget", "state:cups.service")
         expect("and back" in protect(self, "--yes"), "a test", "none")
 
 
