@@ -119,11 +119,11 @@ private:
     // A group has no lock. The option --force is for the primary group of a removed user.
     void delete_group(Key const& account) {
         std::int64_t const id = tables_.id_of(account);
-        if (id < 0 || std::ranges::any_of(tables_.users, [&](auto const& user) {
-                Key const member{Kind::uid, user.first};
-                return user.second.group_id == id && !(admitted_.contains(member) && is_removed(record_, member));
-            }))
-            return;
+        auto const needs_group = [&](auto const& user) {
+            Key const member{Kind::uid, user.first};
+            return user.second.group_id == id && !(admitted_.contains(member) && is_removed(record_, member));
+        };
+        if (id < 0 || std::ranges::any_of(tables_.users, needs_group)) return;
         order(account, {"groupdel", "--force", account.name});
         tables_.groups.erase(account.name);
     }
