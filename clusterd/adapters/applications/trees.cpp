@@ -19,11 +19,6 @@ namespace {
 constexpr std::int64_t most_examined_entries = 200'000;
 constexpr std::size_t most_listed_files = 4000;
 
-// systemd lends these IDs to units with DynamicUser=yes.
-bool is_dynamic_id(std::uint32_t id) {
-    return id >= 61184 && id <= 65519;
-}
-
 // The primary group comes first.
 std::vector<gid_t> groups_of_user(std::uint32_t id) {
     passwd const* const user = ::getpwuid(id);
@@ -152,7 +147,7 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
     for (std::uint32_t const id : users) {
         std::vector<gid_t> const memberships = groups_of_user(id);
         passwd const* const user = ::getpwuid(id);
-        if (id == 0 || is_dynamic_id(id) || user == nullptr || os::is_directory_id(false, id)) continue;
+        if (id == 0 || os::is_dynamic_id(id) || user == nullptr || os::is_directory_id(false, id)) continue;
         procedures::NeededAccount account{false, user->pw_name, id, user->pw_dir, user->pw_shell};
         for (gid_t const membership : memberships)
             if (group const* const named = ::getgrgid(membership)) account.groups.emplace_back(named->gr_name);
@@ -161,7 +156,7 @@ std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t>
     }
     for (std::uint32_t const id : groups)
         if (group const* const named = ::getgrgid(id);
-            named != nullptr && id != 0 && !is_dynamic_id(id) && !os::is_directory_id(true, id))
+            named != nullptr && id != 0 && !os::is_dynamic_id(id) && !os::is_directory_id(true, id))
             accounts.insert(accounts.begin(), {true, named->gr_name, id});
     return accounts;
 }

@@ -10,10 +10,13 @@
 
 namespace clusterd::os {
 
-// A directory gives both nodes the same IDs, but a standby may not know the names, because the service moves with the group.
-// systemd lends the IDs from 61184 to 65519 to local units.
-inline bool is_directory_id(bool is_group, std::uint32_t id) {
-    if (id < 1000 || (id >= 61184 && id <= 65534)) return false;
+// systemd lends these IDs to units with DynamicUser=. Such an ID has a name only while its unit runs.
+inline bool is_dynamic_id(std::uint32_t id) {
+    return id >= 61184 && id <= 65519;
+}
+
+// Whether /etc/passwd or /etc/group can be read, and lacks the ID.
+inline bool is_unlisted_id(bool is_group, std::uint32_t id) {
     std::unique_ptr<FILE, int (*)(FILE*)> const file(std::fopen(is_group ? "/etc/group" : "/etc/passwd", "re"), std::fclose);
     if (!file) return false;
     std::vector<char> buffer(1U << 20U);
@@ -25,6 +28,12 @@ inline bool is_directory_id(bool is_group, std::uint32_t id) {
             if (entry.pw_uid == id) return false;
     }
     return true;
+}
+
+// A directory gives both nodes the same IDs, but a standby may not know the names, because the service moves with the group.
+inline bool is_directory_id(bool is_group, std::uint32_t id) {
+    bool const is_reserved = id < 1000 || (id >= 61184 && id <= 65534);
+    return !is_reserved && is_unlisted_id(is_group, id);
 }
 
 }  // namespace clusterd::os

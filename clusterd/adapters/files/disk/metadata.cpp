@@ -145,7 +145,8 @@ std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
     if (!name.empty()) return name;
     std::string const number =
         fmt::format("#{}{}", id, is_for_data_ && !by_number_ && is_first_personal_id(id) ? ownerless_mark : "");
-    if (by_number_ || (is_for_data_ && os::is_directory_id(is_group, id))) return name = number;
+    bool const is_lent = os::is_dynamic_id(id) && os::is_unlisted_id(is_group, id);
+    if (by_number_ || (is_for_data_ && (is_lent || os::is_directory_id(is_group, id)))) return name = number;
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
     ::group group{}, *found_group = nullptr;

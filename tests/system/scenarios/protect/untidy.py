@@ -80,7 +80,7 @@ class Notes(Application):
 
 
 class DynamicUser(Application):
-    packages, units = ("python3-bottle", "python3-yaml"), ("guestbook",)
+    packages, units = ("python3-bottle", "python3-yaml", "libnss-systemd"), ("guestbook",)
 
     def configure(self):
         self.alpha.write("/usr/local/bin/guestbook", NOTES.replace("jotter", "guestbook"), 0o755)
