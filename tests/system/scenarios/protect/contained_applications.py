@@ -37,6 +37,16 @@ volumes:
   words:
 """
 UNIT = "[Unit]\nAfter=docker.service\nRequires=docker.service\n[Service]\n{}\n[Install]\nWantedBy=multi-user.target\n"
+# Debian 12's podman leaves it to udev to give a bridge a fixed MAC address, and the nodes have no udev. The address would change
+# when a container stops, which cuts the others off.
+FIX_BRIDGES = """#!/bin/sh
+ip -oneline monitor link | while read -r _; do
+    for bridge in /sys/class/net/podman*; do
+        if grep -qsv 3 $bridge/addr_assign_type; then ip link set ${bridge##*/} address $(cat $bridge/address); fi
+    done
+done
+"""
+BRIDGES_UNIT = "[Service]\nExecStart=/usr/local/sbin/fix-bridges\n[Install]\nWantedBy=multi-user.target\n"
 
 
 class Contained(Application):
@@ -47,6 +57,9 @@ class Contained(Application):
         for node in (self.alpha, self.beta):
             node.write("/etc/sysctl.d/forward.conf", "net.ipv4.ip_forward = 1\n")
             shell(node, "sysctl -q net.ipv4.ip_forward=1; ! command -v iptables || iptables -P FORWARD ACCEPT")
+            node.write("/usr/local/sbin/fix-bridges", FIX_BRIDGES, 0o755)
+            node.write("/etc/systemd/system/fix-bridges.service", BRIDGES_UNIT)
+            shell(node, "systemctl enable --now fix-bridges")
         if self.engine == "podman":
             self.alpha.write("/etc/containers/containers.conf", PODMAN_SETTINGS)
         shell(self.alpha, f"command -v {self.engine} || apt-get install -y --no-install-recommends docker-cli")  # Debian 13
