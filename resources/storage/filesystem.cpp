@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
-#include "clusterd/platform/os/mounts.hpp"
+#include "clusterd/platform/os/bound_sockets.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/storage_rules.hpp"
 #include "resources/common/one_shot.hpp"
@@ -353,6 +353,7 @@ private:
             [device, point = point_](auto const&) {
                 std::vector<int> pids;
                 guard::for_each_holder(device, point.c_str(), [&pids](int pid) { pids.push_back(pid); });
+                if (pids.empty()) guard::for_each_listener_on(device, [&pids](int pid) { pids.push_back(pid); });
                 return pids;
             },
             boot_now() + patience, false);

@@ -187,7 +187,8 @@ private:
             auto const done = run("stop", argv, deadline);
             error = done ? "more mounts are stacked on the mount point" : done.error();
             if (done) continue;
-            std::string const users = signal_mount_users(point_, boot_now() < began + grace ? SIGTERM : SIGKILL);
+            int const signal = boot_now() < began + grace ? SIGTERM : SIGKILL;
+            std::string const users = type_ == "bind" ? free_bind_mount(point_, signal) : signal_mount_users(point_, signal);
             if (!users.empty()) error += "; the filesystem is in use by " + users;
         }
         return confirm_unmounted(unmounted, until);
@@ -199,6 +200,7 @@ private:
         if (unmounted && type_ != "bind") detach_in_other_namespaces({major(*unmounted), minor(*unmounted)}, [] { return true; });
         for (bool const must_be_free = unmounted || was_mounted(); must_be_free && device_is_in_use();) {
             if (boot_now() > until) return failed(device_in_use());
+            if (unmounted) signal_listeners(*unmounted, SIGKILL);
             std::this_thread::sleep_for(unmount_pause);
         }
         return offline();

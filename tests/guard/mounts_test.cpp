@@ -2,6 +2,7 @@
 #include "clusterd/platform/os/mounts.hpp"
 #include "tests/guard/world.hpp"
 #include "tests/loop_device.hpp"
+#include "tests/unix_listener.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -64,6 +65,19 @@ protected:
     std::vector<pid_t> started;
 };
 INSTANTIATE_TEST_SUITE_P(Of, Mounts, testing::Values("ext4", "xfs"), [](auto const& p) { return std::string(p.param); });
+
+TEST_P(Mounts, AnEmergencyStopEndsAProcessWithASocketThere) {
+    pid_t const listener = fork();
+    if (listener == 0) {
+        bind_socket_or_exit(point + "/log");
+        for (;;) raise(SIGSTOP);
+    }
+    started.push_back(listener);
+    ASSERT_EQ(waitpid(listener, nullptr, WUNTRACED), listener);
+    ASSERT_TRUE(fs::is_socket(point + "/log"));
+    ASSERT_TRUE(worker->guard->emergency_stop());
+    EXPECT_FALSE(mounted());
+}
 
 TEST_P(Mounts, AnEmergencyStopEndsUsersAndMountAndWritesNothing) {
     pid_t const writer = start_writer();

@@ -7,11 +7,13 @@
 #include "tests/guard/world.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/paths.hpp"
+#include "tests/unix_listener.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/wait.h>
 #include <csignal>
@@ -427,6 +429,56 @@ TEST_F(Objects, ABindMountEndsWithItsUsersAndLeavesOtherMountsAlone) {
     pid_t const second_user = start_user();
     expire_permit_of_frozen_node();
     EXPECT_TRUE(dies(second_user) && !is_bound());
+}
+
+class BusyBindMount : public Objects {
+protected:
+    void SetUp() override {
+        Objects::SetUp();
+        if (IsSkipped()) return;
+        std::filesystem::create_directory(point);
+        std::filesystem::create_directory(world.dir + "/source");
+        std::ofstream(world.dir + "/source/file") << "text";
+        covered = start_listener();
+        make("filesystem", {{"type", "bind"}, {"device", world.dir + "/source"}, {"mount", point}});
+        ASSERT_EQ(driver->start(soon()).state, ResourceState::online);
+        listener = start_listener();
+        sandboxed = start_child([this] {
+            if (unshare(CLONE_NEWNS) != 0 || chdir(point.c_str()) != 0) _exit(1);
+        });
+        stranger = start_child([this] {
+            if (unshare(CLONE_NEWNS) != 0 || mount("own", point.c_str(), "tmpfs", 0, "") != 0 || chdir(point.c_str()) != 0)
+                _exit(1);
+        });
+        mapper = start_child([this] {
+            int const file = open((point + "/file").c_str(), O_RDWR);
+            if (mmap(nullptr, 4, PROT_WRITE, MAP_SHARED, file, 0) == MAP_FAILED) _exit(1);
+            close(file);
+        });
+        ASSERT_TRUE(alive(listener) && alive(sandboxed) && alive(mapper));
+    }
+    pid_t start_listener() {
+        return start_child([this] { bind_socket_or_exit(point + "/log"); });
+    }
+
+    std::string const point = world.dir + "/point";
+    pid_t covered = 0, listener = 0, sandboxed = 0, stranger = 0, mapper = 0;
+};
+
+TEST_F(BusyBindMount, StopsWithoutEndingAListener) {
+    EXPECT_EQ(driver->stop(soon()).state, ResourceState::offline);
+    EXPECT_FALSE(std::filesystem::exists(point + "/file"));
+    EXPECT_TRUE(dies(sandboxed) && dies(mapper));
+    EXPECT_TRUE(alive(listener) && alive(covered) && alive(stranger));
+    ASSERT_EQ(driver->start(soon()).state, ResourceState::online);
+    EXPECT_TRUE(std::ofstream(point + "/file"));
+}
+
+TEST_F(BusyBindMount, EndsWithThePermit) {
+    expire_permit_of_frozen_node();
+    EXPECT_FALSE(std::filesystem::exists(point + "/file"));
+    EXPECT_TRUE(dies(listener) && dies(sandboxed) && dies(mapper));
+    EXPECT_TRUE(alive(covered) && alive(stranger));
 }
 
 TEST(MappedDeviceNames, BelongToExactlyOneVolumeGroup) {

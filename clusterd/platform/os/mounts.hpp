@@ -2,6 +2,8 @@
 // allocates but opendir and fopen: the guard includes it, and the filesystem driver, too.
 #pragma once
 
+#include "clusterd/platform/os/mount_view.hpp"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -125,7 +127,8 @@ inline bool holds(int pid, DeviceNumber device, char const* point) {
 
 // By names alone: never hangs, and misses who uses it by another name. A container's may be the same, and mean another place.
 inline bool seems_to_hold(int pid, char const* point) {
-    return detail::has_our_mounts(pid) && detail::any_link(pid, [&](char const* link) { return detail::leads_below(link, point); });
+    return detail::any_link(pid, [&](char const* link) { return detail::leads_below(link, point); }) &&
+           (detail::has_our_mounts(pid) || has_copy_of_mount(pid, point));
 }
 
 template <class Visit>

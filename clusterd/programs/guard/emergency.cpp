@@ -52,7 +52,8 @@ int kill_descendants() {
         getpid(), g.worker.pid,
         [](Running const& process, void* context) {
             bool const ends_mounts = ends_a_mount(process.pid) || ends_a_mount(process.parent);  // and who looks for users on its behalf
-            if (ends_mounts || ends_an_object(process.pid) || may_wait_for_a_device(process.pid) || monitors_a_container(process.pid)) return;
+            bool const ends_objects = ends_an_object(process.pid) || ends_an_object(process.parent);
+            if (ends_mounts || ends_objects || may_wait_for_a_device(process.pid) || monitors_a_container(process.pid)) return;
             signal_exactly(process, SIGKILL);
             ++*static_cast<int*>(context);
         },

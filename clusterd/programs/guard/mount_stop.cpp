@@ -3,6 +3,7 @@
 // All that may hang (opening a mount point, the unmount of a device that is gone) is done by a child for each filesystem; the guard
 // only reads mountinfo, and looks until the device is mounted nowhere. The child kills its users, shuts the filesystem down, so
 // that nothing dirty is written any more, then unmounts.
+#include "clusterd/platform/os/bound_sockets.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/nfs_stop.hpp"
@@ -99,6 +100,7 @@ pid_t start_killing_holders(char const* point, DeviceNumber device) {
         });
         nanosleep(&between_looks, nullptr);
     }
+    for_each_listener_on(device, [](int pid) { kill(pid, SIGKILL); });
     _exit(0);
 }
 

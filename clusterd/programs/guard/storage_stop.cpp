@@ -1,4 +1,5 @@
 // Ends device-mapper devices, and the mounts that cannot be shut down. See objects.hpp.
+#include "clusterd/platform/os/bound_sockets.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/nfs_stop.hpp"
 #include "clusterd/programs/guard/objects.hpp"
@@ -11,6 +12,7 @@ namespace clusterd::guard {
 namespace {
 
 constexpr int storage_stop_attempts = 200;
+constexpr int attempts_before_search = 2;
 constexpr timespec storage_stop_pause{0, 5 * ms};
 
 bool is_mount_object(OwnedObject const& object) {
@@ -38,6 +40,17 @@ void unmount_by_force(OwnedObject const& object) {
     if (force == 0) stop_owned_kernel_nfs();
     let_go_below(object.name.s);
     umount2(object.name.s, UMOUNT_NOFOLLOW | force);
+}
+
+// This search may wait for a dead server, so it has its own process, and the attempts to unmount continue.
+void start_killing_unseen_users(char const* point) {
+    if (fork() != 0) return;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    for_each_listener_at(point, [](int pid) { kill(pid, SIGKILL); });
+    guard::for_each_process([point](int pid) {
+        if (maps_file_below(pid, point)) kill(pid, SIGKILL);
+    });
+    _exit(0);
 }
 
 struct MapperRequest {
@@ -89,7 +102,8 @@ bool cut_off_top_devices(int control, OwnedObject const& object) {
         Path holders;
         holders.add("/sys/block/%s/holders", node);
         bool is_part = false;
-        for_each_mapped_device(object.kind, object.name.s, [&is_part](char const*, char const*) { is_part = true; }, holders.s);
+        for_each_mapped_device(
+            object.kind, object.name.s, [&is_part](char const*, char const*) { is_part = true; }, holders.s);
         any_left = any_left || is_part;
         if (!is_part) cut_off_device(control, node, device);
     });
@@ -112,6 +126,7 @@ pid_t start_ending_storage(OwnedObject const& object) {
     close_inherited_descriptors();
     int const control = is_mount_object(object) ? -1 : open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
     for (int attempt = 0; attempt < storage_stop_attempts && storage_is_present(object); ++attempt) {
+        if (is_mount_object(object) && attempt == attempts_before_search) start_killing_unseen_users(object.name.s);
         if (is_mount_object(object))
             unmount_by_force(object);
         else if (cut_off_top_devices(control, object))

@@ -3,6 +3,7 @@
 #include "clusterd/platform/os/mounts.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"
+#include "tests/unix_listener.hpp"
 
 #include <gmock/gmock.h>
 #include <sys/syscall.h>
@@ -162,6 +163,20 @@ TEST_P(FilesystemDriver, ABusyOneIsNamedAndEnded) {
     pid_t const other = hold(true);
     EXPECT_EQ(driver->kill(in(20s)).state, ResourceState::offline);
     EXPECT_TRUE(ended(other));
+}
+
+TEST_P(FilesystemDriver, AProcessWithASocketThereIsNamedAndEnded) {
+    ASSERT_EQ(driver->start(in(20s)).state, ResourceState::online);
+    pid_t const listener = fork();
+    if (listener == 0) {
+        bind_socket_or_exit(point + "/log");
+        for (;;) raise(SIGSTOP);
+    }
+    started.push_back(listener);
+    ASSERT_EQ(waitpid(listener, nullptr, WUNTRACED), listener);
+    auto const stopped = driver->kill(in(20s));
+    EXPECT_EQ(stopped.state, ResourceState::offline) << stopped.message;
+    EXPECT_THAT(stopped.message, HasSubstr("(" + std::to_string(listener) + ")"));
 }
 
 TEST_P(FilesystemDriver, WhoHoldsItIsSaidWhereThatCantBeEnded) {

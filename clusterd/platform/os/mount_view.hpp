@@ -1,0 +1,59 @@
+// What a process has mounted at a path. The guard includes this, so it uses only the C library.
+#pragma once
+
+#include <unistd.h>
+#include <array>
+#include <cstdio>
+#include <cstring>
+#include <optional>
+
+namespace clusterd::guard {
+
+struct MountView {
+    unsigned major = 0, minor = 0;
+    std::array<char, 1024> root{};  // The directory of the filesystem that the mount shows.
+
+    bool operator==(MountView const&) const = default;
+};
+
+inline std::optional<MountView> mount_seen_by(int pid, char const* point) {
+    std::array<char, 4096> line{};
+    std::snprintf(line.data(), line.size(), "/proc/%d/mountinfo", pid);
+    FILE* const table = std::fopen(line.data(), "re");
+    if (table == nullptr) return std::nullopt;
+    std::optional<MountView> top;
+    while (std::fgets(line.data(), line.size(), table) != nullptr) {
+        MountView view;
+        std::array<char, 1024> at{};
+        // NOLINTNEXTLINE(cert-err34-c): the kernel writes these numbers.
+        int const fields =
+            std::sscanf(line.data(), "%*d %*d %u:%u %1023s %1023s", &view.major, &view.minor, view.root.data(), at.data());
+        if (fields == 4 && std::strcmp(at.data(), point) == 0) top = view;
+    }
+    std::fclose(table);
+    return top;
+}
+
+// A unit with PrivateTmp= or ProtectSystem= has its own copy of each mount. While it uses the copy, the original is busy too.
+inline bool has_copy_of_mount(int pid, char const* point) {
+    auto const theirs = mount_seen_by(pid, point);
+    return theirs && theirs == mount_seen_by(getpid(), point);
+}
+
+// This waits while the process waits for a page from a dead server.
+inline bool maps_file_below(int pid, char const* point) {
+    std::array<char, 4352> line{};
+    std::snprintf(line.data(), line.size(), "/proc/%d/maps", pid);
+    FILE* const maps = std::fopen(line.data(), "re");
+    if (maps == nullptr) return false;
+    std::size_t const length = std::strlen(point);
+    bool found = false;
+    while (!found && std::fgets(line.data(), line.size(), maps) != nullptr) {
+        char const* const path = std::strchr(line.data(), '/');
+        found = path != nullptr && std::strncmp(path, point, length) == 0 && path[length] == '/';
+    }
+    std::fclose(maps);
+    return found && has_copy_of_mount(pid, point);
+}
+
+}  // namespace clusterd::guard
