@@ -149,6 +149,7 @@ class NfsServer(Application):
         self.survives("there and straight back", self.move_there_and_back)
         self.survives("a reload and a restart", self.restart)
         self.survives("a crash", lambda: shell(self.alpha, self.crash))
+        clusterctl(self.alpha, "reset", self.group)
         self.survives("an emergency stop", self.freeze_worker)
         clusterctl(self.alpha, "failovers")
 
