@@ -14,8 +14,6 @@
 namespace clusterd::applications {
 namespace {
 
-using machine::words_between;
-
 std::map<std::string, std::string> packages_or_stop(Names const& files) {
     auto packages = machine::package_manager().owners(files);
     if (!packages) throw procedures::Stop{procedures::exit_failed, "the package manager does not respond. Repeat the command"};

@@ -102,7 +102,7 @@ void for_each_listener_at(char const* point, Visit visit) {
         if (each.device != DeviceNumber{mount->major, mount->minor}) return false;
         if (std::strncmp(each.path.data(), point, length) != 0 || each.path[length] != '/') return false;
         if (std::strcmp(mount->root.data(), "/") == 0) return true;
-        struct stat file {};
+        struct stat file{};
         return lstat(each.path.data(), &file) == 0 && static_cast<std::uint32_t>(file.st_ino) == each.inode;
     };
     detail::for_each_socket_owner(matches, visit);

@@ -26,9 +26,8 @@ inline std::optional<MountView> mount_seen_by(int pid, char const* point) {
         MountView view;
         std::array<char, 1024> at{};
         // NOLINTNEXTLINE(cert-err34-c): the kernel writes these numbers.
-        int const fields =
-            std::sscanf(line.data(), "%*d %*d %u:%u %1023s %1023s", &view.major, &view.minor, view.root.data(), at.data());
-        if (fields == 4 && std::strcmp(at.data(), point) == 0) top = view;
+        std::sscanf(line.data(), "%*d %*d %u:%u %1023s %1023s", &view.major, &view.minor, view.root.data(), at.data());
+        if (std::strcmp(at.data(), point) == 0) top = view;
     }
     std::fclose(table);
     return top;

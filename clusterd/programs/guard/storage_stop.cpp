@@ -102,8 +102,7 @@ bool cut_off_top_devices(int control, OwnedObject const& object) {
         Path holders;
         holders.add("/sys/block/%s/holders", node);
         bool is_part = false;
-        for_each_mapped_device(
-            object.kind, object.name.s, [&is_part](char const*, char const*) { is_part = true; }, holders.s);
+        for_each_mapped_device(object.kind, object.name.s, [&is_part](char const*, char const*) { is_part = true; }, holders.s);
         any_left = any_left || is_part;
         if (!is_part) cut_off_device(control, node, device);
     });
