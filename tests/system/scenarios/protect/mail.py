@@ -28,9 +28,9 @@ class Mail(Application):
               "systemctl restart postfix dovecot")
 
     def write(self, word):
-        if self.address == self.service_address and self.owner() is self.alpha:
+        if self.address == self.service_address and not word.startswith("busy") and self.owner() is self.alpha:
             # After a restart, rsyslog has a socket in the protected queue directory.
-            shell(self.alpha, "systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
+            shell(self.alpha, "systemctl reset-failed rsyslog; systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
         with smtplib.SMTP(self.address, local_hostname="client.test", timeout=30) as server:
             server.sendmail("bob@client.test", "ann@site.test", f"Subject: {word}\n\nHello.\n")
 
