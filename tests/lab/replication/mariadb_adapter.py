@@ -33,13 +33,13 @@ GRANT ALL ON shop.* TO clerk;
 def load_client():
     """PyMySQL is pure Python, so Debian's package also works with another interpreter."""
     if not shutil.which("mariadbd", path="/usr/sbin:/usr/libexec"):
-        raise Skip("MariaDB is not installed")
+        raise Skip("MariaDB")
     if DEBIAN_MODULES not in sys.path:
         sys.path.append(DEBIAN_MODULES)
     try:
         return importlib.import_module("pymysql")
     except ImportError as error:
-        raise Skip("PyMySQL is not installed") from error
+        raise Skip("PyMySQL") from error
 
 
 def execute(connection, statement, *values):

@@ -22,7 +22,7 @@ def newest_version():
     versions = os.listdir("/usr/lib/postgresql") if os.path.isdir("/usr/lib/postgresql") else []
     versions = [each for each in versions if os.path.exists(f"/usr/lib/postgresql/{each}/bin/postgres")]
     if not versions:
-        raise Skip("PostgreSQL is not installed")
+        raise Skip("PostgreSQL")
     return max(versions, key=int)
 
 

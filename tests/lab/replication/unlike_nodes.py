@@ -39,7 +39,7 @@ def pass_locale_to_daemon(node):
 def compiled_locales(base):
     folder = os.path.join(base, "locales")
     if not os.path.exists("/usr/share/i18n/locales/de_DE") or not os.path.exists("/usr/share/zoneinfo/Asia/Kathmandu"):
-        raise Skip("the packages locales and tzdata are not both installed")
+        raise Skip("the package locales or tzdata")
     if not os.path.isdir(folder):
         shutil.copytree("/usr/lib/locale", folder, symlinks=True)
         run(["localedef", "--no-archive", "-i", "de_DE", "-f", "UTF-8", f"{folder}/de_DE.utf8"], timeout=180)

@@ -152,7 +152,7 @@ def postgres_logical_slots_survive(run):
 def postgres_failover_slots_survive(run):
     """The same holds if PostgreSQL synchronizes the subscriber's slot itself."""
     if int(PostgresAdapter().version) < 17:
-        raise Skip("failover slots need PostgreSQL 17")
+        raise Skip("PostgreSQL 17 or later, which has failover slots")
     play_subscription(run, "sync_replication_slots=on hot_standby_feedback=on", "WITH (failover)")
 
 

@@ -20,7 +20,7 @@ CLIENT = pathlib.Path(__file__).resolve().parent.parent / "replication/sentinel_
 
 def install_packages():
     if not shutil.which("npm"):
-        raise Skip("npm is not installed")
+        raise Skip("npm")
     if not os.path.exists(f"{CACHE}/package-lock.json"):
         subprocess.run(["npm", "install", "--prefix", CACHE, "--ignore-scripts", "--no-audit", "--no-fund", *PACKAGES], check=True)
 
