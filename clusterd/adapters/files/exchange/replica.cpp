@@ -67,6 +67,7 @@ void Replica::finish_writing() {
         if (hooks_.writing) hooks_.writing(false);
         throw;
     }
+    if (hooks_.placed) hooks_.placed(ledger_.unwritten);
     if (hooks_.writing) hooks_.writing(false);
     Changes const written = std::exchange(ledger_.unwritten, {});
     std::erase_if(result, [&written](auto const& each) { return each.second == written.at(each.first); });

@@ -14,6 +14,8 @@ public:
         std::function<Rejection()> validate = {};
         DirectoryVisitor visit = {};
         std::function<void(bool begins)> writing = {};
+        // The files are in place, and starts are still held back. This is repeated after a crash.
+        std::function<void(Changes const& changes)> placed = {};
         std::function<void(Changes const& changes, std::string const& origin)> written = {};
         std::function<void()> concluded = {};
         std::function<Paths(Paths const&)> packaged = {};

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <pwd.h>
+#include <unistd.h>
 #include <filesystem>
 
 namespace clusterd::files {
@@ -96,6 +97,19 @@ std::string reload_unit(std::string const& unit, std::string& invocation) {
     auto const ran = run_program({"systemctl", "reload", "--job-mode=fail", "--", unit});
     if (!ran) return ran.error();
     return ran->success() || !is_running() ? "" : fmt::format("'systemctl reload {}' failed; see its journal, or restart it", unit);
+}
+
+bool defines_unit(std::string const& path) {
+    for (char const* const directory : {"/systemd/system/", "/systemd/system.control/", "/containers/systemd/", "/etc/init.d/"})
+        if (path.find(directory) != std::string::npos) return true;
+    // A linked unit can be anywhere.
+    return path.ends_with(".service") || path.ends_with(".socket") || path.ends_with(".timer");
+}
+
+bool reload_unit_definitions() {
+    if (::access("/run/systemd/system", F_OK) != 0) return true;
+    auto const ran = run_program({"systemctl", "daemon-reload"});
+    return ran && ran->success();
 }
 
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents) {

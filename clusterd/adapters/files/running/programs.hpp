@@ -14,6 +14,10 @@ Paths packaged_files(std::string const& root, Paths const& paths);
 // Returns why it failed, or nothing. A unit that does not run is left alone.
 // `invocation` is empty for the first attempt. It lets a later attempt see that the unit has been restarted instead.
 std::string reload_unit(std::string const& unit, std::string& invocation);
+// Whether systemd needs a reload to see a change of this file.
+bool defines_unit(std::string const& path);
+// Also true on a machine without systemd.
+bool reload_unit_definitions();
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents);
 
 }  // namespace clusterd::files

@@ -80,6 +80,10 @@ Replica& SetKeeper::replica() {
     hooks.packaged = [this](Paths const& paths) { return packaged_files(set_.files.path, paths); };
     hooks.visit = [this](int directory, std::string const& path) { watcher_.watch_directory(directory, path); };
     hooks.writing = [this](bool begins) { note(begins ? NoteKind::writing : NoteKind::whole); };
+    hooks.placed = [this](Changes const& changes) {
+        if (std::ranges::any_of(changes, [this](auto const& each) { return defines_unit(joined(set_.files.path, each.first)); }))
+            systemd_is_current_ = reload_unit_definitions();
+    };
     hooks.written = [this](Changes const& changes, std::string const& origin) {
         note(NoteKind::event, fmt::format("{}: {}", changes_in_words(set_.files.path, changes), origin));
         reload_due_ = boot_now();
@@ -260,10 +264,13 @@ void SetKeeper::validate_alone() {
 
 // A forced push, a revert or a partial copy may leave files that the serving node must not load.
 void SetKeeper::reload() {
-    if (!reloads_) return;
-    reload_error_ = situation_->owner && !set_.files.validate.empty() ? validator_.run().why : "";
-    if (reload_error_.empty() && reload_unit_.empty()) note(NoteKind::reload);
-    if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_, reloaded_invocation_);
+    if (!systemd_is_current_) systemd_is_current_ = reload_unit_definitions();
+    reload_error_ = systemd_is_current_ ? "" : "'systemctl daemon-reload' failed; run it there to see why";
+    if (reloads_ && systemd_is_current_) {
+        if (situation_->owner && !set_.files.validate.empty()) reload_error_ = validator_.run().why;
+        if (reload_error_.empty() && reload_unit_.empty()) note(NoteKind::reload);
+        if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_, reloaded_invocation_);
+    }
     if (!reload_error_.empty()) reload_due_ = boot_now() + retry_period;
 }
 

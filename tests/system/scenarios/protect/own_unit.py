@@ -54,3 +54,6 @@ class OwnUnit(Application):
     def check_protected(self):
         names = shell(self.alpha, "stat -c %U:%G /var/lib/shop/clerk")
         expect(names == "clerk:clerk\n", "the owner that the file had on beta", names)
+        shell(self.alpha, "sed -i '/^User=/a Environment=EDITED=yes' /etc/systemd/system/shop.service; systemctl daemon-reload")
+        wait_for("the standby's systemd to have the edited unit",
+                 lambda: "EDITED=yes" in shell(self.beta, "systemctl show --property=Environment shop"), limit=60, every=1)
