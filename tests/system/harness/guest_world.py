@@ -35,6 +35,8 @@ CLUSTER = f"""<cluster name="system" version="1">
   <group name="machine-group" preferred="alpha" failback="never">
     <vm name="machine" domain="counter" stop-timeout="1s" protection="permit"/>
   </group>
+  <expected-difference in="state:/srv/shared"/>
+  <expected-difference in="state:/srv/node"/>
 </cluster>
 """
 TAKE_LOCK = """exec 200>>$shared/$guest.lock
