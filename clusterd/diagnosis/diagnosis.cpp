@@ -73,7 +73,8 @@ Impact impact_of(Findings const& found) {
 // Whether the finding explains why a group is offline. A lost peer or disk does not explain a resource that failed on this node.
 bool explains_offline_group(Findings const& found, Finding const& finding) {
     auto const& groups = found.status.groups;
-    if (finding.cause >= Cause::resource_waiting && finding.cause <= Cause::group_offline) {
+    bool const of_storage = finding.cause == Cause::storage_failed || finding.cause == Cause::storage_stalled;
+    if (of_storage || (finding.cause >= Cause::resource_waiting && finding.cause <= Cause::group_offline)) {
         return std::ranges::any_of(groups,
                                    [&](GroupStatus const& group) { return group.name == finding.group && is_amiss(group); });
     }

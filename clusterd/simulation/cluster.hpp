@@ -307,6 +307,7 @@ struct Cluster {
     void hold(NodeIndex from, bool on);              // off: all that was held arrives now
     void disk_fails(NodeIndex n, bool on);
     void disk_hangs(NodeIndex n, bool on);
+    void set_storage(NodeIndex node, StorageFault fault);  // Of its copies. The first call starts the watch.
     void new_disk();                                 // quorum replace: made, and not in use yet
     void go_to_new_disk(NodeIndex n);
     void go_back_to_former_disk(NodeIndex n);        // the configuration that named the new one was taken back
@@ -365,6 +366,7 @@ struct Cluster {
     std::map<std::string, Mirror> mirrors;  // by DRBD's name
     std::map<std::string, std::unique_ptr<ReplicatedService>> services;  // by resource; only those of the first configuration
     std::map<std::string, std::shared_ptr<CopiedFiles>> copied;          // by resource, from its first action on
+    std::array<std::optional<StorageFault>, 2> storage;
     SyncChannel sync;
     Memory memory;
     Ns now = 0;
@@ -408,6 +410,9 @@ private:
     void store(Machine& m, effect::Persist const& p);
     friend struct Perform;
     friend class ReplicatedService;
+
+    // data_storage.cpp
+    void test_storage(Machine& tester, Ns takes);
 
     // farewell.cpp
     void step_farewell(Machine& killed, Event const& event);

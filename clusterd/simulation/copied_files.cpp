@@ -17,7 +17,7 @@ CopiedFiles::Progress CopiedFiles::before(NodeIndex node, effect::ResourceAction
     if (std::exchange(side.action, action.action) != action.action) side.action_ends = cluster_.now + action.timeout.count();
     Progress const unfinished = cluster_.now < side.action_ends ? Progress::waiting : Progress::overdue;
     if (action.kind == ActionKind::start) {
-        if (!cluster_.permitted(node)) return Progress::overdue;
+        if (!cluster_.permitted(node) || is_abandoned(node)) return Progress::overdue;
         bool const known_equal = are_connected() && side.copy == sides_[at(other(node))].copy;
         if (!known_equal && !mark_peer(node)) return unfinished;
         continue_from(node);
@@ -27,7 +27,7 @@ CopiedFiles::Progress CopiedFiles::before(NodeIndex node, effect::ResourceAction
     }
     if (!side.in_use) return Progress::done;
     side.stopping = true;
-    if (cluster_.permitted(node)) {
+    if (cluster_.permitted(node) && !is_abandoned(node)) {
         if (!send(node) && !mark_peer(node)) return unfinished;
         if (!has_every_write(other(node))) cluster_.probe("a last copy failed");
         stopped_cleanly_ = true;
@@ -123,7 +123,14 @@ void CopiedFiles::order(NodeIndex node, Command command) {
     });
 }
 
+bool CopiedFiles::is_abandoned(NodeIndex node) const {
+    Machine const& machine = cluster_.machine(node);
+    if (!cluster_.storage[at(node)] || !machine.node) return false;
+    return machine.node->abandons_storage(group_of_mark(cluster_.spec(), name_)->name);
+}
+
 bool CopiedFiles::are_connected() const {
+    if (cluster_.storage[0] > StorageFault::none || cluster_.storage[1] > StorageFault::none) return false;
     auto const is_reachable = [this](NodeIndex node) {
         return cluster_.machine(node).up() && !cluster_.machine(node).paused && !cluster_.conditions.cut[0][at(node)];
     };

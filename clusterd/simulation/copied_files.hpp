@@ -41,6 +41,7 @@ private:
     bool mark_peer(NodeIndex node);
     void continue_from(NodeIndex node);
     void order(NodeIndex node, Command command);
+    [[nodiscard]] bool is_abandoned(NodeIndex node) const;
     [[nodiscard]] bool are_connected() const;
 
     Cluster& cluster_;

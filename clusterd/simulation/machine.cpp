@@ -92,6 +92,7 @@ void Cluster::follow_worker(NodeIndex n, std::uint64_t incarnation) {
 void Cluster::start_worker(Machine& m, bool resume) {
     m.instance = ++next_process_;
     for (auto& [name, service] : services) service->worker_started();
+    test_storage(m, 20 * ms);
     if (!resume) {
         m.incarnation = 1000 * (++next_incarnation_) + at(m.self) + 1;
         m.knew = 0;  // it has heard nobody yet, so no clock tells it that the machine stood still
@@ -353,6 +354,7 @@ struct Perform {
     void operator()(effect::CopyAccess const& e) const { c.services.at(e.resource)->set_access(m.self, e); }
     void operator()(effect::ShowCopyView const& e) const { c.services.at(e.resource)->set_view(m.self, e.view); }
     void operator()(effect::FinishConnections const& e) const { c.finish_connections(m, e); }
+    void operator()(effect::TestStorage const&) const { c.test_storage(m, 20 * ms); }
     void operator()(effect::Left const&) const {
         m.left = true;
         c.probe("clean leave");

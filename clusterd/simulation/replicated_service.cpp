@@ -23,6 +23,7 @@ void ReplicatedService::tick() {
     for (NodeIndex const node : both_servers) {
         Machine const& machine = cluster_.machine(node);
         if (!machine.node || machine.resume.role != Role::joined) owed_by_move_.reset();
+        if (cluster_.storage[at(node)] > StorageFault::none) owed_by_move_.reset();
         serve_client(node);
     }
     for (NodeIndex const node : both_servers) replicate(node);

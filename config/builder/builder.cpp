@@ -252,6 +252,8 @@ void SpecBuilder::group(Element const& e) {
     made.failover_period = given.duration("failover-period");
     made.failover_backoff = !given.given("failover-limit");
     made.ride_out = given.duration("ride-out");
+    made.storage_timeout = given.duration("storage-timeout");
+    made.sets_storage_timeout = given.given("storage-timeout");
     made.client_check = given.yes("client-check");
     made.finish_connections = given.duration("finish-connections");
     made.shares_data = given.yes("shares-data");

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/replacement.hpp"
+#include "clusterd/core/model/storage_fault.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/readiness.hpp"
@@ -379,6 +380,7 @@ private:
         Result<Done> looked = read_state(always_report);
         Instant const now = boot_now();
         silent_since_ = looked ? forever : std::min(silent_since_, now);
+        if (!looked && view().properties.contains(storage_stalled_key)) silent_since_ = now;
         if (!looked && now - silent_since_ >= hang_timeout_) {
             std::string const cause =
                 "the server did not answer for " + format_duration(hang_timeout_) + " and was killed: " + looked.error();

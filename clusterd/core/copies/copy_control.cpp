@@ -91,6 +91,7 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
         if (situation.peer != nullptr) next.peer = *situation.peer;
         if (situation.record != nullptr) next.properties = situation.record->properties;
     } else {
+        if (situation.storage_may_recover) next.properties[storage_stalled_key] = "1";
         if (situation.moves_away) next.properties[copy_moving_key] = "1";
         // The positions are left out, because they would send a new view for each write.
         if (situation.peer != nullptr) {

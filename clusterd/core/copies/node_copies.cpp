@@ -3,6 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/obstacles.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,11 +17,18 @@ typename Map::mapped_type const* copy_entry(Map const& map, std::string const& k
     return found == map.end() ? nullptr : &found->second;
 }
 
+// A fault of this node's own storage can look like any of the other causes. Clients are waiting for a new primary's mark.
+bool may_be_own_fault(MarkRequest const& request, CopySituation const& situation) {
+    if (request.cause != MarkCause::promotion) return request.cause != MarkCause::replica_changed;
+    return situation.record != nullptr && situation.record->last_primary == situation.self;
+}
+
 }  // namespace
 
 void Copies::configure(std::shared_ptr<Spec const> spec, Now now) {
     auto const previous_spec = std::exchange(spec_, std::move(spec));
     auto previous = std::exchange(controls_, {});
+    storage_.configure(*spec_);
     for (GroupSpec const& group : spec_->groups) {
         for (ResourceSpec const& resource : group.resources) {
             if (!resource.traits.replicated) continue;
@@ -43,6 +51,8 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.state = reconciler_.state_of(name);
     s.promotion_due = reconciler_.start_is_due(name);
     s.joined = rights.joined;
+    s.storage_may_recover = storage_.may_recover(control.group().name);
+    s.peer_is_blocked = is_blocked(*spec_, control.resource(), {rights.peer});
     s.may_run = rights.may_run;
     s.may_start = rights.may_start;
     s.must_stop = round.leaving || !control.resource().possible[at(self_)];
@@ -65,16 +75,21 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
 
 bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects& out) {
     bool changed = false;
+    storage_.advance(now, rights, round.decision);
     for (auto& [name, control] : controls_) {
         if (reconciler_.start_is_due(name) && !obstacle_of(control.state()).empty()) {
             reconciler_.block_held_start(now, name, obstacle_of(control.state()));
             changed = true;
         }
-        control.advance(situation_of(control, now, rights, round), spec_->timing.permit, next_action_, out);
+        CopySituation const situation = situation_of(control, now, rights, round);
+        control.advance(situation, spec_->timing.permit, next_action_, out);
         if (control.promotion_is_overdue(now.mono))
             reconciler_.fail_held_start(now, name, text_of(reasons::promotion_overdue()), false, out);
         if (reconciler_.hold_start(now, name, control.hold())) changed = true;
-        if (reconciler_.report_copy(name, control.report())) changed = true;
+        CopyReport report = control.report();
+        bool const needs_test = report.request && may_be_own_fault(*report.request, situation);
+        if (needs_test && !storage_.allows_mark(control.group().name, report.request->mark, out)) report.request.reset();
+        if (reconciler_.report_copy(name, std::move(report))) changed = true;
     }
     return changed;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/copies/copy_control.hpp"
+#include "clusterd/core/copies/storage_health.hpp"
 #include "clusterd/core/reconciler/reconciler.hpp"
 
 namespace clusterd {
@@ -27,6 +28,8 @@ public:
     void on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& out);
     void restart_replica(std::string const& resource);
     void forget_states();
+    StorageHealth& storage() { return storage_; }
+    [[nodiscard]] StorageHealth const& storage() const { return storage_; }
 
     [[nodiscard]] bool empty() const { return controls_.empty(); }
     [[nodiscard]] bool any_server_may_run() const;
@@ -40,6 +43,7 @@ private:
     NodeIndex self_;
     Incarnation incarnation_;
     Reconciler& reconciler_;
+    StorageHealth storage_{self_, reconciler_};
     std::shared_ptr<Spec const> spec_;  // The controls point into it.
     std::map<std::string, CopyControl> controls_;
     std::map<std::string, Reason> last_problems_;         // A problem that repeats is recorded once.

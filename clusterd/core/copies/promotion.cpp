@@ -49,7 +49,10 @@ Promotion::Step Promotion::step_before_mark(CopySituation const& s, bool call_in
     bool const peer_undecided = s.peer == nullptr || s.peer->role == CopyRole::unknown || s.peer_is_primary();
     bool const switchover = s.joined && s.record->last_primary != s.self && s.record->is_current(other(s.self));
     if (switchover && peer_undecided && is_patient(s)) return Step::needs_final_position;
-    if (switchover && s.lacks_final_position()) return is_patient(s) ? Step::needs_final_position : Step::falls_short;
+    // The group cannot return to a blocked node, so this is a failover, for which a current copy is enough.
+    bool const is_failover = s.peer_is_blocked && !is_patient(s);
+    if (switchover && s.lacks_final_position() && !is_failover)
+        return is_patient(s) ? Step::needs_final_position : Step::falls_short;
     if (s.own.following || call_in_progress) return Step::needs_unfollow;
     return s.own.attributes.contains(copy_applying_key) ? Step::needs_replay : Step::needs_mark;
 }

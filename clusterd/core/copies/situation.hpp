@@ -29,6 +29,9 @@ struct CopySituation {
     bool maintenance = false;
     bool moves_away = false;  // The group is to leave this node, and no failure makes that urgent.
 
+    bool storage_may_recover = false;  // See StorageHealth.
+    bool peer_is_blocked = false;      // The peer could not run the resource, as with a disk that has failed.
+
     bool peer_is_primary() const { return peer != nullptr && peer->role == CopyRole::primary; }
     bool peer_is_marked() const { return mark != nullptr && mark->node != self; }
     bool is_marked() const { return mark != nullptr && mark->node == self; }

@@ -40,6 +40,8 @@ enum class Cause : std::uint8_t {
     decision_blocked,
     peer_not_storing,
     // Groups and resources.
+    storage_failed,
+    storage_stalled,
     mirror_not_started,
     data_not_copied,
     outdated_replica,

@@ -12,6 +12,7 @@
 #include "clusterd/core/model/heartbeat.hpp"
 #include "clusterd/core/model/reason.hpp"
 #include "clusterd/core/model/report.hpp"
+#include "clusterd/core/model/storage_fault.hpp"
 
 #include <string>
 #include <variant>
@@ -189,6 +190,14 @@ struct AddressesProbed { Instant sent; std::set<std::string> silent_groups; };
 struct FenceOrdered { bool confirmed = false; std::string user; };
 // Answers FinishConnections: the peer is ready to pass the open connections on (`serving`), or this node serves them no more.
 struct FinishingChanged { std::uint64_t ticket = 0; bool serving = false; };
+// The state of the storage below this node's copy of a resource's data.
+struct StorageObserved {
+    std::string resource = {};
+    StorageFault fault = StorageFault::none;
+    std::string message = {};
+    Instant since = long_ago;   // When the fault began.
+    Instant tested = long_ago;  // When the newest test began that has ended.
+};
 }  // namespace event
 using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp, event::SyncDown, event::PeerLetsGo, event::PeerSays, event::SyncReceived, event::Persisted,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
@@ -196,7 +205,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
                            event::ReplicaRestartOrdered, event::FailbackObjections,
-                           event::FinishingChanged>;
+                           event::FinishingChanged, event::StorageObserved>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 
@@ -247,12 +256,13 @@ struct CopyAccess { std::string resource; std::uint16_t port = 0; bool armed = f
 struct ShowCopyView { std::string resource; CopyView view; };         // to the resource's driver
 // From `begin` on, this node accepts no new connection to the group's addresses, but serves the open ones even without the addresses.
 struct FinishConnections { std::string group; std::uint64_t ticket = 0; bool begin = false; };
+struct TestStorage {};                                                // StorageObserved follows for each watched resource.
 struct Left {};                                                       // a clean stop is complete: exit 0
 }  // namespace effect
 using Effect = std::variant<effect::SendHeartbeat, effect::SendSync, effect::Say, effect::Persist, effect::DiskCycle, effect::DiskRead,
                             effect::DiskStoreDecision, effect::DiskLoadDecisions, effect::Permit, effect::ResourceAction, effect::Checks,
                             effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left,
-                            effect::CopyAccess, effect::ShowCopyView, effect::FinishConnections>;
+                            effect::CopyAccess, effect::ShowCopyView, effect::FinishConnections, effect::TestStorage>;
 using Effects = std::vector<Effect>;
 
 // What an event is about, and what was known when it was decided. Each may be empty.

@@ -248,6 +248,8 @@ struct GroupSpec {
     std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
     bool client_check = true;     // The nodes test whether clients could reach the group. The results move nothing.
     Duration finish_connections{0};  // After a planned move, open connections may finish on the old owner for this long.
+    Duration storage_timeout = std::chrono::seconds(60);  // The group leaves a node whose storage completes no I/O for this long.
+    bool sets_storage_timeout = false;                    // Version 0.4.0 cannot read that attribute.
     bool operator==(GroupSpec const&) const = default;
 };
 

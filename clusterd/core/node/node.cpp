@@ -239,7 +239,9 @@ bool Node::Impl::reconcile(Now now, Effects& out) {
     reconciler.reconcile(now, allowed, round.decision, making_way, out);
     bool const changed = copies.advance(now, allowed, round, out) || changed_before;
     if (changed) leader.plan_again();
-    return changed;
+    std::vector<Command> marks = copies.storage().release_commands(out);
+    for (Command& mark : marks) operations.given(std::move(mark), {});
+    return changed || !marks.empty();
 }
 
 // Returns true if the round did something that may enable more.
@@ -346,7 +348,8 @@ void Node::Impl::on(Now, event::NetworkState const& e, Effects& out) {
     else out.push_back(record_of(Severity::warning, EventKind::network_down, reasons::network_is_down(name, details)));
 }
 
-void Node::Impl::on(Now, event::CommandGiven const& e, Effects&) {
+void Node::Impl::on(Now, event::CommandGiven const& e, Effects& out) {
+    if (copies.storage().holds(e.command, out)) return;
     Command c = e.command;
     // "The other node" is settled where the command is given: it must not turn into the way back if it is asked twice.
     if (c.verb == Verb::move && c.to.empty() && replication.acting()) {
@@ -463,6 +466,7 @@ ConfigPtr Node::config() const { return impl_->config; }
 QuorumDiskView const& Node::quorum_disk() const { return impl_->membership.disk(); }
 Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }
+bool Node::abandons_storage(std::string const& group) const { return impl_->copies.storage().is_abandoned(group); }
 DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }
 DecisionId Node::peer_newest() const { return impl_->membership.peer().newest; }
 std::optional<DecisionId> Node::base_of(DecisionId proposal) const {

@@ -57,6 +57,7 @@ public:
     QuorumDiskView const& quorum_disk() const;
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here
+    bool abandons_storage(std::string const& group) const;  // It is ill here, and the peer's copy is to take over as it is.
     DecisionId stored_id() const;    // newest stored here
     DecisionId peer_newest() const;  // newest the peer had stored when it was last heard
     DecisionPtr decision() const;  // the newest this node acts on; null = none

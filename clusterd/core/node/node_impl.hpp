@@ -115,6 +115,7 @@ struct Node::Impl {
     void on(Now now, event::NetworkState const& e, Effects& out);
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::FinishingChanged const& e, Effects&) { reconciler.on_finishing(now, e); }
+    void on(Now, event::StorageObserved const& e, Effects&) { copies.storage().observe(e); }
     void on(Now now, event::CopyObserved const& e, Effects& out);
     void on(Now now, event::CopyCallEnded const& e, Effects& out);
     void on(Now, event::ReplicaRestartOrdered const& e, Effects&) { copies.restart_replica(e.resource); }

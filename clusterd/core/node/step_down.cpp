@@ -64,7 +64,7 @@ void StepDown::begin_draining(GroupSpec const& blocked) {
     if (state_ != State::draining) draining_since_ = node_.now.mono;
     state_ = State::draining;
     trigger_ = emergency_.leftovers() ? Trigger::leftovers : Trigger::unstoppable_resource;
-    resource_ = node_.reconciler.unstoppable(blocked);
+    resource_ = unstoppable_resource(node_, blocked);
     group_ = blocked.name;
 }
 
@@ -81,7 +81,8 @@ void StepDown::step_down(Trigger trigger, ReasonCode because, Effects& out) {
 
 // If the peer could not take the group, stepping down would only stop the other groups as well.
 void StepDown::watch_for_unstoppable() {
-    bool const anything_stuck = emergency_.leftovers() || node_.reconciler.anything_unstoppable();
+    bool const anything_stuck =
+        emergency_.leftovers() || node_.reconciler.anything_unstoppable() || node_.copies.storage().anything_stuck();
     if (!anything_stuck || !node_.peer_can_take_groups() || !peer_could_win_disk()) return become_active();
     Term const term = membership_.term();
     bool const join_is_settled = node_.replication.acting()->id.term == term && node_.peer_report->under.term == term;
@@ -94,7 +95,7 @@ void StepDown::watch_for_unstoppable() {
 // address gate is closed.
 void StepDown::step_down_if_drained(Effects& out) {
     auto const can_still_move = [this](GroupSpec const& group) {
-        return node_.could_move_to_peer(group) && node_.reconciler.unstoppable(group).empty();
+        return node_.could_move_to_peer(group) && unstoppable_resource(node_, group).empty();
     };
     std::vector<GroupSpec> const& groups = node_.spec().groups;
     bool const may_wait = !emergency_.leftovers() && node_.now.mono - draining_since_ < step_down_drain_timeout;

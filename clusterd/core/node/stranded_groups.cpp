@@ -20,6 +20,9 @@ GroupService service_on(NodeView const& node, NodeIndex where, GroupSpec const& 
     Report const* const report = node.known_reports()[at(where)];
     // A joined peer has not reported yet. Any other peer has no quorum, and runs nothing.
     if (!report) return node.joined() ? GroupService::changing : GroupService::absent;
+    // A start or stop on such storage may never end.
+    if (where == node.self() && node.copies.storage().is_abandoned(group.name) && leaves_for_obstacle(*report, group))
+        return GroupService::absent;
     bool all_online = true;
     bool any_possible = false;
     for (ResourceSpec const& resource : group.resources) {
@@ -54,13 +57,20 @@ bool any_resource_is(ResourceState state, GroupSpec const& group, Report const& 
 
 }  // namespace
 
+std::string unstoppable_resource(NodeView const& node, GroupSpec const& group) {
+    StorageHealth const& storage = node.copies.storage();
+    if (storage.may_recover(group.name)) return {};
+    std::string const resource = node.reconciler.unstoppable(group);
+    return resource.empty() ? storage.stuck_resource(group.name) : resource;
+}
+
 GroupSpec const* group_blocked_by_unstoppable(NodeView const& node) {
     GroupSpec const* blocked = nullptr;
     for (GroupSpec const& group : node.spec().groups) {
         if (!node.could_move_to_peer(group)) continue;
         GroupDecision const& decision = *node.decided(group);
         if (!decision.wanted_online) continue;
-        std::string const resource = node.reconciler.unstoppable(group);
+        std::string const resource = unstoppable_resource(node, group);
         bool const in_the_way = !resource.empty() && (decision.draining_to || !decision.held_offline.contains(resource));
         if (in_the_way || node.emergency.leftovers()) blocked = &group;
     }

@@ -7,6 +7,9 @@
 
 namespace clusterd {
 
+// A resource that has survived a kill, or whose ill storage keeps the group from stopping. A brief stall is waited for.
+std::string unstoppable_resource(NodeView const& node, GroupSpec const& group);
+
 // A group that is wanted online here, that the peer could run, and that a killed but still present resource blocks. After an
 // emergency stop with leftovers, every such group is blocked, because nothing can even be probed.
 GroupSpec const* group_blocked_by_unstoppable(NodeView const& node);

@@ -273,6 +273,7 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
     case ResourceState::offline:
         l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
         if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || !l.waits) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) l.start_due = true;
+        l.start_due = l.start_due && !storage_trouble(l, &StorageTrouble::holds_starts);
         if (!l.start_due) recheck_if_due(now, l, rights, out);
         else if (!l.held) act(now, l, ActionKind::start, out);
         break;
@@ -295,6 +296,7 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
         break;
     case ActionKind::stop:
         timeout = l.spec->offline_timeout;
+        if (storage_trouble(l, &StorageTrouble::hurries_stops)) timeout = std::min(timeout, kill_timeout);
         run_checks(l, false, out);
         set_state(now, l, ResourceState::offline_pending, l.message, out);
         break;

@@ -78,6 +78,7 @@ public:
     bool start_is_due(std::string const& resource) const { return locals_.at(resource).start_due; }
     void block_held_start(Now now, std::string const& resource, std::string const& obstacle);
     void fail_held_start(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out);
+    void note_storage(Now now, std::string const& resource, StorageTrouble const& trouble);
     bool report_copy(std::string const& resource, CopyReport report) { return report_.set_copy(resource, std::move(report)); }
 
     bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known
@@ -137,6 +138,7 @@ private:
         Attempts attempts;
         OperatorOrders orders;
         Waiting waiting;
+        StorageTrouble storage;
         Repair repair;
         Probation probation = Probation::none;
         bool listed_as_new = false;  // By the decision, which may not know yet that the probation has ended.
@@ -241,6 +243,7 @@ private:
     bool weigh_obstacles(Now now, Group& g, Rights const& rights, Report const* obstacles, GroupDecision const* d, Effects& out);
     Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
     bool is_cut_off(Local const& subject) const;
+    bool storage_trouble(Local const& subject, bool StorageTrouble::*effect) const;
 
     // reconciler_probation.cpp
     static void follow_probation(Now now, Group const& group, GroupDecision const& decided);
@@ -312,6 +315,7 @@ private:
     Effects finishing_ends_;        // For the groups that a new configuration has changed, until the next reconcile().
     ReportBuilder report_;
     std::uint64_t next_action_ = 1;
+    bool had_storage_trouble_ = false;  // Until then, no large group is searched for it.
     bool unseen_ = false;
     bool inherited_ = false;  // An earlier worker may have started resources.
 };

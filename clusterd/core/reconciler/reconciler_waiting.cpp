@@ -57,7 +57,24 @@ void Reconciler::block_held_start(Now now, std::string const& resource, std::str
     touched(now, l);
 }
 
+// Failures that the storage has caused neither count as a failover, nor delay the start after a repair.
+void Reconciler::note_storage(Now now, std::string const& resource, StorageTrouble const& trouble) {
+    Local& local = locals_.at(resource);
+    if (local.storage == trouble) return;
+    if (local.storage.obstacle.empty() != trouble.obstacle.empty())
+        for (Local* member : groups_[local.place].members) member->restarts.forgive();
+    local.storage = trouble;
+    had_storage_trouble_ = true;
+    touched(now, local);
+}
+
+bool Reconciler::storage_trouble(Local const& subject, bool StorageTrouble::* effect) const {
+    auto const has_effect = [effect](Local const* member) { return member->storage.*effect; };
+    return had_storage_trouble_ && !subject.clone && std::ranges::any_of(groups_[subject.place].members, has_effect);
+}
+
 std::string const* Reconciler::shown_obstacle(Local const& l) {
+    if (!l.storage.obstacle.empty()) return &l.storage.obstacle;
     Waiting const& w = l.waiting;
     bool const online = l.state == ResourceState::online;
     // A device may be created by a dependency, so its absence on the standby is not the same problem as on the owner.
@@ -141,6 +158,7 @@ Reconciler::Local const* Reconciler::better_on_peer(Group const& g, Rights const
 // A health check says nothing about a resource that is cut off: it, or something that it needs, is blocked or being repaired.
 // A network whose ping target is silent does not count, since a wrong target would then switch the checks off for ever.
 bool Reconciler::is_cut_off(Local const& subject) const {
+    if (storage_trouble(subject, &StorageTrouble::excuses_checks)) return true;
     std::vector<Local*> const& members = groups_[subject.place].members;
     std::set<Local const*> cut;
     for (Local const* l : members)

@@ -14,6 +14,13 @@ namespace clusterd {
 inline constexpr Duration recheck_when_urgent = std::chrono::milliseconds(200);
 inline constexpr Duration recheck_on_standby = std::chrono::seconds(1);
 
+// What follows from a fault of the storage below a resource's data (copies/storage_health.hpp). The flags apply to its whole group.
+struct StorageTrouble {
+    std::string obstacle = {};
+    bool excuses_checks = false, holds_starts = false, hurries_stops = false;
+    bool operator==(StorageTrouble const&) const = default;
+};
+
 // See reconciler_waiting.cpp.
 struct Waiting {
     std::string obstacle;  // From the driver's last response.

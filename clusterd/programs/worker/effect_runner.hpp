@@ -68,6 +68,7 @@ private:
     void perform(effect::CopyAccess const& access) { uses_.enforcement.set_copy_access(access); }
     void perform(effect::ShowCopyView const& show) { uses_.hosts.perform(show); }
     void perform(effect::FinishConnections const&) {}  // A duty performs it.
+    void perform(effect::TestStorage const&) {}        // Likewise.
     void perform(effect::Left const&);
 
     Uses uses_;

@@ -133,6 +133,10 @@ REASON(no_such_mirror_or_node, "mirror node",
        "cluster's active configuration.",
        "Check that the attribute `drbd` and the node names match DRBD's configuration.")
 
+REASON(mark_needs_working_storage, "",
+       "this node's own storage is not known to work, so the other node's copy stays current",
+       "A node marks the other node's copy as outdated only after a test of its own storage has succeeded.",
+       "Run 'clusterctl status', which names the storage.")
 REASON(outdate_needs_ownership, "group node",
        "{node} does not own group {group}, or is handing over the group. {node} therefore may not write to its replica "
        "while the other node is disconnected",

@@ -17,6 +17,7 @@
 #include "clusterd/programs/agent/operations/operation_job.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "clusterd/programs/agent/state/state_jobs.hpp"
+#include "clusterd/programs/agent/storage/storage_job.hpp"
 #include "clusterd/programs/agent/trial/trial_job.hpp"
 
 namespace clusterd {
@@ -43,6 +44,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
     all.push_back({"space", run_space_job});
+    all.push_back({"storage", run_storage_job});
     all.push_back({"state", run_state_job});
     all.push_back({"standby-writes", run_standby_writes_job});
     all.push_back({"writes", run_writes_job});

@@ -85,6 +85,7 @@ std::string differences(GroupSpec const& was, GroupSpec const& is, Spec const& s
     if (was.failover_backoff != is.failover_backoff) all.push_back(is.failover_backoff ? "failovers beyond the failover limit are delayed, not forbidden" : "failovers beyond the failover limit are forbidden");
     differing(all, "finish-connections", was.finish_connections, is.finish_connections);
     differing(all, "ride-out", was.ride_out, is.ride_out);
+    differing(all, "storage-timeout", was.storage_timeout, is.storage_timeout);
     differing(all, "failover-period", was.failover_period, is.failover_period);
     differing(all, "start", start(was.start), start(is.start));
     differing(all, "priority", was.priority, is.priority);

@@ -195,6 +195,7 @@ private:
         facts.is_owner = group.owner == context_.self;
         facts.is_arriving = group.draining_to == context_.self;
         facts.is_leaving = group.draining_to == peer();
+        facts.storage_is_abandoned = context_.node.abandons_storage(names.group);
         if (OldCopy const* const mark = mark_of(names.resource); mark != nullptr && mark->node == peer())
             facts.peer_mark = mark->mark;
         return facts;

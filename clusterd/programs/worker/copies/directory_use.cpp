@@ -82,6 +82,10 @@ Instant DirectoryUse::advance(CopyFacts const& facts) {
         end("this node may not run the group any longer");
         return forever;
     }
+    if (reply_ && facts.storage_is_abandoned) {
+        end("this node's storage does not work");
+        return forever;
+    }
     return phase_ == Phase::running ? advance_running(facts) : facts.now + recheck_after;
 }
 
@@ -94,9 +98,10 @@ Instant DirectoryUse::advance_running(CopyFacts const& facts) {
     return request_mark(facts, reply_ ? "the data starts from another state than that copy has" : "its copy has fallen behind");
 }
 
-// Without a permit, the stop is part of a failover, which the lease has bounded.
+// Without a permit or working storage, the stop is part of a failover, which the lease has bounded.
 Instant DirectoryUse::advance_finishing(CopyFacts const& facts) {
-    if (is_equal_ || !facts.has_permit || bound_.is_covered_by(mark_in(facts))) {
+    bool const is_failover = !facts.has_permit || (facts.storage_is_abandoned && facts.now >= last_copy_until_);
+    if (is_equal_ || is_failover || bound_.is_covered_by(mark_in(facts))) {
         end();
         return forever;
     }

@@ -19,6 +19,7 @@ struct CopyFacts {
     bool is_arriving = false;  // The group is moving here, and may start before this node is its owner.
     bool is_leaving = false;
     std::optional<std::string> peer_mark = {};
+    bool storage_is_abandoned = false;  // This node's storage is ill, so the peer's copy takes over as it is.
 };
 
 class DirectoryUse {

@@ -1,5 +1,5 @@
 <!-- wrong: a mistyped attribute
-     expect: 9: <group name="g">: unknown attribute 'prefered'; did you mean "preferred"? valid attributes: name, preferred, failback, failover-limit, failover-period, shares-data, client-check, finish-connections, ride-out, start, priority, apart, with, after, follows-replica, order, description
+     expect: 9: <group name="g">: unknown attribute 'prefered'; did you mean "preferred"? valid attributes: name, preferred, failback, failover-limit, failover-period, shares-data, client-check, finish-connections, ride-out, storage-timeout, start, priority, apart, with, after, follows-replica, order, description
      xsd: refuses
 -->
 <cluster name="c">
