@@ -122,6 +122,11 @@ class Node:
         with self.data_disk.losing_power() if self.data_disk else contextlib.nullcontext():
             return self._lose_power(at_once and self.cgroup)
 
+    def thaw_data_disk(self):
+        """A frozen filesystem would outlive the node, with the processes that wait for it."""
+        if self.on() and os.path.exists(os.path.join(self.directory, "data.img")):
+            run(["fsfreeze", "--unfreeze", f"/proc/{self.init[0]}/root/run/data"], check=False)
+
     def freeze_cgroup(self, frozen):
         with open(os.path.join(self.cgroup, "cgroup.freeze"), "w") as file:
             file.write(str(int(frozen)))

@@ -169,6 +169,8 @@ class Lab:
             disk.drop_hanging()
         if self.shared:
             end_process(self.shared.process)
+        for node in self.nodes.values():
+            node.thaw_data_disk()
         for who in inits + holders:
             end_process(who)
 

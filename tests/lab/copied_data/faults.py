@@ -8,6 +8,7 @@ import statistics
 import time
 
 from copied_data.pair import COPIES, GROUP, LIMIT_S, PERMIT_S, copying_jobs
+from replication.disk_faults import DISK_FAULTS, DiskFaults
 from replication.pair import Violation
 from tools import signal_process, wait_for
 from var_lib import inside
@@ -15,7 +16,7 @@ from var_lib import inside
 CHANGING = ("sqlite/files/items.db-wal", "ldap/files/data.mdb", "mail/files/new", "mail/files/cur")
 
 
-class Fault:
+class Fault(DiskFaults):
     """One fault. Each method in FAULTS injects one kind on `victim`, and repairs what does not repair itself."""
 
     def __init__(self, pair, dice, owner):
@@ -51,6 +52,16 @@ class Fault:
         survivor, since = self.pair.other(self.victim), time.time() + 1.1 * PERMIT_S
         self.pair.wait(f"{survivor.name} to write or to refuse",
                        lambda: self.pair.checker.writing_host(since) == survivor.name or self.pair.refuses(survivor))
+
+    def _serves_from_now(self, node):
+        self._await("the ill node's copy to be marked", lambda: self.victim.name in self.pair.marks(node).values())
+        since = time.time()
+        return lambda: self.pair.checker.writing_host(since) == node.name
+
+    def _disk_is_ill(self, loses_cache):
+        if self.victim is self.owner:
+            self.unflushed = self.unflushed and not loses_cache
+            self._may_fail_over()
 
     def _signal(self, processes, number=signal.SIGKILL):
         for each in processes:
@@ -136,6 +147,7 @@ class Fault:
 
     def full_disk(self):
         """Deleted files free some blocks, so the disk is filled repeatedly. A move is sometimes tried meanwhile."""
+        self._disk_is_ill(loses_cache=False)
         for _ in range(self.dice.randint(4, 40)):
             self.victim.data_disk.fill()
             time.sleep(0.25)
@@ -203,7 +215,7 @@ class Fault:
 
 OF_THE_OWNER = " of the owner"
 # The faults that the promise is about come more often.
-FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move",
+FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move", *DISK_FAULTS,
           "both_off_while_storing", "full_disk" + OF_THE_OWNER, *["power_cut" + OF_THE_OWNER] * 4)
 
 

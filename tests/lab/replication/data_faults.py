@@ -3,6 +3,7 @@ import contextlib
 import time
 from typing import NamedTuple
 
+from replication.disk_faults import DISK_FAULTS
 from replication.pair import REFUSAL_STANDS_S, Pair, Violation
 from replication.random_faults import FAULTS, Fault, run_faults
 from tools import LabError, boot_ms, end_process
@@ -177,7 +178,7 @@ class DataFault(Fault):
 
 
 DATA_FAULTS = ("restore", "start_by_hand", "reboot_with_unit", "emptied_disk", "during_rebuild")
-ALL_FAULTS = FAULTS + DATA_FAULTS
+ALL_FAULTS = FAULTS + DISK_FAULTS + DATA_FAULTS
 SHORT_FORM = ("power_cut", "isolation", "emptied_disk")
 
 

@@ -5,12 +5,13 @@ import random
 import signal
 import time
 
+from replication.disk_faults import DiskFaults
 from tools import LabError, boot_ms, signal_process
 
 DEFAULT_FAULTS = 10
 
 
-class Fault:
+class Fault(DiskFaults):
     """One fault. Each method in FAULTS injects one kind of fault on `victim`, and repairs what does not repair itself."""
 
     def __init__(self, pair, dice, primary):
@@ -45,6 +46,10 @@ class Fault:
                 return "the survivor has no usable copy"
             return self.pair.refuses([survivor] if survivor else self.pair.nodes)
         return self.pair.wait("writes to be acknowledged while the fault lasts", outcome) is True
+
+    def _serves_from_now(self, node):
+        since = boot_ms()
+        return lambda: self.adapter.strict or self.pair.writer.first_ack(since, node.name)
 
     def _signal(self, processes, number):
         for each in processes:
