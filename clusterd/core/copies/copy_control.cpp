@@ -1,6 +1,7 @@
 #include "clusterd/core/copies/copy_control.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 
@@ -93,6 +94,7 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
     } else {
         if (situation.storage_may_recover) next.properties[storage_stalled_key] = "1";
         if (situation.moves_away) next.properties[copy_moving_key] = "1";
+        if (situation.move_can_wait) next.properties[proof_wanted_key] = "1";
         // The positions are left out, because they would send a new view for each write.
         if (situation.peer != nullptr) {
             next.peer.emplace().attributes = situation.peer->attributes;
@@ -111,6 +113,8 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
 CopyReport CopyControl::report() const {
     CopyState state = state_;
     if (view_ && view_->properties.contains(copy_moving_key) && state.attributes.contains(copy_unflushed_key))
+        state.attributes[copy_moving_key] = "1";
+    if (state.attributes.erase(copy_unproven_key) != 0 && view_ && view_->properties.contains(proof_wanted_key))
         state.attributes[copy_moving_key] = "1";
     return {.state = std::move(state),
             .request = promotion_.request() ? promotion_.request() : synchrony_.request(),

@@ -68,6 +68,7 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.owns = group->owner == self_;
     s.peer_owns = !s.owns;
     s.moves_away = s.owns && group->draining_to == other(self_) && round.is_planned_move(group->cause);
+    s.move_can_wait = s.moves_away && !rights.peer_takes && rights.is_optional_move(group->cause);
     s.wanted = group->wanted_online && !group->held_offline.contains(name) && !makes_way;
     s.maintenance = group->maintenance_until != 0 && !makes_way;
     return s;

@@ -27,7 +27,8 @@ struct CopySituation {
     bool wanted = false;     // The decision wants the resource online, on whichever node.
     bool must_stop = false;  // No server may stay on this node: clusterd is stopping, or the node may not run the resource.
     bool maintenance = false;
-    bool moves_away = false;  // The group is to leave this node, and no failure makes that urgent.
+    bool moves_away = false;     // The group is to leave this node, and no failure makes that urgent.
+    bool move_can_wait = false;  // That move is not forced, and this node is not being stopped.
 
     bool storage_may_recover = false;  // See StorageHealth.
     bool peer_is_blocked = false;      // The peer could not run the resource, as with a disk that has failed.
