@@ -150,11 +150,12 @@ private:
     }
 
     void report_unknown(NodeIndex node) {
+        std::string const dispute = copy_property(replication_.copies[at(node)].state.attributes, "disputed");
         add(Cause::copy_unknown, fmt::format("choose the right copy of {}", resource_),
-            fmt::format(
-                "The copy of {} on {} has data that clusterd did not write, for example a restored backup. Nothing is promoted "
-                "until you choose a copy. The other copy is then preserved.",
-                resource_, name(node)),
+            fmt::format("The copy of {} on {} {} Nothing is promoted until you choose a copy. The other copy is then preserved.",
+                        resource_, name(node),
+                        dispute.empty() ? "has data that clusterd did not write, for example a restored backup."
+                                        : "is not current. " + dispute),
             text_.choice_between(node))
             .node = name(node);
     }

@@ -13,6 +13,7 @@ namespace clusterd {
 namespace {
 
 constexpr std::size_t window_parts = 12;
+constexpr std::size_t sent_window_parts = 9;  // A copy has at most 32 attributes, and the others need room too.
 constexpr std::size_t most_compared_parts = 1'000'000;
 constexpr std::size_t most_named_differences = 5;
 constexpr std::size_t longest_part_name = 150;
@@ -162,7 +163,7 @@ ComparisonState::Verdict ComparisonRun::exchange(CopyProperties const& peer, Cop
     own["answers"] = peer_session_;
     own["from"] = std::to_string(confirmed_);
     own["received"] = std::to_string(received_);
-    for (std::size_t index = 0; index < window_parts && index * wire::max_copy_text < unconfirmed_.size(); ++index)
+    for (std::size_t index = 0; index < sent_window_parts && index * wire::max_copy_text < unconfirmed_.size(); ++index)
         own[window_part_key(index)] = unconfirmed_.substr(index * wire::max_copy_text, wire::max_copy_text);
     return state_.verdict;
 }

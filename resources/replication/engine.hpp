@@ -26,6 +26,20 @@ struct ForeignServer {
 // Names and values of the engine's choice. They may be secret, and are limited to 1 MiB in all.
 using SharedSettings = std::map<std::string, std::string>;
 
+// An attribute with sentences that say why the copy is preserved. If a replica that is not foreign has it, the driver stops the
+// server and makes the copy foreign.
+inline constexpr char const* copy_disputed_key = "disputed";
+inline constexpr char const* ahead_of_primary_text = "It has received writes that the primary no longer has in its log.";
+
+struct CopyProgress {
+    std::string directory = {};  // The data directory. It is empty while it is unknown.
+    unsigned owner = 0;          // The id of the server's user.
+    std::uint64_t changes = 0;   // A number that changes with the data, and stays the same on an idle server.
+    std::uint64_t applied = 0;   // A replica has applied the log up to this offset.
+};
+
+using TestWrite = std::function<Result<Done>(Instant deadline)>;
+
 class Engine {
 public:
     virtual ~Engine() = default;
@@ -34,6 +48,11 @@ public:
     // stopped. The driver adds `final_position`, `foreign_server`, `commits_blocked` and `takes_orders`. It fails only if a server
     // that has finished starting does not answer.
     virtual Result<CopyState> look(Instant deadline) = 0;
+
+    // What the last look() has found beyond the state.
+    virtual CopyProgress progress() const = 0;
+    // The function adds something to the primary's log that changes no data. It runs in a thread that may outlive the engine.
+    virtual TestWrite test_write() const = 0;
 
     // Starts the server read-only and following nobody. It returns at once; look() reports the progress.
     virtual Result<Done> start(Instant deadline) = 0;
@@ -75,7 +94,7 @@ public:
     virtual Result<Done> before_foreign_stop(Instant /*deadline*/) { return Done{}; }
     // That server has been stopped, and may have changed the data. Returns sentences for the operator about those changes.
     virtual Result<std::string> after_foreign_server() { return std::string(); }
-    // Somebody else made the server writable, and the server has been killed. The copy must lose its id, and become foreign.
+    // The copy must lose its id, and become foreign. The server is stopped, or is about to be.
     virtual void distrust_copy() = 0;
     // Clears `foreign`, and keeps the id. It is called just before a foreign copy is promoted or replaced.
     virtual Result<Done> claim_copy() = 0;

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/detached_work.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,7 +11,6 @@
 #include <cstring>
 #include <filesystem>
 #include <set>
-#include <thread>
 
 namespace clusterd {
 namespace {
@@ -43,10 +43,7 @@ void ForeignFlush::complete(ServerProcess const& process, CopyState& state) {
     if (!state.foreign || state.role != CopyRole::replica) *this = {};
     if (!state.foreign || state.role != CopyRole::replica || flushed_) return;
     if (auto const status = process.status(); status && !flush_.valid()) {
-        // The thread is detached, because nothing may wait for a disk that hangs.
-        std::packaged_task<Result<Done>()> task([pid = status->pid] { return flush_data_of(pid); });
-        flush_ = task.get_future();
-        std::thread(std::move(task)).detach();
+        flush_ = run_detached([pid = status->pid] { return flush_data_of(pid); });
     }
     if (flush_.valid() && flush_.wait_for(quick_flush) == std::future_status::ready) {
         Result<Done> const done = flush_.get();

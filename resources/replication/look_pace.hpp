@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/copies.hpp"
+#include "resources/replication/copy_stamps.hpp"
 
 #include <utility>
 
@@ -23,6 +24,7 @@ public:
 
     // The view shows the other node's troubles and the operator's orders.
     bool is_due(Instant now, CopyView view) {
+        if (view.peer) view.peer->attributes.erase(copy_stamps_key);  // They change with ordinary writes.
         if (std::exchange(view_, std::move(view)) != view_) disturb(now);
         return now < calm_from_ || now >= last_look_ + calm_pace;
     }

@@ -1,6 +1,7 @@
 #include "resources/replication/replicated_driver.hpp"
 
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/replacement.hpp"
@@ -10,12 +11,15 @@
 #include "resources/common/readiness.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/comparison_run.hpp"
+#include "resources/replication/copy_stamps.hpp"
+#include "resources/replication/detached_work.hpp"
 #include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/look_pace.hpp"
 #include "resources/replication/server_process.hpp"
 #include "resources/replication/settings_exchange.hpp"
 #include "resources/replication/trouble_watch.hpp"
+#include "resources/replication/write_proof.hpp"
 
 #include <atomic>
 #include <utility>
@@ -52,6 +56,11 @@ std::string first_lack_of_server(ResourceSpec resource) {
     return lacks.front().message + (lacks.front().next.empty() ? "" : "; " + lacks.front().next);
 }
 
+std::string stamp_memory_of(std::string const& resource) {
+    char const* const state = std::getenv("CLUSTERD_STATE_DIR");
+    return state == nullptr || *state == '\0' ? "" : std::string(state) + "/copy-" + resource + ".stamps";
+}
+
 class ReplicatedDriver final : public Driver {
 public:
     ReplicatedDriver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine)
@@ -86,6 +95,7 @@ public:
     DriverOutcome start(Instant deadline) override {
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
+        if (!dispute_.empty()) return {ResourceState::failed, "the copy is not current. " + dispute_};
         if (auto const claimed = claim_copy(); !claimed) return {ResourceState::failed, claimed.error()};
         if (auto const armed = context_.guard.set_armed(name_, true); !armed) return {ResourceState::failed, armed.error()};
         armed_ = true;
@@ -163,6 +173,9 @@ private:
         // The core's view is a moment old, and a new worker may not know of a promotion yet.
         if (armed_) return Error{"the server may be the primary"};
         if (comparison_) comparison_->cancel();
+        if (kind == ActionKind::follow || kind == ActionKind::rejoin) {
+            if (is_disputed_now()) return preserve_copy(deadline);
+        }
         if (kind == ActionKind::follow)
             return replacement_.may_follow(orders().replace, state_) ? engine_->follow(deadline) : Done{};
         if (kind == ActionKind::unfollow) return engine_->unfollow(deadline);
@@ -176,7 +189,8 @@ private:
 
     Result<Done> start_server(Instant deadline) {
         if (state_.role != CopyRole::stopped) return Done{};
-        auto const reclaimed = reclaim_data(deadline);
+        auto reclaimed = reclaim_data(deadline);
+        if (reclaimed && is_disputed_now()) reclaimed = preserve_copy(deadline);
         state_.role = CopyRole::starting;
         return reclaimed ? engine_->start(deadline) : reclaimed;
     }
@@ -188,12 +202,47 @@ private:
         ReplaceOrder const order = orders().replace;
         Replacement::Way const way = replacement_.way_to_rebuild(order, *fresh);
         if (way == Replacement::Way::forbidden) return Error{"the copy has data that clusterd did not write"};
+        stamps_.note_rebuild();
         if (way == Replacement::Way::rejoin) return engine_->rejoin(deadline);
         Result<Done> done = fresh->following ? engine_->unfollow(deadline) : Done{};
         if (done && fresh->foreign) done = engine_->claim_copy();
         if (done) done = engine_->replace(deadline);
         if (done) replacement_.began(order);
         return done;
+    }
+
+    // Nothing is written here, because a restore may be in progress.
+    void check_history(Instant now, CopyState& state) {
+        dispute_ = stamps_.look(now, view(), engine_->progress(), state);
+        if (dispute_.empty() && !state.foreign) dispute_ = copy_property(state.attributes, copy_disputed_key);
+        if (!dispute_.empty() && armed_) {
+            state.warning += (state.warning.empty() ? "" : " ") + dispute_ + " Take the group offline, and choose a copy.";
+        } else if (!dispute_.empty()) {
+            state.id = 0;
+            state.foreign = true;
+            last_dispute_ = dispute_;
+        }
+        if (!state.foreign) last_dispute_.clear();
+        if (!last_dispute_.empty()) state.attributes.try_emplace(copy_disputed_key, last_dispute_);
+    }
+
+    bool is_disputed_now() {
+        CopyState last = state_;
+        if (dispute_.empty()) check_history(boot_now(), last);
+        return !dispute_.empty();
+    }
+
+    // The cluster keeps a foreign copy until an operator chooses or discards it. The core starts the server again.
+    Result<Done> preserve_copy(Instant deadline) {
+        if (comparison_) comparison_->cancel();
+        engine_->distrust_copy();
+        if (state_.role != CopyRole::stopped && !engine_->stop(deadline)) kill_server();
+        dispute_.clear();
+        return stamps_.settle(engine_->progress());
+    }
+
+    std::future<Result<Done>> begin_test_write() const {
+        return run_detached([write = engine_->test_write(), deadline = boot_now() + hang_timeout_] { return write(deadline); });
     }
 
     Result<Done> claim_copy() { return state_.foreign ? engine_->claim_copy() : Done{}; }
@@ -407,9 +456,12 @@ private:
 
     Result<Done> read_state(bool always_report) {
         Instant const sampled = boot_now();
+        proof_.before_look();
         Result<CopyState> found = engine_->look(sampled + copy_look_timeout);
         if (!found) return found.failure();
         flush_.complete(ServerProcess(name_, context_), *found);
+        check_history(sampled, *found);
+        proof_.complete(sampled, view(), engine_->progress(), *found);
         pace_.looked(sampled, *found);
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
         if (found->role == CopyRole::stopped) explain_stop(*found);
@@ -425,7 +477,8 @@ private:
         advance_comparison(*found);
         add_upkeep(*found);
         bool const delays_promotion = found->attributes.contains(copy_applying_key) && view().owner;
-        if (always_report || comparison_ || delays_promotion) quick_until_ = sampled + std::chrono::seconds(1);
+        bool const delays_move = view().properties.contains(proof_wanted_key);
+        if (always_report || comparison_ || delays_promotion || delays_move) quick_until_ = sampled + std::chrono::seconds(1);
         bool const news = std::exchange(state_, *found) != *found;
         // The core measures the replica's lag by the primary's samples, so it gets all of them.
         bool const primary = state_.role == CopyRole::primary;
@@ -452,6 +505,10 @@ private:
             std::string const what =
                 state_.role == CopyRole::stopped ? "the server has stopped" : "the server is no longer the primary";
             context_.changed({ResourceState::failed, state_.message.empty() ? what : what + ": " + state_.message});
+        }
+        if (state_.role == CopyRole::replica && !armed_ && !dispute_.empty()) {
+            (void)preserve_copy(boot_now() + hang_timeout_);
+            (void)look(true);
         }
         guard_against_foreign_starts();
         if (state_.role == CopyRole::stopped) return orders().adopted ? foreign_look_pace : stopped_look_pace;
@@ -501,6 +558,10 @@ private:
     Instant quick_until_ = long_ago;
     LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early};
     ForeignFlush flush_;
+    CopyStamps stamps_{replication_settings(resource_).node, stamp_memory_of(name_)};
+    std::string dispute_;       // Why the copy has to become foreign.
+    std::string last_dispute_;  // Why it is foreign.
+    WriteProof proof_{[this] { return begin_test_write(); }};
 
     std::mutex wake_mutex_;
     std::condition_variable wake_;

@@ -9,7 +9,7 @@ if(CLUSTERD_CORE_ONLY)
       agents/http_answer agents/plain_http_response agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid resources/replication/mariadb/answers
       clusterd/adapters/connections/connection_list clusterd/adapters/connections/syn_packet clusterd/adapters/connections/tickle
-      resources/replication/postgres/formats resources/replication/settings_exchange
+      resources/replication/postgres/formats resources/replication/settings_exchange resources/replication/copy_stamps resources/replication/mariadb/skip_notes
       clusterd/platform/machine/texts clusterd/platform/machine/system
       clusterd/platform/machine/packages/package_manager clusterd/platform/machine/packages/dpkg clusterd/platform/machine/packages/rpm
       clusterd/adapters/accounts/record clusterd/adapters/accounts/tables clusterd/adapters/accounts/selection

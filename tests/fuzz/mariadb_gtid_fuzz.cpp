@@ -1,6 +1,7 @@
 // Any bytes as an answer of MariaDB. A list of GTIDs that is accepted must survive formatting, and must include itself.
 #include "resources/replication/mariadb/answers.hpp"
 #include "resources/replication/mariadb/gtid.hpp"
+#include "resources/replication/mariadb/skip_notes.hpp"
 
 #include <cstdint>
 #include <cstdlib>
@@ -12,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     if (auto const place = parse_binlog_info(text); place && !text.starts_with(place->file)) std::abort();
     (void)parse_read_only(text);
     (void)changes_no_data(text);
+    SkipNotes().read(std::string(text));
     auto const list = parse_gtids(text);
     if (!list) return 0;
     auto const again = parse_gtids(format_gtids(*list));

@@ -1,6 +1,7 @@
 // Any bytes as one of PostgreSQL's small files, or as the output of its programs.
 #include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/platform/databases/postgres_own_settings.hpp"
+#include "resources/replication/copy_stamps.hpp"
 #include "resources/replication/postgres/formats.hpp"
 #include "resources/replication/settings_exchange.hpp"
 
@@ -18,6 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const seal = parse_seal(text); seal && parse_seal(format_seal(*seal)) != seal) std::abort();
     if (setting_in(clusterd::divide_postgres_settings(text).shared, "primary_conninfo")) std::abort();
     (void)clusterd::decode_settings(text);
+    auto const stamps = clusterd::KnownStamps::parse(std::string(text));
+    if (clusterd::KnownStamps::parse(stamps.text()) != stamps) std::abort();
     parse_switch_points(text);
     setting_in(text, "data_directory");
     if (parse_lock_file(text).pid < 0) std::abort();

@@ -13,6 +13,7 @@ namespace {
 
 // This statement changes no data, but the server writes it to the binary log.
 constexpr char const* logged_no_op = "FLUSH QUERY CACHE";
+constexpr char const* log_only_on_primary = "SET lock_wait_timeout = 1, sql_log_bin = NOT @@read_only";
 constexpr int most_read_only_attempts = 5;
 
 Result<Done> read_gtids(Row& row, std::string const& column, GtidList& list) {
@@ -29,6 +30,22 @@ Result<Done> require_columns(Row const& row, std::initializer_list<char const*> 
 }
 
 }  // namespace
+
+Result<Done> log_test_event(Settings const& settings, Instant deadline) {
+    Session server;
+    if (auto opened = server.open(settings.local_login()); !opened) return opened;
+    return server.run({log_only_on_primary, logged_no_op}, deadline);
+}
+
+Result<Done> restart_log(Settings const& settings, Instant deadline) {
+    Session server;
+    if (auto opened = server.open(settings.local_login()); !opened) return opened;
+    (void)server.run({"SET GLOBAL gtid_strict_mode = OFF", "SET GLOBAL gtid_slave_pos = ''"}, deadline);
+    return server.run({"SET GLOBAL gtid_strict_mode = ON", log_only_on_primary,
+                       fmt::format("SET SESSION server_id = {}", settings.draw_server_id()), logged_no_op,
+                       "SET SESSION server_id = @@global.server_id", logged_no_op},
+                      deadline);
+}
 
 Result<Done> Control::connect(Instant deadline) {
     if (session_.is_open()) return Done{};
@@ -110,6 +127,12 @@ Result<Done> Control::read_replica_status(ServerStatus& status, Instant deadline
     status.connected = row["Slave_IO_Running"] == "Yes";
     status.applying = row["Slave_SQL_Running"] == "Yes";
     status.log_refused = number_in(row, "Last_IO_Errno") == ER_MASTER_FATAL_ERROR_READING_BINLOG;
+    for (auto const& [name, value] : row) {
+        bool const is_filter =
+            name.starts_with("Replicate_") && (name.ends_with("_DB") || name.ends_with("_Table") || name.ends_with("_Ids"));
+        if (is_filter && !value.empty()) status.filter = name;
+    }
+    if (number_in(row, "Skip_Counter") != 0) status.filter = "sql_slave_skip_counter";
     status.receive_error = row["Last_IO_Error"];
     bool const in_one_file = row["Master_Log_File"] == row["Relay_Master_Log_File"];
     std::uint64_t const end = number_in(row, in_one_file ? "Read_Master_Log_Pos" : "Relay_Log_Space");
@@ -190,8 +213,21 @@ Result<Done> Control::forget_histories(bool keeps_log, Instant deadline) {
     return session_.run({keeps_log ? "DO 0" : "RESET MASTER", "SET GLOBAL gtid_slave_pos = ''"}, deadline);
 }
 
+// An empty log first gets an event under an id that is never used again. Its absence reveals a reset, however much was written
+// since. If the log was reset on a replica, the numbers must continue after those that the replica has applied.
 Result<Done> Control::begin_history(Instant deadline) {
-    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL gtid_strict_mode = ON", logged_no_op}, deadline);
+    auto const found = status(deadline);
+    if (!found) return found.failure();
+    std::vector<std::string> statements{"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL gtid_strict_mode = ON"};
+    if (found->state.empty()) {
+        for (Gtid const& last : later_of(found->applied, {Gtid{}}))
+            statements.insert(statements.end(), {fmt::format("SET SESSION server_id = {}, gtid_domain_id = {}",
+                                                             settings_.draw_server_id(), last.domain),
+                                                 fmt::format("SET SESSION gtid_seq_no = {}", last.sequence + 1), logged_no_op});
+        statements.emplace_back("SET SESSION server_id = @@global.server_id, gtid_domain_id = 0");
+    }
+    statements.emplace_back(logged_no_op);
+    return session_.run(statements, deadline);
 }
 
 // The account exists for both addresses, because it is replicated. The local one keeps the server manageable if root gets a

@@ -31,12 +31,20 @@ struct ServerStatus {
     GtidList applied;
     std::string receive_error;
     std::string apply_error;
+    std::string filter;  // The name of a setting that makes the replica leave out transactions.
 
     GtidList stored() const { return later_of(logged, applied); }
     std::uint64_t backlog() const { return log_position(later_of(applied, received)).offset - log_position(applied).offset; }
     // Once both threads have stopped, starting either one discards the relay log.
     bool can_apply_backlog() const { return apply_error.empty() && (receiving || applying); }
 };
+
+// Adds an event that changes no data to the log of a primary, on a connection of its own. It may wait for the replica.
+Result<Done> log_test_event(Settings const& settings, Instant deadline);
+
+// The same after a reset of the log: it drops the position from the server's time as a replica, which is now ahead of the log, and
+// writes the events with which a history begins.
+Result<Done> restart_log(Settings const& settings, Instant deadline);
 
 class Control {
 public:

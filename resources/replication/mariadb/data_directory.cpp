@@ -258,6 +258,15 @@ std::string DataDirectory::read_log(std::string const& log, std::uint64_t offset
     return text ? *text : "";
 }
 
+std::string DataDirectory::read_new_lines(std::string const& log, std::uint64_t& offset) const {
+    std::uint64_t const size = log_size(log);
+    if (size < offset) offset = 0;
+    std::string text = size == offset ? "" : read_log(log, offset);
+    if (std::size_t const last_line_end = text.rfind('\n'); last_line_end != std::string::npos) text.resize(last_line_end + 1);
+    offset += text.size();
+    return text;
+}
+
 std::string DataDirectory::first_error(std::string const& log, std::uint64_t offset) const {
     constexpr std::string_view tag = "[ERROR] ";
     constexpr std::size_t longest_error = 300;

@@ -57,7 +57,8 @@ public:
 
     // These access the server's error log. The last returns the first error after `offset`, or an empty string.
     std::uint64_t log_size(std::string const& log) const;
-    std::string read_log(std::string const& log, std::uint64_t offset) const;  // At most 256 KiB.
+    std::string read_log(std::string const& log, std::uint64_t offset) const;         // At most 256 KiB.
+    std::string read_new_lines(std::string const& log, std::uint64_t& offset) const;  // It advances the offset.
     std::string first_error(std::string const& log, std::uint64_t offset) const;
 
 private:

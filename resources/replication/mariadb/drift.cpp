@@ -13,12 +13,7 @@ void Drift::note_other_time_zone() const {
 }
 
 void Drift::read_error_log(std::string const& log, std::uint64_t& offset) {
-    std::uint64_t const size = directory_.log_size(log);
-    if (size < offset) offset = 0;
-    if (size == offset) return;
-    std::string const text = directory_.read_log(log, offset);
-    std::size_t const last_line_end = text.rfind('\n');
-    offset += last_line_end == std::string::npos ? text.size() : last_line_end + 1;
+    std::string const text = directory_.read_new_lines(log, offset);
     if (text.find("[Warning] Unsafe statement written to the binary log") == std::string::npos) return;
     log_with_unsafe_statement_ = log;
     (void)directory_.set_marker(unverified_marker, true);

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "resources/replication/detached_work.hpp"
 #include "resources/replication/file_activity.hpp"
 #include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
@@ -15,8 +16,10 @@
 #include "resources/replication/mariadb/digest.hpp"
 #include "resources/replication/mariadb/drift.hpp"
 #include "resources/replication/mariadb/earlier_logs.hpp"
+#include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/mariadb/live_options.hpp"
 #include "resources/replication/mariadb/local_events.hpp"
+#include "resources/replication/mariadb/log_resets.hpp"
 #include "resources/replication/mariadb/long_replay.hpp"
 #include "resources/replication/mariadb/memory_tables.hpp"
 #include "resources/replication/mariadb/outside_watch.hpp"
@@ -24,6 +27,7 @@
 #include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
 #include "resources/replication/mariadb/scheduled_events.hpp"
+#include "resources/replication/mariadb/skipped_events.hpp"
 #include "resources/replication/mariadb/table_probe.hpp"
 #include "resources/replication/mariadb/time_zone.hpp"
 #include "resources/replication/process_sockets.hpp"
@@ -52,6 +56,8 @@ constexpr Duration farewell_patience = std::chrono::milliseconds(20);
 constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
 // The reason why a copy was made foreign in order to preserve it.
 constexpr char const* dispute_note = "clusterd-disputed";
+constexpr char const* log_reset_text =
+    "The primary's binary log was reset, as by RESET MASTER, so this copy cannot receive the later writes.";
 
 Instant soon(Instant deadline) {
     return std::min(deadline, boot_now() + short_call_timeout);
@@ -82,6 +88,9 @@ public:
     Result<CopyState> look(Instant deadline) override {
         if (auto const adopted = adopt(); !adopted) return adopted.failure();
         collect_job();
+        if (progress_.directory.empty())
+            if (auto const owner = as_user(settings_.user, [this] { return FileAccessAs(settings_.user).uid; }))
+                progress_ = {settings_.data, *owner};
         CopyState state;
         state.port = static_cast<std::uint16_t>(settings_.port);
         if (job_) {
@@ -95,10 +104,16 @@ public:
         state.foreign = distrusted_ || identity_.origin == Origin::foreign;
         if (!job_) drift_.describe(state);
         if (std::string const dispute = state.foreign ? directory_.read_note(dispute_note) : ""; !dispute.empty())
-            state.attributes["disputed"] = dispute;
+            state.attributes[copy_disputed_key] = dispute;
         if (identity_.is_half_rewound()) state.attributes[copy_incomplete_key] = "1";
         serve_backups(state);
         return state;
+    }
+
+    CopyProgress progress() const override { return progress_; }
+
+    TestWrite test_write() const override {
+        return [settings = settings_](Instant deadline) { return log_test_event(settings, deadline); };
     }
 
     Result<Done> start(Instant /*deadline*/) override {
@@ -139,6 +154,7 @@ public:
         if (!login) return login.failure();
         auto const obstacle = obstacle_to_following(*login, status->stored(), soon(deadline));
         if (!obstacle) return Error{"cannot query the primary on " + settings_.replication.peer + ": " + obstacle.error()};
+        if (*obstacle == log_reset_text || *obstacle == ahead_of_primary_text) return preserve(*obstacle);
         run_.rebuild_cause = *obstacle;
         if (obstacle->empty() && doubt_.needs_rebuild(context_.copy_view(), true))
             run_.rebuild_cause = "a crash or a failed transaction may have damaged this copy's tables outside InnoDB";
@@ -151,6 +167,7 @@ public:
         doubt_.note_following(context_.copy_view(), std::min(deadline, boot_now() + slow_check_interval));
         if (auto noted = memory_.note_following(control_.session(), soon(deadline)); !noted) return noted;
         if (auto stored = store_id(identity_.id, true); !stored) return stored;
+        skipped_.begin(error_log(), control_.session(), soon(deadline));
         return control_.start_replication(*login, tls_options_, status->stored(), soon(deadline));
     }
 
@@ -182,6 +199,7 @@ public:
         if (auto left = leave_replication(deadline, true); !left) return left;
         live_.watch(false, control_.session().login(), soon(deadline));
         if (auto owned = make_claimed_copy_own(deadline); !owned) return owned;
+        resets_.forget_log();
         if (auto begun = control_.begin_history(deadline); !begun) return begun;
         // Clients can be served without a replica, so a problem with its account does not prevent the promotion.
         auto const account = control_.create_replication_account(deadline);
@@ -221,10 +239,12 @@ public:
         sender_.reset();
         auto status = control_.status(soon(deadline));
         if (!status) return status.failure();
+        bool const was_primary = !status->read_only;
         auto const read_only = status->read_only ? Result<bool>(true) : control_.forbid_writes(deadline);
         if (!read_only) return read_only.failure();
         if (*read_only)
             if (auto const ended = control_.end_history(soon(deadline)); !ended) return ended.failure();
+        if (auto const last = control_.status(soon(deadline)); last && was_primary) resets_.look_at_primary(*last, {});
         status = local_.status(control_, soon(deadline));
         if (!status) return status.failure();
         run_.must_wait = false;
@@ -232,7 +252,7 @@ public:
         // Commits are waiting, so anything that is acknowledged after this position was read is on the replica.
         if (!*read_only)
             if (auto const killed = kill_processes(); !killed) return killed.failure();
-        return log_position(status->logged);
+        return resets_.differs_from_peer(context_.copy_view()) ? LogPosition{"reset"} : log_position(status->logged);
     }
 
     ForeignServer foreign_server() override { return {server_on_data(settings_), SIGTERM}; }
@@ -402,6 +422,7 @@ private:
         failed_starts_ = 0;
         (void)zone_.take_from(context_.copy_view());
         doubt_.note_rebuild_began(context_.copy_view());
+        resets_.note_rebuild_began(context_.copy_view());
         bool const use_dump = failed_backups_ >= failures_before_dump;
         if (use_dump) failed_backups_ = 0;
         job_ = std::make_unique<DataJob>(use_dump ? DataJob::Kind::reload : DataJob::Kind::rebuild, settings_, context_);
@@ -494,6 +515,7 @@ private:
         job_.reset();
         if (*outcome) {
             setbacks_ = 0;
+            if (was_rebuild) resets_.note_rebuilt();
             outcome = launch();
             if (was_rebuild) doubt_.note_rebuilt();
         }
@@ -515,9 +537,11 @@ private:
         state.id = identity_.id;
         if (run_.stopping) return activity_.describe_shutdown(process->pid, state);
         run_.expected = true;
+        std::optional<LogPosition> const received = replica_.received();
         auto const status = local_.status(control_, deadline);
         if (!status) return run_.answered ? status.failure() : describe_start(process->pid, status.failure(), state);
         if (!run_.answered) run_.state_at_start = status->state;
+        look_at_log(*status, received, state);
         if (identity_.is_half_rewound()) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
         state.id = identity_.id;
         run_.answered = true;
@@ -545,6 +569,19 @@ private:
         if (run_.answered) run_.long_replay.look(control_, *status, process->pid, context_.copy_view().owner, state, deadline);
         if (run_.answered) look_at_equality(*status, state, deadline);
         return Done{};
+    }
+
+    void look_at_log(ServerStatus const& status, std::optional<LogPosition> const& received, CopyState& state) {
+        if (!run_.answered) resets_.load();
+        if (!status.read_only && resets_.look_at_primary(status, received))
+            (void)run_detached([settings = settings_] { return restart_log(settings, boot_now() + std::chrono::minutes(1)); });
+        resets_.describe(state);
+        CopyView const cluster = context_.copy_view();
+        if (status.receiving && identity_.origin == Origin::own && resets_.differs_from_peer(cluster) &&
+            cluster.peer->role == CopyRole::primary)
+            (void)preserve(log_reset_text);
+        progress_.applied = log_position(status.stored()).offset;
+        progress_.changes = progress_.applied + log_position(status.logged).offset;
     }
 
     // A log that has arrived does not yet make a replica equal and usable.
@@ -649,6 +686,7 @@ private:
             if (settings_.replication.mode == ReplicationMode::strict) (void)control_.set_waiting(true, deadline);
             return;
         }
+        if (resets_.replica_is_ahead() || resets_.differs_from_peer(context_.copy_view())) return;
         std::optional<LogPosition> const received = replica_.received();
         if (received && received->history == state.position.history)
             state.acknowledged = std::min(received->offset, state.position.offset);
@@ -694,10 +732,21 @@ private:
         return Error{problem_};
     }
 
+    // The copy has nothing that the primary lacks, so it is rebuilt without a question. The restart removes the filters.
+    Error end_incomplete_replica(std::string const& how) {
+        (void)store({0, false, Origin::claimed, identity_.sealed});
+        if (!shut_down(boot_now() + std::chrono::seconds(1))) (void)kill_processes();
+        problem_ = "the replica may have left out transactions, because " + how;
+        return Error{problem_};
+    }
+
     // If the replica may never apply a transaction that it has acknowledged, this ends the copy's id and the server. The restart
     // that follows gives the core time to learn of the loss before it can promote the copy.
     Result<Done> check_relay_log(ServerStatus const& status) {
         if (identity_.ends_with_process && was_written_locally(status)) return end_changed_replica();
+        if (identity_.ends_with_process)
+            if (std::string const how = skipped_.find(status, error_log(), control_.session(), soon(forever)); !how.empty())
+                return end_incomplete_replica(how);
         std::uint64_t const received = log_position(later_of(status.stored(), status.received)).offset;
         bool const went_back = std::exchange(run_.most_received, received) > received;
         std::string cause;
@@ -776,6 +825,12 @@ private:
         if (!known) return known.failure();
         if (position.empty()) return std::string("this copy has never been a replica of the primary");
         if (identity_.origin != Origin::own) return std::string("this copy has changes that are not in its binary log");
+        if (resets_.differs_from_peer(context_.copy_view())) return std::string(log_reset_text);
+        // This node's own transactions may be unconfirmed commits from before a failover.
+        auto const is_lost = [&](Gtid const& gtid) {
+            return settings_.was_drawn_by_peer(gtid.server) && !includes(*known, {gtid});
+        };
+        if (std::ranges::any_of(position, is_lost)) return std::string(ahead_of_primary_text);
         if (!includes(*known, position)) return std::string("this copy has transactions that the primary does not have");
         return setbacks_ >= failures_before_rebuild && setback_position_ == position ? setback_cause_ : "";
     }
@@ -795,6 +850,9 @@ private:
     MemoryTables memory_{settings_};
     TimeZone zone_{settings_};
     Drift drift_{settings_};
+    LogResets resets_{settings_};
+    SkippedEvents skipped_{settings_};
+    CopyProgress progress_;
     TableProbe probe_{settings_};
     OutsideWatch outside_{settings_};
     std::unique_ptr<DataJob> job_;

@@ -15,6 +15,8 @@ namespace clusterd::mariadb {
 namespace {
 
 constexpr std::size_t longest_password = 96;  // CHANGE MASTER accepts no more.
+constexpr std::uint32_t above_usual_ids = 1U << 16;
+constexpr std::uint32_t upper_half = 1U << 31;
 
 // The promise that no acknowledged write is lost rests on these options, so they override the configuration files.
 constexpr std::array fixed_options{
@@ -160,10 +162,12 @@ bool Settings::overrides(std::string const& name, std::string const& value) cons
 }
 
 std::uint32_t Settings::draw_server_id() const {
-    constexpr std::uint32_t above_usual_ids = 1U << 16;
-    constexpr std::uint32_t upper_half = 1U << 31;
     auto const drawn = above_usual_ids + static_cast<std::uint32_t>(draw_copy_id() % (upper_half - above_usual_ids));
     return replication.node < replication.peer ? drawn : drawn + upper_half;
+}
+
+bool Settings::was_drawn_by_peer(std::uint32_t server_id) const {
+    return server_id >= above_usual_ids && (server_id >= upper_half) == (replication.node < replication.peer);
 }
 
 }  // namespace clusterd::mariadb

@@ -37,6 +37,7 @@ struct Settings {
     bool overrides(std::string const& name, std::string const& value) const;
     // A random server id. The two nodes draw from different halves of the range.
     std::uint32_t draw_server_id() const;
+    bool was_drawn_by_peer(std::uint32_t server_id) const;
 
     std::string resource;
     std::string data;

@@ -11,9 +11,6 @@ namespace {
 constexpr char const* standby_setting = "synchronous_standby_names";
 constexpr Duration longest_release = std::chrono::milliseconds(500);
 
-// A commit waits only if its transaction has written to the log. This message is the smallest such write, and takes no lock.
-constexpr char const* log_write = "SELECT pg_logical_emit_message(true, 'clusterd', '')";
-
 class ProbeCommit {
 public:
     explicit ProbeCommit(LocalServer& server) : server_(server) {}

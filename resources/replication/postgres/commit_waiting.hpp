@@ -8,6 +8,9 @@
 
 namespace clusterd::postgres {
 
+// A commit waits only if its transaction has written to the log. This message is the smallest such write, and takes no lock.
+inline constexpr char const* log_write = "SELECT pg_logical_emit_message(true, 'clusterd', '')";
+
 Result<Done> start_waiting(LocalServer& server, std::string const& replica_name, Instant deadline);
 Result<Done> stop_waiting(LocalServer& server, Instant deadline);
 

@@ -7,6 +7,7 @@
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/postgres/archive_handover.hpp"
 #include "resources/replication/postgres/checkup.hpp"
+#include "resources/replication/postgres/commit_waiting.hpp"
 #include "resources/replication/postgres/configuration.hpp"
 #include "resources/replication/postgres/database_watch.hpp"
 #include "resources/replication/postgres/digest.hpp"
@@ -89,6 +90,17 @@ public:
         user_data_.look(DriverOrders::read(cluster_view().properties).adopted, state, deadline);
         describe_work(status->pid, state);
         return state;
+    }
+
+    CopyProgress progress() const override {
+        return {installation_.data.path(), installation_.data.owner().uid, last_end_.lsn, applied_};
+    }
+
+    TestWrite test_write() const override {
+        return [installation = installation_](Instant deadline) -> Result<Done> {
+            auto const written = LocalServer(installation).query(log_write, deadline);
+            return written ? Result<Done>(Done{}) : written.failure();
+        };
     }
 
     Result<Done> start(Instant deadline) override {
@@ -479,8 +491,8 @@ private:
         outside_.look(view, cluster, state, deadline);
         databases_.look(view, cluster, state, deadline);
         // An idle replay waits for the rest of an incomplete record.
-        if (!view.primary)
-            replay_.observe(boot_now(), view.end.lsn, view.replay_idle ? view.end.lsn : view.replayed, state.attributes);
+        applied_ = view.replay_idle ? view.end.lsn : view.replayed;
+        if (!view.primary) replay_.observe(boot_now(), view.end.lsn, applied_, state.attributes);
     }
 
     // A replica pauses its replay for good when the primary has a higher limit. The core starts it again, and it inherits the
@@ -521,6 +533,7 @@ private:
     ArchiveHandover archive_{installation_, server_};
     std::optional<Lingering> lingering_;
     LogEnd last_end_;
+    Lsn applied_ = 0;
     bool was_shutting_down_ = false;
     bool skips_restore_ = false;  // It applies to the next start.
     Instant stopping_since_ = forever;

@@ -1,10 +1,12 @@
 #include "resources/replication/postgres/follower.hpp"
 
+#include "resources/replication/engine.hpp"
 #include "resources/replication/postgres/primary.hpp"
 #include "resources/replication/postgres/unlogged_tables.hpp"
 
 #include <sys/stat.h>
 #include <csignal>
+#include <utility>
 
 namespace clusterd::postgres {
 
@@ -18,6 +20,7 @@ void Follower::reset() {
     surveyor_.forget();
     wanted_ = false;
     source_.clear();
+    is_ahead_ = false;
     way_ = WayBack::follow;
     problem_.clear();
 }
@@ -51,9 +54,14 @@ Result<Done> Follower::stop_receiving(Instant deadline) {
 Result<Done> Follower::act_on(Survey const& survey, ServerView const& view, Instant deadline) {
     LogEnd own = view.end;
     own.lsn = view.replayed;  // The rest is an incomplete record, which the server will receive again.
+    // The replica may have streamed for a moment since the primary was asked.
+    bool const seems_ahead = own.history() == survey.log.end.history() && own.lsn > survey.log.end.lsn;
+    if (std::exchange(asked_at_, own.lsn) != own.lsn && seems_ahead) return Done{};
     compared_history_ = survey.log.end.history();
     way_ = way_back(own, installation_.data.newest_timeline(own.timeline), survey.log);
     if (way_ != WayBack::follow) {
+        // Only the primary of a timeline has its slot.
+        is_ahead_ = is_ahead_of(own, installation_.data.contains("pg_replslot/" + own.replica_name()), survey.log);
         wanted_ = false;
         return view.has_source ? stop_receiving(deadline) : Done{};
     }
@@ -84,6 +92,7 @@ void Follower::look(ServerView const& view, CopyState& state, Instant deadline) 
     state.streaming = view.streaming;
     state.needs_rebuild = way_ != WayBack::follow;
     state.message = problem_;
+    if (is_ahead_) state.attributes[copy_disputed_key] = ahead_of_primary_text;
     if (way_ == WayBack::rewind) state.message = "this copy has changes that the primary does not have, and needs a rewind";
     if (way_ == WayBack::base_backup) state.message = "this copy cannot continue with the primary's log, and needs a base backup";
     if (view.replay_paused) state.message = "the replay is paused; see " + installation_.log_file();

@@ -30,6 +30,8 @@ private:
     LocalServer& server_;
     Surveyor surveyor_;
     bool wanted_ = false;
+    bool is_ahead_ = false;
+    Lsn asked_at_ = 0;    // The replay was here before the survey began.
     std::string source_;  // The replica name that the server was last configured with.
     WayBack way_ = WayBack::follow;
     std::string compared_history_;

@@ -38,4 +38,14 @@ WayBack way_back(LogEnd const& own, Timeline newest_known, PrimaryLog const& pri
     return own.lsn <= left->second ? WayBack::follow : WayBack::rewind;
 }
 
+bool is_ahead_of(LogEnd const& own, bool wrote_timeline, PrimaryLog const& primary) {
+    bool const related = own.system == primary.end.system && promotion_of(own) != 0 && !primary.end.promotions.empty() &&
+                         own.promotions.begin()->second == primary.end.promotions.begin()->second;
+    if (!related) return false;
+    if (promotions_up_to(own.promotions, own.timeline) != promotions_up_to(primary.end.promotions, own.timeline)) return true;
+    if (own.timeline == primary.end.timeline) return own.lsn > primary.end.lsn;
+    auto const left = primary.switch_points.find(own.timeline);
+    return !wrote_timeline && left != primary.switch_points.end() && own.lsn > left->second;
+}
+
 }  // namespace clusterd::postgres

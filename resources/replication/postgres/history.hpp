@@ -30,4 +30,8 @@ enum class WayBack : std::uint8_t { follow, rewind, base_backup };
 // `newest_known` is the highest timeline for which the copy has a history file.
 WayBack way_back(LogEnd const& own, Timeline newest_known, PrimaryLog const& primary);
 
+// Whether the primary has lost log that this copy has. The end of the copy's own timeline does not count, because a failover leaves
+// its unconfirmed commits behind.
+bool is_ahead_of(LogEnd const& own, bool wrote_timeline, PrimaryLog const& primary);
+
 }  // namespace clusterd::postgres

@@ -107,4 +107,16 @@ bool Info::can_continue_from(LogPosition const& replica) const {
            next_byte <= first_byte + number("repl_backlog_histlen");
 }
 
+std::optional<bool> Info::is_behind(Info const& replica, bool after_crash) const {
+    constexpr std::uint64_t ping_size = 14;
+    auto const [history, offset] = replica.position();
+    if (history == position().history) return offset > position().offset;
+    if (!after_crash) return false;
+    if (history != text("master_replid2")) return std::nullopt;
+    std::uint64_t const common = number("second_repl_offset") - 1;
+    // Two snapshots of the same data differ by the pings between them.
+    if (offset > common && (offset - common) % ping_size == 0 && replica.keys() == keys()) return std::nullopt;
+    return offset > common;
+}
+
 }  // namespace clusterd::redis

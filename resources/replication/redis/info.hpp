@@ -58,6 +58,9 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> acknowledged_by(std::string const& address, int port) const;
     // Whether this primary can continue from a replica's position with a partial resynchronisation.
     [[nodiscard]] bool can_continue_from(LogPosition const& replica) const;
+    // Whether the replica has more of this primary's history. The history before the promotion counts only `after_crash`, because
+    // an old primary's unconfirmed writes are expected there. It is absent if the positions cannot be compared.
+    [[nodiscard]] std::optional<bool> is_behind(Info const& replica, bool after_crash) const;
 
 private:
     std::map<std::string, std::string> fields_;

@@ -20,6 +20,7 @@ namespace redis {
 namespace {
 
 constexpr Duration last_save_timeout = std::chrono::seconds(5);
+constexpr char const* after_crash_key = "after-crash";
 
 class RedisEngine final : public Engine {
 public:
@@ -34,6 +35,20 @@ public:
         Result<CopyState> state = look_at_process(deadline);
         if (state) state->port = static_cast<std::uint16_t>(instance_.settings.port);
         return state;
+    }
+
+    CopyProgress progress() const override {
+        Settings const& settings = instance_.settings;
+        if (!account_) account_ = server_account(settings);
+        return {account_ ? settings.data : "", account_ ? account_->user : 0, changes_,
+                last_seen_ ? last_seen_->position.offset : 0};
+    }
+
+    // A message is replicated like a write, but touches no key and no file.
+    TestWrite test_write() const override {
+        return [settings = instance_.settings](Instant deadline) {
+            return Client(settings, "127.0.0.1").run({"PUBLISH", "__clusterd__:proof", ""}, deadline);
+        };
     }
 
     Result<Done> start(Instant /*deadline*/) override {
@@ -54,7 +69,10 @@ public:
         return detached ? server_.stop_cleanly(deadline) : detached;
     }
 
-    Result<Done> follow(Instant deadline) override { return link_.follow(deadline); }
+    Result<Done> follow(Instant deadline) override {
+        std::optional<CopyState> const peer = view_ ? view_().peer : std::nullopt;
+        return link_.follow(peer && peer->attributes.contains(after_crash_key), deadline);
+    }
     Result<Done> unfollow(Instant deadline) override { return link_.unfollow(deadline); }
 
     Result<Done> rejoin(Instant deadline) override {
@@ -220,6 +238,8 @@ private:
         } else if (auto const looked = link_.look(*info, state, deadline); !looked) {
             return looked.failure();
         }
+        if (state.streaming || state.acknowledged) instance_.may_have_lost_writes = false;
+        if (instance_.may_have_lost_writes) state.attributes[after_crash_key] = "1";
         state.id = instance_.identity.id();
         replicas_.look(*info, view_ ? view_().peer : std::nullopt, state, deadline);
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
@@ -227,6 +247,8 @@ private:
         if (!info->is_loading()) instance_.live.look(state, deadline);
         server_.maintain(*info, deadline);
         last_seen_ = state;
+        // The position would also count the primary's pings.
+        changes_ = (info->number("rdb_last_save_time") << 32U) + info->number("rdb_changes_since_last_save");
         return state;
     }
 
@@ -240,6 +262,8 @@ private:
     Checkup checkup_{instance_.settings, instance_.client};
     ReplicaReport replicas_{instance_.settings, instance_.client};
     std::optional<CopyState> last_seen_;
+    std::uint64_t changes_ = 0;
+    mutable std::optional<Account> account_;
 };
 
 }  // namespace

@@ -27,6 +27,7 @@ std::string rebuild_progress(Info const& replica) {
 void ReplicaLink::reset() {
     expects_transfer_ = false;
     needs_rebuild_ = false;
+    is_ahead_ = may_be_ahead_ = false;
     problem_.clear();
 }
 
@@ -57,7 +58,7 @@ Result<Done> ReplicaLink::connect(Instant deadline) {
     return instance_.roles->attach(deadline);
 }
 
-Result<Done> ReplicaLink::follow(Instant deadline) {
+Result<Done> ReplicaLink::follow(bool primary_has_crashed, Instant deadline) {
     auto const own = instance_.client.info(deadline);
     if (!own) return own.failure();
     if (own->link_is_up() || instance_.identity.phase() != Identity::Phase::steady) return Done{};
@@ -65,6 +66,10 @@ Result<Done> ReplicaLink::follow(Instant deadline) {
     auto const primary = primary_info(deadline);
     if (!primary) return primary.failure();
     needs_rebuild_ = !primary->can_continue_from(own->position());
+    std::optional<bool> const ahead = primary->is_behind(*own, primary_has_crashed);
+    is_ahead_ = ahead.value_or(false);
+    // An append-only file lacks only the last moments, but a snapshot can be hours old.
+    may_be_ahead_ = !ahead && own->has_data() && primary->number("aof_enabled") == 0;
     if (needs_rebuild_) return Done{};
     CopyId const id = instance_.identity.id();
     if (auto const connected = connect(deadline); !connected) return connected.failure();
@@ -104,6 +109,7 @@ Result<Done> ReplicaLink::rejoin(Instant deadline) {
         problem_ = kept.error();
         return kept.failure();
     }
+    if (std::exchange(may_be_ahead_, false)) instance_.directory.archive_old_data();
     return connect(deadline);
 }
 
@@ -165,6 +171,7 @@ Result<Done> ReplicaLink::look(Info const& replica, CopyState& state, Instant de
     state.streaming = !rebuilding && replica.link_is_up();
     state.following = rebuilding || state.streaming;
     state.needs_rebuild = needs_rebuild_ && !state.following;
+    if (is_ahead_) state.attributes[copy_disputed_key] = ahead_of_primary_text;
     state.message = rebuilding ? rebuild_progress(replica) : problem_;
     return done;
 }

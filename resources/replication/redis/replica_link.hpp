@@ -13,7 +13,7 @@ public:
     explicit ReplicaLink(Instance& instance) : instance_(instance) {}
 
     // Connects if a partial resynchronisation is possible. Otherwise the copy needs a rebuild.
-    Result<Done> follow(Instant deadline);
+    Result<Done> follow(bool primary_has_crashed, Instant deadline);
     // Begins a full resynchronisation.
     Result<Done> rejoin(Instant deadline);
     // This also cancels a rebuild, unless the server is already loading the new data.
@@ -38,6 +38,8 @@ private:
     Login primary_login_;
     bool expects_transfer_ = false;
     bool needs_rebuild_ = false;
+    bool is_ahead_ = false;
+    bool may_be_ahead_ = false;
     std::string problem_;
     Instant connecting_since_ = forever;
 };

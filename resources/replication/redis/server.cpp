@@ -203,6 +203,7 @@ Result<Done> Server::finish_start(Info const& loaded, Instant deadline) {
     for (char const* setting : {"repl-rdb-channel", "dual-channel-replication-enabled"})
         (void)instance_.client.run({"CONFIG", "SET", setting, "no"}, deadline);
     instance_.live.after_start(deadline);
+    instance_.may_have_lost_writes = !stop;
     if (!stop || stop->keys != loaded.keys()) {
         instance_.identity.renew();
         return Done{};

@@ -25,6 +25,7 @@ struct Instance {
     Client client;
     LiveSettings live{settings, client};
     Identity identity;
+    bool may_have_lost_writes = false;  // The server was started after a crash, and has not replicated since.
     ServerProcess process;
     FileActivity activity;
     std::unique_ptr<Roles> const roles;

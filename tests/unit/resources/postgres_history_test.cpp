@@ -44,6 +44,16 @@ TEST(PostgresHistory, AnotherDatabaseOrAMissingLogNeedsABaseBackup) {
     EXPECT_EQ(way_for({"77", 3, 901, {{2, 0xa}, {3, 0xb}}}), WayBack::base_backup);
 }
 
+TEST(PostgresHistory, OnlyLogThatThePrimaryHasLostMakesACopyAhead) {
+    PrimaryLog const primary = primary_on_timeline_three();
+    EXPECT_TRUE(is_ahead_of({"77", 2, 501, {{2, 0xa}}}, false, primary));
+    EXPECT_TRUE(is_ahead_of({"77", 3, 901, {{2, 0xa}, {3, 0xb}}}, false, primary));
+    EXPECT_TRUE(is_ahead_of({"77", 3, 600, {{2, 0xa}, {3, 0xc}}}, true, primary));
+    EXPECT_FALSE(is_ahead_of({"77", 2, 501, {{2, 0xa}}}, true, primary));
+    EXPECT_FALSE(is_ahead_of({"77", 2, 500, {{2, 0xa}}}, false, primary));
+    EXPECT_FALSE(is_ahead_of({"77", 2, 501, {{1, 0xd}, {2, 0xa}}}, false, primary));  // It was given up.
+}
+
 TEST(PostgresFormats, TextStaysText) {
     EXPECT_EQ(sql_literal(R"(a'b\)"), R"(E'a''b\\')");
     EXPECT_EQ(connection_value(R"(/a b'\)"), R"('/a b\'\\')");
