@@ -6,6 +6,7 @@ from typing import NamedTuple
 from replication.disk_faults import DISK_FAULTS
 from replication.pair import REFUSAL_STANDS_S, Pair, Violation
 from replication.random_faults import FAULTS, Fault, run_faults
+from replication.snapshots import black_out, roll_back, take_snapshot
 from tools import LabError, boot_ms, end_process
 
 
@@ -149,6 +150,37 @@ class DataFault(Fault):
         if later or backup.keys - stored:
             raise Violation(f"the primary lacks {len(backup.keys - stored)} writes of the backup, and has {len(later)} later ones")
 
+    def blackout(self):
+        """Both nodes lose what they have not flushed at the same moment. That alone must raise no question."""
+        black_out(self.pair)
+        for node in self.dice.sample(self.pair.nodes, 2):
+            node.power_on()
+
+    def _restore_snapshot(self, victim):
+        """The data disk returns to a moment of the server's present run, usually after a blackout."""
+        self.victim, self.untouched, self.changed = victim, self.pair.other(victim), True
+        take_snapshot(self.pair, victim)
+        if self.dice.random() < 0.7:
+            self._tell(f"{victim.name} is rolled back after a blackout")
+            black_out(self.pair)
+        else:
+            self._tell(f"{victim.name} is rolled back after a power cut")
+            victim.power_cut()
+        roll_back(victim)
+        for node in self.dice.sample(self.pair.nodes, 2):
+            if not node.on():
+                node.power_on()
+        self._await_primary(fallback=self.untouched)
+        self.pair.settle(self.untouched.name)
+        if not self._answered("discards"):
+            raise Violation("the restored snapshot was not noticed")
+
+    def primary_snapshot(self):
+        self._restore_snapshot(self.primary)
+
+    def replica_snapshot(self):
+        self._restore_snapshot(self.pair.other(self.primary))
+
     def emptied_disk(self):
         resume = self._take_down(self.dice.choice(["power cut", "power cut", "stop", "offline"]))
         self.by_hand.empty(self.victim)
@@ -177,7 +209,8 @@ class DataFault(Fault):
             self.pair.counts["old_copies_removed"] += self.by_hand.remove_old_copies(node)
 
 
-DATA_FAULTS = ("restore", "start_by_hand", "reboot_with_unit", "emptied_disk", "during_rebuild")
+DATA_FAULTS = ("restore", "start_by_hand", "reboot_with_unit", "emptied_disk", "during_rebuild", "blackout", "primary_snapshot",
+               "replica_snapshot")
 ALL_FAULTS = FAULTS + DISK_FAULTS + DATA_FAULTS
 SHORT_FORM = ("power_cut", "isolation", "emptied_disk")
 
