@@ -1,9 +1,13 @@
 // What the driver of a copied <data>, the duty `copies` and its job tell each other, as JSON (docs/internals/data.md).
+// A member is optional if version 0.4.0 lacks it, because its worker may start a newer job.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
 
+#include <boost/describe/class.hpp>
+
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,7 +35,33 @@ struct CopySetup {
     std::string run_directory = {}, store_directory = {};
     std::string node = {}, peer = {};
     std::vector<CopiedGroup> groups = {};
+    std::optional<std::string> state_directory = {};
     bool operator==(CopySetup const&) const = default;
+};
+
+// How far a copy has come. A history is named after the time at which it began, in milliseconds.
+struct CopyPosition {
+    std::int64_t history = 0, moment = 0;
+
+    bool exists() const { return history != 0; }
+    bool operator==(CopyPosition const&) const = default;
+    bool operator<(CopyPosition const& other) const {
+        return history != other.history ? history < other.history : moment < other.moment;
+    }
+};
+BOOST_DESCRIBE_STRUCT(CopyPosition, (), (history, moment))
+
+struct KnownPosition {
+    std::string path = {};
+    CopyPosition position = {};
+    bool operator==(KnownPosition const&) const = default;
+};
+
+// The answer to the verb `positions`.
+struct KnownPositions {
+    std::vector<KnownPosition> directories = {};
+    bool is_awaited = false;
+    bool operator==(KnownPositions const&) const = default;
 };
 
 enum class CopyPart : std::uint8_t { none, sender, receiver };
@@ -44,7 +74,44 @@ struct CopySituation {
     CopyPart part = CopyPart::none;
     bool peer_is_outdated = false;
     std::vector<std::string> in_use = {};  // The resources that may be mounted here.
+    std::optional<KnownPositions> of_peer = {};
     bool operator==(CopySituation const&) const = default;
+};
+
+enum class CopyTask : std::uint8_t {
+    prove,   // Send a moment now.
+    verify,  // Compare all files.
+    choose,  // An operator wants this node's copy.
+};
+
+// The body of the verbs of those names. Their answer is a LeaseAnswer.
+struct GroupRequest {
+    std::string group = {};
+};
+
+struct CopyOrder {
+    std::string group = {};
+    CopyTask task = {};
+    std::int64_t id = 0;
+};
+
+// What clusterctl prints as JSON after such an order.
+struct OrderOutcome {
+    std::string outcome = "done", message = {};
+};
+
+struct KeptFolder {
+    std::string path = {}, contents = {};
+    bool operator==(KeptFolder const&) const = default;
+};
+
+// The lasting facts about one directory on one node. The texts are lists for people.
+struct CopyCondition {
+    CopyPosition known = {};
+    bool is_behind = false;
+    std::vector<KeptFolder> kept = {};
+    std::string uncopied = {}, missing_accounts = {};
+    bool operator==(CopyCondition const&) const = default;
 };
 
 enum class CopyNews : std::uint8_t {
@@ -55,9 +122,11 @@ enum class CopyNews : std::uint8_t {
     received,         // This node has stored a moment that was taken at `at_ns`.
     failed,           // Sending has failed for the reason in `text`.
     delayed,          // The same, but the next attempt is likely to work.
-    preserved,        // This node's own files were copied to the folder `text`.
+    preserved,        // The files that a moment has replaced are in the folder `text`.
     emptied,          // The files were copied to the folder `text` before the owner's deletions.
-    kept_folders,     // The resource has `count` folders of preserved files, and `text` is the newest.
+    disturbed,        // Another program has changed the path `text` on the standby.
+    condition,        // The resource has a new `condition`.
+    done,             // The order with the id `count` has ended. `text` is its error.
 };
 
 struct CopyNote {
@@ -67,9 +136,10 @@ struct CopyNote {
     bool is_closed = false;   // No service has written since the moment.
     std::int64_t at_ns = 0, wall_ms = 0, count = 0;
     std::string text = {};
+    std::optional<CopyCondition> condition = {};
 };
 
-// The body of the verbs `begin`, `renew` and `finish`, and their answer.
+// The body of the verbs `obstacle`, `begin`, `renew` and `finish`, and their answer.
 struct LeaseRequest {
     std::string resource = {};
     std::int64_t remaining_ms = 0;  // Of the lease that the driver has.

@@ -63,6 +63,12 @@ Result<Done> CopyLease::extend(char const* verb, Instant deadline) {
     return Done{};
 }
 
+// A start does not rely on this answer, because `begin` fails for the same reason.
+std::string CopyLease::obstacle() const {
+    auto const answer = ask_copies_once("obstacle", {resource_}, boot_now() + seconds(1));
+    return answer ? answer->error : "";
+}
+
 Result<Done> CopyLease::begin(Instant deadline) {
     valid_until_.reset();
     return extend("begin", deadline);

@@ -13,6 +13,8 @@ class CopyLease {
 public:
     explicit CopyLease(std::string resource);
 
+    // Why the group waits for an operator to choose a copy, or empty.
+    std::string obstacle() const;
     // Call it when the folder `files` exists, before it is mounted. This node stops receiving, and the peer's copy is marked as
     // outdated unless it is known to be equal.
     Result<Done> begin(Instant deadline);

@@ -95,7 +95,8 @@ public:
             std::string const old_guard = mount_->obstacle(deadline);
             DataHome const home(place_);
             if (!old_guard.empty() || !has_storage()) return old_guard;
-            return objection(home, deadline);
+            std::string const question = lease_ && !own_mount() ? lease_->obstacle() : "";
+            return question.empty() ? objection(home, deadline) : question;
         } catch (std::runtime_error const& error) {
             return error.what();
         }

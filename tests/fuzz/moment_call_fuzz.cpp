@@ -19,7 +19,8 @@ void send(MomentReceiver& receiver, std::string const& request) {
     try {
         receiver.serve(files::request_of(OpenCall{{"app"}}));
         receiver.serve(request);
-        receiver.serve(files::request_of(CommitCall{}));
+        receiver.serve(
+            files::request_of(request.size() % 2 == 0 ? MomentCall{.broken = {"app"}} : MomentCall{{.emptied = {"app"}}}));
     } catch (Failure const&) {
         // A refusal is a right answer.
     }
@@ -59,14 +60,17 @@ void receive_in(fs::path const& base, std::string const& input) {
     };
     auto const before = outside();
 
-    Homes const homes(base);
+    Homes const homes(base, {"app"});
+    CopyHistory history(homes, base / "app", base / "app");
+    std::ofstream(base / "app/copy-position") << input;
     homes.set_state("app", {CopyOrigin::received});
-    MomentReceiver receiver(homes, "group", {"app"}, {[] {}, [](auto&&...) {}, [](auto&&...) {}});
+    MomentReceiver receiver(homes, history, "group", {"app"}, {[] {}, [](auto&&...) {}, [](auto&&...) {}});
     std::string_view script = input;
     for (int count = 0; count < 4 && !script.empty(); ++count) send(receiver, files::request_of(scripted_moment(script)));
     send(receiver, input);
     send(receiver, files::request_of(RecordsCall{input}));
     parcel_of_line(input);
+    BlockDigests(input).packed(PeerVersion::current);
 
     for (auto const& each : fs::directory_iterator(base))
         if (std::string const name = each.path().filename(); name != "app" && name != "outside" && name != "%incoming")

@@ -14,25 +14,13 @@ namespace {
 using files::Parcel;
 using files::ParcelKind;
 
-constexpr Duration round_period = std::chrono::seconds(3), soon = std::chrono::milliseconds(300);
-constexpr Duration longest_retry = std::chrono::seconds(20), listing_period = std::chrono::seconds(10);
-constexpr int running_per_paused = 15;  // The services run at least so many times as long as they were paused.
+constexpr Duration listing_period = std::chrono::seconds(10);
 constexpr std::size_t most_waiting_parcels = 64;
-
-// The peer's message says nothing about which node it is.
-struct PeerFailure : Failure {
-    using Failure::Failure;
-};
 
 std::set<std::string> homes_of(CopiedGroup const& group) {
     std::set<std::string> homes;
     for (CopiedDirectory const& directory : group.directories) homes.insert(data_home_name(directory.path));
     return homes;
-}
-
-std::set<std::string> numeric_homes_of(CopiedGroup group) {
-    std::erase_if(group.directories, [](CopiedDirectory const& directory) { return !directory.has_numeric_owners; });
-    return homes_of(group);
 }
 
 bool lists(CopySituation const& situation, CopiedDirectory const& directory) {
@@ -41,16 +29,26 @@ bool lists(CopySituation const& situation, CopiedDirectory const& directory) {
 
 }  // namespace
 
+Homes homes_in(CopySetup const& setup) {
+    std::set<std::string> numeric;
+    for (CopiedGroup const& group : setup.groups)
+        for (CopiedDirectory const& directory : group.directories)
+            if (directory.has_numeric_owners) numeric.insert(data_home_name(directory.path));
+    return Homes(setup.store_directory, numeric);
+}
+
 GroupKeeper::GroupKeeper(CopySetup const& setup, CopiedGroup group, Outputs outputs)
     : group_(std::move(group)),
       key_(files::hash_of(group_.name)),
       node_(setup.node),
       peer_(setup.peer),
       outputs_(std::move(outputs)),
-      homes_(setup.store_directory, numeric_homes_of(group_)),
+      homes_(homes_in(setup)),
+      history_(homes_, setup.state_directory.value_or(setup.run_directory), setup.run_directory),
       cgroups_(setup.run_directory, group_.programs),
       freezer_(setup.run_directory + "/paused-" + group_.name),
-      receiver_(homes_, group_.name, homes_of(group_), receiver_outputs()) {
+      receiver_(homes_, history_, group_.name, homes_of(group_), receiver_outputs()),
+      rounds_(surroundings()) {
     for (CopiedDirectory const& directory : group_.directories) directories_[data_home_name(directory.path)] = directory;
 }
 
@@ -58,6 +56,12 @@ void GroupKeeper::post(CopySituation situation) {
     std::lock_guard const lock(mutex_);
     posted_ = std::move(situation);
     has_news_ = true;
+    wake_.notify_one();
+}
+
+void GroupKeeper::post(CopyOrder order) {
+    std::lock_guard const lock(mutex_);
+    orders_.push_back(std::move(order));
     wake_.notify_one();
 }
 
@@ -69,19 +73,46 @@ void GroupKeeper::post(Parcel parcel) {
 }
 
 void GroupKeeper::run() {
+    // Version 0.4.0 may have started the group.
+    for (auto const& [home, directory] : directories_)
+        if (is_in_use(directory) && !history_.known(home).exists()) history_.set_unbroken(home, true);
     tell_peer({.kind = ParcelKind::hello});
     for (;;) {
-        auto const parcel = await_parcel(std::min(next_round_, next_listing_));
+        auto const parcel = await_parcel(std::min(rounds_.next_round(), next_listing_), true);
         if (has_news_) follow(latest_situation());
         if (parcel) take(*parcel);
-        if (boot_now() >= next_round_) try_round();
-        if (boot_now() >= next_listing_) list_kept_folders();
+        take_orders();
+        if (boot_now() >= rounds_.next_round()) rounds_.try_round();
+        if (!parcel || parcel->is_last) tell_conditions();
+        if (boot_now() >= next_listing_) look_after_homes();
     }
 }
 
-std::optional<Parcel> GroupKeeper::await_parcel(Instant deadline) {
+void GroupKeeper::take_orders() {
     std::unique_lock lock(mutex_);
-    wake_.wait_for(lock, std::chrono::milliseconds(ms_left(deadline)), [this] { return has_news_ || !inbox_.empty(); });
+    std::vector<CopyOrder> const orders = std::exchange(orders_, {});
+    lock.unlock();
+    for (CopyOrder const& order : orders) order.task == CopyTask::choose ? choose(order) : rounds_.take(order);
+}
+
+void GroupKeeper::choose(CopyOrder const& order) {
+    std::string error;
+    try {
+        receiver_.close();
+        for (auto const& [home, directory] : directories_) history_.choose(home);
+    } catch (Failure const& failure) {
+        error = failure.what();
+    }
+    rounds_.begin_again();
+    rounds_.hurry();
+    tell_conditions();
+    tell({.news = CopyNews::done, .count = order.id, .text = error});
+}
+
+std::optional<Parcel> GroupKeeper::await_parcel(Instant deadline, bool or_order) {
+    std::unique_lock lock(mutex_);
+    wake_.wait_for(lock, std::chrono::milliseconds(ms_left(deadline)),
+                   [&] { return has_news_ || !inbox_.empty() || (or_order && !orders_.empty()); });
     if (inbox_.empty()) return std::nullopt;
     Parcel parcel = std::move(inbox_.front());
     inbox_.pop_front();
@@ -100,9 +131,8 @@ bool GroupKeeper::ends_work(CopySituation const& next) const {
 
 void GroupKeeper::follow(CopySituation next) {
     if (ends_work(next)) {
-        sender_.reset();
+        rounds_.stop();
         server_ = {};
-        retry_after_ = {};
         try {
             receiver_.close();
         } catch (Failure const&) {
@@ -111,10 +141,23 @@ void GroupKeeper::follow(CopySituation next) {
         if (next.part == CopyPart::receiver) tell_peer({.kind = ParcelKind::changed});
     }
     CopySituation const previous = std::exchange(situation_, std::move(next));
-    for (CopiedDirectory const& directory : group_.directories)
-        if (lists(situation_, directory) && (!lists(previous, directory) || situation_.serial != previous.serial))
-            prepare(directory);
-    next_round_ = situation_.part == CopyPart::sender ? boot_now() : forever;
+    if (situation_.of_peer != previous.of_peer) learn_from_peer();
+    bool const awaits_peer = situation_.of_peer && situation_.of_peer->is_awaited;
+    for (CopiedDirectory const& directory : group_.directories) {
+        if (!lists(situation_, directory)) prepared_.erase(directory.resource);
+        if (lists(situation_, directory) && situation_.serial != previous.serial && !awaits_peer) prepare(directory);
+    }
+    rounds_.hurry();
+}
+
+void GroupKeeper::learn_from_peer() {
+    try {
+        for (KnownPosition const& each : situation_.of_peer->directories)
+            for (auto const& [home, directory] : directories_)
+                if (directory.path == each.path) history_.learn(home, each.position);
+    } catch (Failure const&) {
+        // A start or the next round meets the same failure, and reports it.
+    }
 }
 
 // A start must not wait for the end of a long round, so a situation that allows the round to go on is followed at once.
@@ -132,6 +175,13 @@ void GroupKeeper::prepare(CopiedDirectory const& directory) {
         receiver_.close();
         if (homes_.root_inode(home) == 0) throw Failure(homes_.path_of(root_of_home(home)) + " is missing");
         HomeState const state = homes_.state_of(home);
+        if (!homes_.is_mounted_on(home, directory.path)) {
+            // The directories hold one moment, so none starts without the others.
+            if (std::ranges::any_of(directories_, [this](auto const& each) { return history_.is_behind(each.first); }))
+                throw WentBackwards();
+            update_owners(home);
+            if (prepared_.insert(directory.resource).second) history_.set_unbroken(home, state.origin != CopyOrigin::written);
+        }
         if (state.origin != CopyOrigin::written) homes_.set_state(home, {CopyOrigin::written});
         tell({.news = CopyNews::prepared,
               .resource = directory.resource,
@@ -139,6 +189,7 @@ void GroupKeeper::prepare(CopiedDirectory const& directory) {
               .is_closed = state.origin == CopyOrigin::handed_over,
               .wall_ms = state.moment_wall_ms});
     } catch (Failure const& failure) {
+        tell_conditions();
         tell({.news = CopyNews::unusable, .resource = directory.resource, .serial = situation_.serial, .text = failure.what()});
     }
 }
@@ -150,8 +201,8 @@ bool GroupKeeper::is_in_use(CopiedDirectory const& directory) const {
 void GroupKeeper::take(Parcel const& parcel) {
     if (parcel.kind == ParcelKind::request)
         return tell_peer(server_.answer(parcel, [this](std::string const& request) { return serve(request); }));
-    if (parcel.kind == ParcelKind::hello) sender_.reset();
-    if (parcel.kind <= ParcelKind::changed && situation_.part == CopyPart::sender) next_round_ = boot_now();
+    if (parcel.kind == ParcelKind::hello) rounds_.begin_again();
+    if (parcel.kind <= ParcelKind::changed) rounds_.hurry();
 }
 
 std::string GroupKeeper::serve(std::string const& request) {
@@ -169,79 +220,59 @@ MomentReceiver::Outputs GroupKeeper::receiver_outputs() {
                       .is_closed = is_closed,
                       .at_ns = (boot_now() - age).ns});
             },
-            [this](std::string const& home, std::string const& folder, bool was_emptied) {
-                tell({.news = was_emptied ? CopyNews::emptied : CopyNews::preserved,
-                      .resource = directories_.at(home).resource,
-                      .text = folder});
+            [this](std::string const& home, CopyNews news, std::string const& path) {
+                tell({.news = news, .resource = directories_.at(home).resource, .text = brief_list({path})});
                 next_listing_ = long_ago;
             }};
 }
 
-void GroupKeeper::list_kept_folders() {
+SendingRounds::Surroundings GroupKeeper::surroundings() {
+    auto const call = [this](std::string const& request) {
+        return files::call_in_parcels(request, [this](Parcel parcel) { return round_trip(std::move(parcel)); });
+    };
+    auto const tell_news = [this](CopyNote note) {
+        if (note.news == CopyNews::done) tell_conditions();  // A move is judged by them when its order has ended.
+        tell(std::move(note));
+    };
+    return {{homes_, history_, cgroups_, freezer_, call, [this] { proceed(); }},       directories_, situation_, node_, peer_,
+            [this](CopiedDirectory const& directory) { return is_in_use(directory); }, tell_news};
+}
+
+void GroupKeeper::look_after_homes() {
     next_listing_ = boot_now() + listing_period;
-    for (auto const& [home, directory] : directories_) {
-        std::vector<std::string> const folders = homes_.kept_folders(home);
-        tell({.news = CopyNews::kept_folders,
-              .resource = directory.resource,
-              .count = static_cast<std::int64_t>(folders.size()),
-              .text = folders.empty() ? "" : folders.back()});
+    try {
+        for (auto const& [home, directory] : directories_) {
+            conditions_[home].kept = kept_[home].list(homes_, home);
+            update_owners(home);
+        }
+        receiver_.tidy();
+    } catch (Failure const&) {
+        // The next moment reports a disk that fails.
     }
+    tell_conditions();
     ::malloc_trim(0);
 }
 
-void GroupKeeper::try_round() {
-    std::int64_t const serial = situation_.serial;
-    try {
-        send_round(serial);
-        retry_after_ = {};
-    } catch (Failure const& failure) {
-        sender_.reset();
-        bool const is_passing = dynamic_cast<Interrupted const*>(&failure) != nullptr;
-        std::string const& node = dynamic_cast<PeerFailure const*>(&failure) != nullptr ? peer_ : node_;
-        tell({.news = is_passing ? CopyNews::delayed : CopyNews::failed,
-              .serial = serial,
-              .text = is_passing ? failure.what() : fmt::format("on {}, {}", node, failure.what())});
-        // Each attempt reads all files on both nodes.
-        retry_after_ = std::clamp(2 * retry_after_, is_passing ? soon : round_period, longest_retry);
-        next_round_ = boot_now() + retry_after_;
-    }
-    if (situation_.serial != serial) next_round_ = boot_now();
+void GroupKeeper::update_owners(std::string const& home) {
+    if (!has_needless_stand_ins(homes_, home)) return;
+    receiver_.close();
+    replace_stand_ins(homes_, home);
 }
 
-void GroupKeeper::send_round(std::int64_t serial) {
-    Instant const began = boot_now();
-    std::set<std::string> homes, closed;
+void GroupKeeper::tell_conditions() {
     for (auto const& [home, directory] : directories_) {
-        bool const is_used = is_in_use(directory);
-        bool const has_news =
-            homes_.root_inode(home) != 0 && (situation_.peer_is_outdated || homes_.state_of(home).origin != CopyOrigin::received);
-        if (is_used || has_news) homes.insert(home);
-        if (!is_used && has_news) closed.insert(home);
-        if (!is_used && !has_news) tell({.news = CopyNews::nothing_to_send, .resource = directory.resource, .serial = serial});
-    }
-    if (std::exchange(sent_homes_, homes) != homes) sender_.reset();
-    next_round_ = began + round_period;
-    if (homes.empty()) return;
-    if (!sender_) {
-        settle_moment(homes_, group_.name);
-        auto const call = [this](std::string const& request) {
-            return files::call_in_parcels(request, [this](Parcel parcel) { return round_trip(std::move(parcel)); });
-        };
-        sender_.emplace(MomentSender::Means{homes_, cgroups_, freezer_, call, [this] { proceed(); }}, homes);
-    }
-    MomentSender::Round const round = sender_->send_moment(closed);
-    next_round_ = std::max({began + (round.moment ? round_period : soon), boot_now() + soon,
-                            round.moment.value_or(boot_now()) + (running_per_paused + 1) * round.pause});
-    if (!round.moment) return tell({.news = CopyNews::delayed, .serial = serial, .text = round.obstacle});
-    for (std::string const& home : homes) {
-        bool const is_closed = closed.contains(home) && situation_.serial == serial;
-        tell({.news = CopyNews::sent,
-              .resource = directories_.at(home).resource,
-              .serial = serial,
-              .is_closed = is_closed,
-              .at_ns = round.moment->ns});
-        if (is_closed && homes_.state_of(home).origin != CopyOrigin::handed_over)
-            homes_.set_state(home, {CopyOrigin::handed_over, wall_clock_ms()});
+        CopyCondition& condition = conditions_[home];
+        try {
+            condition.known = history_.known(home);
+            condition.is_behind = history_.is_behind(home);
+        } catch (Failure const&) {
+            // A disk that fails says nothing about the copy's history.
+        }
+        condition.uncopied = brief_list(rounds_.uncopied_in(home));
+        condition.missing_accounts = brief_list(missing_accounts(homes_, home));
+        if (told_conditions_.contains(home) && told_conditions_[home] == condition) continue;
+        told_conditions_[home] = condition;
+        tell({.news = CopyNews::condition, .resource = directory.resource, .condition = condition});
     }
 }
 

@@ -4,6 +4,8 @@
 #include "clusterd/adapters/copies/receiving/moment_receiver.hpp"
 #include "clusterd/adapters/copies/sending/moment_sender.hpp"
 
+#include <gmock/gmock.h>
+
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <array>
@@ -46,6 +48,14 @@ inline Picture picture_of(fs::path const& root) {
     return picture;
 }
 
+// The content of each regular file.
+inline Picture contents_of(fs::path const& root) {
+    Picture contents;
+    for (auto const& each : fs::recursive_directory_iterator(root))
+        if (fs::is_regular_file(each.symlink_status())) contents[each.path().lexically_relative(root)] = content_of(each);
+    return contents;
+}
+
 class MomentPair {
 public:
     MomentPair() {
@@ -54,20 +64,26 @@ public:
     }
     ~MomentPair() { fs::remove_all(base); }
 
-    void connect() {
+    void connect(std::optional<Fingerprints> const& expected = {}) {
         sender.reset();
-        receiver.emplace(
-            standby, "group", std::set<std::string>{"app"},
-            MomentReceiver::Outputs{[] {}, [](auto const&, Duration, bool) {},
-                                    [this](auto const&, std::string const& folder, bool) { preserved.push_back(folder); },
-                                    [this] { before_step(); }});
+        auto const tell = [this](auto const&, CopyNews news, std::string const& path) {
+            (news == CopyNews::disturbed ? disturbed : preserved).push_back(path);
+        };
+        receiver.emplace(standby, standby_history, "group", std::set<std::string>{"app"},
+                         MomentReceiver::Outputs{[] {}, [](auto const&, Duration, bool) {}, tell, [this] { before_step(); }});
         auto const call = [this](std::string const& request) {
             traffic += request.size();
             before_call(request[0]);
             return receiver->serve(request);
         };
-        sender.emplace(MomentSender::Means{owner, cgroups, freezer, call, [this] { while_reading(); }},
-                       std::set<std::string>{"app"});
+        sender.emplace(MomentSender::Means{owner, owner_history, cgroups, freezer, call, [this] { while_reading(); }},
+                       std::set<std::string>{"app"}, expected);
+    }
+
+    void put(std::string const& name, std::string const& content) const { std::ofstream(owned / name) << content; }
+    void expect_equal_after_a_moment() {
+        ASSERT_TRUE(send());
+        EXPECT_EQ(picture_of(copy), picture_of(owned));
     }
 
     // Returns the bytes that it has sent, or nothing if there was no moment.
@@ -85,13 +101,14 @@ public:
     fs::path const base = temporary_directory();
     fs::path const owned = base / "owner/app/files", copy = base / "standby/app/files";
     Homes const owner{base / "owner"}, standby{base / "standby"};
+    CopyHistory owner_history{owner, base / "owner-state", base}, standby_history{standby, base / "standby-state", base};
     Cgroups const cgroups{base, {}};
     Freezer freezer{base / "paused"};
     std::function<void()> before_step = [] {}, while_reading = [] {};
     std::function<void(char)> before_call = [](char) {};
     std::optional<MomentReceiver> receiver;
     std::optional<MomentSender> sender;
-    std::vector<std::string> preserved;
+    std::vector<std::string> preserved, disturbed;
     std::size_t traffic = 0;
 };
 

@@ -19,13 +19,7 @@ using testing::ThrowsMessage;
 
 constexpr std::size_t mebibyte = 1U << 20U;
 
-struct Moments : testing::Test, MomentPair {
-    void put(std::string const& name, std::string const& content) const { std::ofstream(owned / name) << content; }
-    void expect_equal_after_a_moment() {
-        ASSERT_TRUE(send());
-        EXPECT_EQ(picture_of(copy), picture_of(owned));
-    }
-};
+struct Moments : testing::Test, MomentPair {};
 
 TEST_F(Moments, TrafficFollowsTheChange) {
     put("big", std::string(4 * mebibyte, 'x'));
@@ -104,35 +98,12 @@ TEST_F(Moments, AWriterThatIsNotPausedPreventsTheMoment) {
     while_reading();
     EXPECT_FALSE(send());
     EXPECT_EQ(picture_of(copy), before);
+    EXPECT_FALSE(sender->send_moment({}, false).moment);
     while_reading = [] {};
-    expect_equal_after_a_moment();
-}
-
-TEST_F(Moments, AFormerOwnerPreservesItsFilesOnce) {
-    put("queue", "sent");
-    expect_equal_after_a_moment();
-    standby.set_state("app", {CopyOrigin::written});
-    std::ofstream(copy / "unsent") << "mail";
-    Picture const own = picture_of(copy);
-    connect();
-    expect_equal_after_a_moment();
-    put("queue", "more");
-    expect_equal_after_a_moment();
-    ASSERT_EQ(preserved.size(), 1U);
-    EXPECT_EQ(picture_of(preserved[0]), own);
-    EXPECT_EQ(standby.kept_folders("app"), preserved);
-}
-
-TEST_F(Moments, AnEmptyingKeepsThePreviousTree) {
-    for (int each = 0; each < 120; ++each) put(std::to_string(each), "mail");
-    expect_equal_after_a_moment();
-    Picture const full = picture_of(copy);
-    for (int each = 0; each < 120; ++each) {
-        fs::remove(owned / std::to_string(each));
-        if (each == 100) expect_equal_after_a_moment();
-    }
-    expect_equal_after_a_moment();
-    EXPECT_EQ(picture_of(base / "standby/app/previous"), full);
+    MomentSender::Round const without_pause = sender->send_moment({}, false);
+    EXPECT_TRUE(without_pause.moment);
+    EXPECT_EQ(without_pause.pause, Duration{});
+    EXPECT_EQ(picture_of(copy), picture_of(owned));
 }
 
 TEST_F(Moments, AReplacedDirectoryStopsTheCopying) {
@@ -160,14 +131,6 @@ TEST_F(Moments, OnlyAClosedMomentIsAHandover) {
     EXPECT_EQ(standby.state_of("app").origin, CopyOrigin::handed_over);
     ASSERT_TRUE(send());
     EXPECT_EQ(standby.state_of("app").origin, CopyOrigin::received);
-}
-
-TEST_F(Moments, AMissingAccountIsRefusedBeforeTheCommit) {
-    expect_equal_after_a_moment();
-    RecordsCall call;
-    Item const item{.entry = {.kind = files::EntryKind::directory, .user = "no-such-account", .group = "#0"}};
-    append_record(call.records, {.kind = RecordKind::set, .path = "app/files/mail", .bytes = files::packed(item)});
-    EXPECT_THAT([&] { receiver->serve(files::request_of(call)); }, ThrowsMessage<Failure>(HasSubstr("no user no-such-account")));
 }
 
 TEST_F(Moments, HeldRecordsKeepTheirOrderBeyondTheMemory) {

@@ -20,6 +20,9 @@ public:
         ASSERT_TRUE(send());
         for (int round = 0; round < 12 && !testing::Test::HasFailure(); ++round) {
             Picture const before = picture_of(copy);
+            Picture const contents = contents_of(copy);
+            bool const is_broken = below(3) == 0;
+            owner_history.set_unbroken("app", !is_broken);
             newly_linked_.clear();
             for (unsigned count = below(25); count > 0; --count) change();
             states_ = {picture_of(owned)};
@@ -29,10 +32,26 @@ public:
                 connect();
             }
             ASSERT_THAT(states_, testing::Contains(picture_of(copy)));
+            if (is_broken) expect_kept(contents);
         }
     }
 
 private:
+    // Only files of the earlier moment are kept, and each content that it had still exists.
+    void expect_kept(Picture const& earlier) const {
+        std::set<std::string> existing;
+        for (auto const& [path, content] : contents_of(copy)) existing.insert(content);
+        for (std::string const& name : names_in_folder(copy.parent_path())) {
+            if (!name.starts_with("kept-")) continue;
+            for (auto const& [path, content] : contents_of(copy.parent_path() / name)) {
+                EXPECT_TRUE(earlier.contains(path) && earlier.at(path) == content) << path;
+                existing.insert(content);
+            }
+            fs::remove_all(copy.parent_path() / name);
+        }
+        for (auto const& [path, content] : earlier) EXPECT_TRUE(existing.contains(content)) << path;
+    }
+
     unsigned below(unsigned limit) { return static_cast<unsigned>(random_() % limit); }
 
     fs::path any_path() {
@@ -82,7 +101,7 @@ private:
             states_.push_back(picture_of(owned));
         };
         before_call = [&](char letter) {
-            if (letter == CommitCall::letter && loses_connection) throw Killed();
+            if (letter == MomentCall::letter && loses_connection) throw Killed();
         };
         before_step = [&] {
             has_committed_ = true;

@@ -5,8 +5,30 @@
 
 namespace clusterd::copying {
 
-// A block of zeros has the digest 0, and the list never ends with one. A hole therefore costs nothing at a file's end.
-using BlockDigests = std::vector<std::uint64_t>;
+// Digests are odd, but that of a block of zeros is 0. A hole costs no memory.
+class BlockDigests {
+public:
+    BlockDigests() = default;
+    explicit BlockDigests(std::string_view packed);
+    // Eight bytes for each block. An even number stands for half as many blocks of zeros, and 0 for one.
+    std::string packed(PeerVersion reader) const;
+    std::uint64_t count() const { return count_; }
+
+private:
+    friend class BlockReader;
+    using Piece = std::vector<std::uint64_t>;
+    Piece piece_at(std::uint64_t offset) const;
+    void set_piece(std::uint64_t offset, Piece piece);
+
+    std::map<std::uint64_t, Piece> pieces_;  // By the offset in the file. None is empty, or ends with 0.
+    std::uint64_t count_ = 0;
+};
+
+// One file's content cannot be read.
+struct Unreadable : Failure {
+    Unreadable(std::string const& shown, int number);
+    int error;
+};
 
 std::uint64_t digest_of(std::string_view bytes, std::uint64_t seed);
 

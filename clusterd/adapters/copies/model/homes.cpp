@@ -1,12 +1,7 @@
 #include "clusterd/adapters/copies/model/homes.hpp"
 
 #include "clusterd/adapters/files/disk/disk.hpp"
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/run_child.hpp"
-#include "clusterd/wire/rfc3339.hpp"
-
-#include <fmt/format.h>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -18,17 +13,22 @@ namespace clusterd::copying {
 namespace {
 
 constexpr std::uint64_t reserved_bytes = 16U << 20U;
-constexpr std::string_view kept_prefix = "kept-";
 
-std::uint64_t allocated_bytes(std::string const& directory) {
-    std::uint64_t bytes = 0;
-    std::set<ino_t> linked;
-    std::error_code error;
-    for (std::filesystem::recursive_directory_iterator each(directory, error), end; !error && each != end; each.increment(error))
-        if (struct stat status{}; ::lstat(each->path().c_str(), &status) == 0)
-            if (status.st_nlink == 1 || linked.insert(status.st_ino).second)
-                bytes += static_cast<std::uint64_t>(status.st_blocks) * 512;
-    return bytes;
+void visit_name(int directory, std::string const& path, EntryVisitor const& visit) {
+    UniqueFd const fd = files::open_in(directory, files::name_of(path), O_PATH);
+    if (!fd && errno == ENOENT) return;
+    WalkedEntry entry{path, fd.get()};
+    if (!fd || ::fstat(fd.get(), &entry.status) != 0) files::fail_to("open", path);
+    visit(entry);
+}
+
+void visit_below(WalkedEntry const& top, EntryVisitor const& visit) {
+    visit(top);
+    if (!top.is_directory()) return;
+    for (std::string const& name : files::names_in_directory(top.fd, top.path))
+        visit_name(top.fd, files::joined(top.path, name), [&](WalkedEntry const& entry) {
+            if (!entry.is_directory() || entry.status.st_dev == top.status.st_dev) visit_below(entry, visit);
+        });
 }
 
 }  // namespace
@@ -42,6 +42,11 @@ bool Homes::is_mounted_on(std::string const& home, std::string const& path) cons
     struct stat root{}, shown{};
     return ::stat(path_of(root_of_home(home)).c_str(), &root) == 0 && ::stat(path.c_str(), &shown) == 0 &&
            root.st_dev == shown.st_dev && root.st_ino == shown.st_ino;
+}
+
+// The driver sets this mark (resources/data/data_home.hpp).
+bool Homes::is_being_adopted(std::string const& home) const {
+    return static_cast<bool>(files::open_in(AT_FDCWD, files::parent_of(directory_) + "/prepared/" + home, O_PATH));
 }
 
 HomeState Homes::state_of(std::string const& home) const {
@@ -61,49 +66,13 @@ void Homes::set_state(std::string const& home, HomeState const& state) const {
     if (!stored) throw Failure(stored.error());
 }
 
-std::string Homes::keep(std::string const& home) const {
-    std::string time = rfc3339(wall_clock_ms());
-    std::erase_if(time, [](char character) { return character == '-' || character == ':'; });
-    std::string target = fmt::format("{}/{}{}", path_of(home), kept_prefix, time);
-    copy_files(home, target);
-    return target;
+void Homes::look_at(std::string const& path, EntryVisitor const& visit) const {
+    files::Place const place = place_in(files::Tree(directory_), path);
+    if (place.directory) visit_name(place.directory.get(), path, visit);
 }
 
-std::vector<std::string> Homes::kept_folders(std::string const& home) const {
-    std::vector<std::string> folders;
-    std::error_code error;
-    for (std::filesystem::directory_iterator each(path_of(home), error), end; !error && each != end; each.increment(error))
-        if (each->path().filename().string().starts_with(kept_prefix)) folders.push_back(each->path());
-    std::ranges::sort(folders);
-    return folders;
-}
-
-// A long `rm -r` empties a tree in several moments, and the first of them has the most.
-std::optional<std::string> Homes::keep_as_previous(std::string const& home) const {
-    std::string const target = path_of(home) + "/previous";
-    struct stat status{};
-    bool const is_recent = ::lstat(target.c_str(), &status) == 0 && wall_clock_ms() / 1000 - status.st_ctime < 3600;
-    if (is_recent && allocated_bytes(target) >= allocated_bytes(path_of(root_of_home(home)))) return std::nullopt;
-    copy_files(home, target);
-    return target;
-}
-
-void Homes::copy_files(std::string const& home, std::string const& target) const {
-    std::string const source = path_of(root_of_home(home)), draft = path_of(home) + "/keeping";
-    remove_tree(AT_FDCWD, draft, draft);
-    if (!has_space(allocated_bytes(source)))
-        throw Failure(
-            fmt::format("there is too little space to preserve {}; free some space, or move that folder to another disk", source));
-    auto const copied =
-        os::run_child({.argv = {"/bin/cp", "--archive", "--reflink=auto", "--no-target-directory", "--", source, draft}},
-                      {.timeout = std::chrono::hours(1), .max_output = 512});
-    if (!copied || !copied->success()) {
-        remove_tree(AT_FDCWD, draft, draft);
-        throw Failure(fmt::format("cannot preserve {}: {}", source, copied ? trim(copied->output) : copied.error()));
-    }
-    flush_filesystem(directory_);
-    remove_tree(AT_FDCWD, target, target);
-    if (::rename(draft.c_str(), target.c_str()) != 0) files::fail_to("create", target);
+void Homes::walk(std::string const& path, EntryVisitor const& visit) const {
+    look_at(path, [&](WalkedEntry const& top) { visit_below(top, visit); });
 }
 
 bool Homes::has_space(std::uint64_t bytes) const {
@@ -114,6 +83,20 @@ bool Homes::has_space(std::uint64_t bytes) const {
 
 void Homes::require_space(std::uint64_t bytes) const {
     if (!has_space(bytes)) throw Failure(directory_ + " has too little space for the changes; free some space there");
+}
+
+files::Place place_in(files::Tree const& tree, std::string const& path) {
+    std::string const whole = files::joined(tree.real_path(), path);
+    return {files::open_real_directory(files::parent_of(whole)), files::name_of(whole), whole};
+}
+
+std::vector<std::string> names_in_folder(std::string const& folder) {
+    std::vector<std::string> names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end; each.increment(error))
+        names.push_back(each->path().filename());
+    std::ranges::sort(names);
+    return names;
 }
 
 void make_private_directories(std::string const& path) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "clusterd/adapters/copies/model/moment.hpp"
+#include "clusterd/adapters/files/disk/tree.hpp"
 
+#include <sys/stat.h>
 #include <optional>
 
 namespace clusterd::copying {
@@ -19,6 +21,19 @@ struct HomeState {
 };
 BOOST_DESCRIBE_STRUCT(HomeState, (), (origin, moment_wall_ms))
 
+inline constexpr std::string_view kept_prefix = "kept-";
+
+struct WalkedEntry {
+    std::string path;
+    int fd = -1;  // It is opened with O_PATH.
+    struct stat status = {};
+
+    bool is_file() const { return S_ISREG(status.st_mode); }
+    bool is_directory() const { return S_ISDIR(status.st_mode); }
+    std::uint64_t allocated() const { return static_cast<std::uint64_t>(status.st_blocks) * 512; }
+};
+using EntryVisitor = std::function<void(WalkedEntry const&)>;
+
 // All functions throw Failure.
 class Homes {
 public:
@@ -32,28 +47,30 @@ public:
     // The inode of the folder `files`, or 0 if there is none.
     std::uint64_t root_inode(std::string const& home) const;
     bool is_mounted_on(std::string const& home, std::string const& path) const;
+    // From the start of an adoption on this node until the first mount.
+    bool is_being_adopted(std::string const& home) const;
 
     // Files without a readable state count as written here.
     HomeState state_of(std::string const& home) const;
     void set_state(std::string const& home, HomeState const& state) const;
 
-    // Copies the files to a new folder `kept-TIME`, which only an operator deletes. It returns that folder.
-    std::string keep(std::string const& home) const;
-    std::vector<std::string> kept_folders(std::string const& home) const;
-    // Copies the files to the folder `previous`, unless that has more data from the last hour.
-    std::optional<std::string> keep_as_previous(std::string const& home) const;
+    // The paths are below directory(), and may be missing. No link is followed, and no other filesystem is entered.
+    void look_at(std::string const& path, EntryVisitor const& visit) const;
+    void walk(std::string const& path, EntryVisitor const& visit) const;
 
     // The state directory is usually on the same filesystem, so a copy never takes its last space.
     bool has_space(std::uint64_t bytes) const;
     void require_space(std::uint64_t bytes) const;
 
 private:
-    void copy_files(std::string const& home, std::string const& target) const;
-
     std::string directory_;
     std::set<std::string> numeric_;
 };
 
+// Unlike Tree::place(), it accepts every name. The path must be a checked one.
+files::Place place_in(files::Tree const& tree, std::string const& path);
+// Sorted, and empty if the folder cannot be read.
+std::vector<std::string> names_in_folder(std::string const& folder);
 void make_private_directories(std::string const& path);
 // It follows no link. A missing name is no error.
 void remove_tree(int directory, std::string const& name, std::string const& shown);

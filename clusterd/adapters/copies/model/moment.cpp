@@ -4,8 +4,23 @@
 #include "config/resource_types/data_layout.hpp"
 
 #include <unistd.h>
+#include <climits>
 
 namespace clusterd::copying {
+namespace {
+
+// The first name beyond the limit is allowed, so that a moment can remove it.
+bool is_plain_relative_path(std::string_view path) {
+    if (path.size() > longest_copied_path + 1 + NAME_MAX || path.find('\0') != std::string_view::npos) return false;
+    for (;;) {
+        std::string_view const name = path.substr(0, path.find('/'));
+        if (name.empty() || name.size() > NAME_MAX || name == "." || name == "..") return false;
+        if (name.size() == path.size()) return true;
+        path.remove_prefix(name.size() + 1);
+    }
+}
+
+}  // namespace
 
 void append_record(std::string& records, Record const& record) {
     std::string const bytes = files::packed(record);
@@ -49,9 +64,13 @@ std::string root_of_home(std::string const& home) {
 
 std::string home_of_path(std::string const& path) {
     std::string home = path.substr(0, path.find('/'));
-    if (!files::is_confined(path) || !(path + "/").starts_with(root_of_home(home) + "/"))
+    if (!is_plain_relative_path(path) || !(path + "/").starts_with(root_of_home(home) + "/"))
         throw Failure("a path of a copy is too long, or leads out of its directory");
     return home;
+}
+
+CopyPosition position_in(Positions const& positions, std::string const& home) {
+    return positions.contains(home) ? positions.at(home) : CopyPosition{};
 }
 
 }  // namespace clusterd::copying

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/adapters/files/model/packing.hpp"
+#include "clusterd/wire/copy_messages.hpp"
 
 #include <functional>
 
@@ -13,6 +14,14 @@ using files::Interrupted;
 
 inline constexpr std::size_t block_size = 4096;
 inline constexpr std::size_t longest_record = 1U << 20U;
+inline constexpr std::size_t longest_copied_path = 8192;
+inline constexpr std::uint64_t largest_file_size = (std::uint64_t{1} << 44U) - block_size;  // As on ext4.
+
+// Version 0.4.0 has no history. It also refuses some names, and data far into a sparse file.
+enum class PeerVersion : std::uint8_t { without_history, current };
+// It answers a BeginCall with one of these.
+inline constexpr char no_open_series[] = "the standby has begun again";
+inline constexpr char unknown_call[] = "a call about a copy is from another version of clusterd";
 
 // Long work calls it often. It throws Interrupted if the work has become pointless.
 using Proceed = std::function<void()>;
@@ -64,7 +73,7 @@ struct Listed {
     files::EntryKind kind = {};
     std::uint64_t item_digest = 0;
     std::uint64_t file = 0, size = 0;
-    std::string blocks = {};  // Eight bytes for each block.
+    std::string blocks = {};  // See BlockDigests::packed().
 };
 BOOST_DESCRIBE_STRUCT(Listed, (), (path, kind, item_digest, file, size, blocks))
 
@@ -100,5 +109,34 @@ struct CommitCall {
     std::set<std::string> emptied = {};  // The homes that lose all or most of their files.
 };
 BOOST_DESCRIBE_STRUCT(CommitCall, (), (age_ms, closed, emptied))
+
+using Positions = std::map<std::string, CopyPosition>;  // By home.
+CopyPosition position_in(Positions const& positions, std::string const& home);
+
+struct StandbyHistory {
+    Positions known = {};
+    std::set<std::string> behind = {};
+};
+BOOST_DESCRIBE_STRUCT(StandbyHistory, (), (known, behind))
+
+// An OpenCall with the owner's history. The standby opens no series if it knows a newer position than the owner's files have.
+struct BeginCall {
+    static constexpr char letter = 'B';
+    using Answer = StandbyHistory;
+    OpenCall open = {};
+    Positions positions = {}, known = {};
+};
+BOOST_DESCRIBE_STRUCT(BeginCall, (), (open, positions, known))
+
+// The CommitCall of such a series. It returns the paths whose owner or attributes the standby could not set.
+struct MomentCall {
+    static constexpr char letter = 'M';
+    using Answer = std::set<std::string>;
+    CommitCall commit = {};
+    Positions positions = {};
+    std::set<std::string> broken = {};     // The homes that may have lost something that the standby has.
+    std::set<std::string> shrinking = {};  // The homes that have been losing files.
+};
+BOOST_DESCRIBE_STRUCT(MomentCall, (), (commit, positions, broken, shrinking))
 
 }  // namespace clusterd::copying

@@ -1,11 +1,13 @@
 #include "clusterd/adapters/copies/model/tree_index.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "config/resource_types/data_layout.hpp"
 
 #include <fmt/format.h>
 
 #include <fcntl.h>
 #include <algorithm>
+#include <climits>
 
 namespace clusterd::copying {
 namespace {
@@ -26,16 +28,42 @@ bool is_copied_kind(struct stat const& status) {
     return S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) || S_ISFIFO(status.st_mode);
 }
 
+// Unlike an I/O error, these concern one entry: a virus scanner, a locked directory, or a user's own mount.
+bool is_refusal(int error) {
+    return error == EPERM || error == EACCES || error == ENOKEY || error == ENOTCONN;
+}
+
+bool has_data_beyond(int fd, struct stat const& status, std::uint64_t offset) {
+    if (!S_ISREG(status.st_mode) || static_cast<std::uint64_t>(status.st_size) <= offset) return false;
+    UniqueFd const content(::open(files::path_of_descriptor(fd).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    return ::lseek(content.get(), static_cast<off_t>(offset), SEEK_DATA) >= 0;
+}
+
+// Why an entry cannot be copied, or null.
+char const* exceeded_limit(int fd, std::string const& path, struct stat const& status, PeerVersion peer) {
+    constexpr std::uint64_t most_in_a_file = 3 * most_copied_bytes;
+    if (path.size() > longest_copied_path || files::name_of(path).size() > NAME_MAX) return "its path is too long";
+    if (static_cast<std::uint64_t>(status.st_size) > largest_file_size ||
+        (static_cast<std::uint64_t>(status.st_blocks) * 512 > most_in_a_file && has_data_beyond(fd, status, most_in_a_file)))
+        return "it is too large, and needs a mirror";
+    if (peer == PeerVersion::without_history && (!files::is_confined(path) || has_data_beyond(fd, status, most_in_a_file)))
+        return "the other node needs a newer clusterd for it";
+    return nullptr;
+}
+
 }  // namespace
 
-TreeIndex::TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs, std::set<std::string> numeric_homes)
-    : tree_(directory),
+TreeIndex::TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs, PeerVersion peer)
+    : tree_(homes.directory()),
       seed_(seed),
+      peer_(peer),
+      is_listing_(!outputs.record),
       outputs_(std::move(outputs)),
       reader_(seed, outputs_.proceed),
-      numeric_homes_(std::move(numeric_homes)) {
+      metadata_(homes) {
+    if (is_listing_) outputs_.record = [](Record const&) {};
     struct stat status{};
-    if (::stat(tree_.real_path().c_str(), &status) != 0) files::fail_to("open", directory);
+    if (::stat(tree_.real_path().c_str(), &status) != 0) files::fail_to("open", homes.directory());
     device_ = status.st_dev;
 }
 
@@ -76,23 +104,36 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
         ::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_ino == known->second->inode &&
         nanoseconds_of(status.st_ctim) == known->second->changed_ns)
         return;
+    uncopied_.erase(path);
     UniqueFd const fd = files::open_in(directory, name, O_PATH);
-    if (!fd && errno != ENOENT) files::fail_to("open", shown(path));
-    if (!fd || ::fstat(fd.get(), &status) != 0 || !is_copied_kind(status)) return remove(path);
-    if (S_ISDIR(status.st_mode) && status.st_dev != device_) throw Failure(shown(path) + " is on another filesystem; unmount it");
+    if (!fd && errno == ENOENT) return remove(path);
+    if (!fd || ::fstat(fd.get(), &status) != 0) {
+        if (is_listing_ || !is_refusal(errno)) files::fail_to("open", shown(path));
+        return leave_out(path, errno_text());
+    }
+    if (!is_copied_kind(status)) return remove(path);
+    if (S_ISDIR(status.st_mode) && status.st_dev != device_) {
+        if (is_listing_) throw Failure(shown(path) + " is on another filesystem; unmount it, or move it elsewhere");
+        return leave_out(path, "it is on another filesystem");
+    }
+    if (char const* const why = exceeded_limit(fd.get(), path, status, peer_)) return leave_out(path, why);
     file_devices_.insert(status.st_dev);
-    if (!files::is_confined(path)) throw Failure(shown(path) + " has a name that is too long or reserved; rename it");
+    update(fd.get(), path, status, depth);
+}
 
-    files::Metadata& metadata = numeric_homes_.contains(path.substr(0, path.find('/'))) ? numeric_metadata_ : metadata_;
-    Item item{metadata.read_any(fd.get(), shown(path)), S_ISFIFO(status.st_mode), nanoseconds_of(status.st_mtim)};
+void TreeIndex::update(int fd, std::string const& path, struct stat const& status, Depth depth) {
+    auto const known = paths_.find(path);
+    Item item{metadata_.of(path).read_any(fd, shown(path)), S_ISFIFO(status.st_mode), nanoseconds_of(status.st_mtim)};
     item.entry.modified_s = 0;
     Record set{.kind = RecordKind::set, .path = path, .bytes = files::packed(item)};
+    if (set.bytes.size() > longest_record - 2 * longest_copied_path) return leave_out(path, "its attributes are too large");
+    std::uint64_t const digest = digest_of(set.bytes, seed_);
     ObjectPtr const object = object_for(path, status, item.entry.kind, item.has_content());
     bool const is_new_here = known == paths_.end() || known->second != object;
     bool has_changed = is_new_here;
     if (item.has_content() && (depth != Depth::stamps || object->changed_ns != nanoseconds_of(status.st_ctim)))
-        has_changed |= read_content(fd.get(), path, object, status);
-    std::uint64_t const digest = digest_of(set.bytes, seed_);
+        has_changed |= update_content(fd, path, object, status, !is_new_here && object->item_digest == digest);
+    if (uncopied_.contains(path)) return;
     if (std::exchange(object->item_digest, digest) != digest || has_changed) {
         if (item.has_content()) set.file = number_of(object);
         outputs_.record(set);
@@ -104,7 +145,26 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
         ++object->names;
         check_limits();
     }
-    if (item.entry.is_directory() && (is_new_here || depth == Depth::tree)) visit_directory(fd.get(), path);
+    if (item.entry.is_directory() && (is_new_here || depth == Depth::tree)) visit_directory(fd, path);
+}
+
+// After an I/O error, the moment goes on only if the standby has that version of the file. It would otherwise be inconsistent.
+bool TreeIndex::update_content(int fd, std::string const& path, ObjectPtr const& object, struct stat const& status,
+                               bool looks_equal) {
+    looks_equal = looks_equal && object->size == static_cast<std::uint64_t>(status.st_size);
+    try {
+        bool const has_changed = read_content(fd, path, object, status);
+        struct stat after{};
+        if (!std::exchange(object->was_read, true) && has_changed && looks_equal && ::fstat(fd, &after) == 0 &&
+            nanoseconds_of(after.st_ctim) == nanoseconds_of(status.st_ctim))
+            unexplained_[status.st_ino] = path;
+        return has_changed;
+    } catch (Unreadable const& unreadable) {
+        if (!is_listing_ && !is_refusal(unreadable.error) && !(looks_equal && object->number == 0)) throw;
+        object->changed_ns = 0;
+        leave_out(path, errno_text(unreadable.error));
+        return false;
+    }
 }
 
 void TreeIndex::visit_directory(int fd, std::string const& path) {
@@ -151,7 +211,7 @@ TreeIndex::ObjectPtr TreeIndex::object_for(std::string const& path, struct stat 
 bool TreeIndex::read_content(int fd, std::string const& path, ObjectPtr const& object, struct stat const& status) {
     std::string const place = files::path_of_descriptor(fd);
     UniqueFd const content(::open(place.c_str(), O_RDONLY | O_NONBLOCK | O_NOATIME | O_CLOEXEC));
-    if (!content && errno != EWOULDBLOCK) files::fail_to("open", shown(path));
+    if (!content && errno != EWOULDBLOCK) throw Unreadable(shown(path), errno);
     if (!content) {
         unread_.insert(path);
         return false;
@@ -159,13 +219,13 @@ bool TreeIndex::read_content(int fd, std::string const& path, ObjectPtr const& o
     object->changed_ns = trusted_change_time(status);
     auto const size = static_cast<std::uint64_t>(status.st_size);
     bool has_changed = size != object->size;
-    blocks_ -= object->blocks.size();
+    std::uint64_t const blocks_before = object->blocks.count();
     reader_.compare(content.get(), size, object->blocks, shown(path), [&](Record& run) {
         run.file = number_of(object);
         outputs_.record(run);
         has_changed = true;
     });
-    blocks_ += object->blocks.size();
+    blocks_ += object->blocks.count() - blocks_before;
     check_limits();
     if (std::exchange(object->size, size) != size)
         outputs_.record({.kind = RecordKind::resize, .file = number_of(object), .size = size});
@@ -184,9 +244,11 @@ std::uint32_t TreeIndex::number_of(ObjectPtr const& object) {
     return object->number;
 }
 
+// One search serves all files that have lost their known path, or deleting a tree of hard links would take quadratic time.
 std::string const* TreeIndex::find_path(Object& object) const {
-    for (auto entry = paths_.begin(); object.path == nullptr && entry != paths_.end(); ++entry)
-        if (entry->second.get() == &object) object.path = &entry->first;
+    if (object.path == nullptr)
+        for (auto const& [path, each] : paths_)
+            if (each->path == nullptr) each->path = &path;
     return object.path;
 }
 
@@ -221,10 +283,36 @@ void TreeIndex::end_moment() {
     for (ObjectPtr const& object : std::exchange(numbered_, {})) object->number = 0;
     for (auto const& [object, path] : std::exchange(former_paths_, {})) {
         if (object->names > 0) continue;
-        blocks_ -= object->blocks.size();
+        blocks_ -= std::min(blocks_, object->blocks.count());
         inodes_.erase(object->inode);
     }
-    metadata_ = files::Metadata(false);
+    metadata_.forget();
+}
+
+std::map<std::string, std::string> const& TreeIndex::uncopied() {
+    std::erase_if(uncopied_, [this](auto const& each) {
+        files::Place const place = place_in(tree_, each.first);
+        return !place.directory || (!files::open_in(place.directory.get(), place.name, O_PATH) && errno == ENOENT);
+    });
+    return uncopied_;
+}
+
+void TreeIndex::note_incomplete(std::string const& path) {
+    auto const entry = paths_.find(path);
+    if (entry == paths_.end()) return;
+    entry->second->item_digest = 0;
+    entry->second->changed_ns = 0;
+    leave_out(path, "the other node cannot store its owner or its attributes");
+}
+
+std::map<std::string, std::uint64_t> TreeIndex::fingerprints() const {
+    std::map<std::string, std::uint64_t> all;
+    for (auto const& [path, object] : paths_)
+        all[path] =
+            digest_of(files::packed(Listed{
+                          .kind = object->kind, .size = object->size, .blocks = object->blocks.packed(PeerVersion::current)}),
+                      seed_);
+    return all;
 }
 
 // Data that grows beyond the limits is still copied, until its index would take too much memory.
@@ -247,10 +335,9 @@ std::vector<Listed> TreeIndex::give_away_some() {
     std::vector<Listed> entries;
     for (std::size_t bytes = 0; bytes < longest_record && !paths_.empty(); paths_.erase(paths_.begin())) {
         auto const& [path, object] = *paths_.begin();
-        wire::Writer blocks;
-        for (std::uint64_t const digest : std::exchange(object->blocks, {})) blocks.u64(digest);
+        std::string blocks = std::exchange(object->blocks, {}).packed(peer_);
         bytes += sizeof(Listed) + path.size() + blocks.size();
-        entries.push_back({path, object->kind, object->item_digest, object->inode, object->size, blocks.take()});
+        entries.push_back({path, object->kind, object->item_digest, object->inode, object->size, std::move(blocks)});
     }
     return entries;
 }
@@ -262,9 +349,8 @@ void TreeIndex::receive(std::vector<Listed> const& entries) {
         if (!object) {
             object = std::make_shared<Object>(Object{
                 .kind = listed.kind, .has_content = listed.file != 0, .item_digest = listed.item_digest, .size = listed.size});
-            object->blocks.reserve(listed.blocks.size() / sizeof(std::uint64_t));
-            for (wire::Reader blocks(listed.blocks); blocks.left() > 0;) object->blocks.push_back(blocks.u64());
-            blocks_ += object->blocks.size();
+            object->blocks = BlockDigests(listed.blocks);
+            blocks_ += object->blocks.count();
             if (listed.file != 0) received_[listed.file] = object;
         }
         auto const [entry, is_new] = paths_.emplace(listed.path, object);

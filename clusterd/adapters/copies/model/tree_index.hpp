@@ -3,7 +3,7 @@
 #pragma once
 
 #include "clusterd/adapters/copies/model/file_blocks.hpp"
-#include "clusterd/adapters/files/disk/metadata.hpp"
+#include "clusterd/adapters/copies/model/stand_ins.hpp"
 #include "clusterd/adapters/files/disk/tree.hpp"
 
 #include <sys/stat.h>
@@ -21,11 +21,11 @@ enum class Depth : std::uint8_t {
 class TreeIndex {
 public:
     struct Outputs {
-        RecordSink record;
+        RecordSink record;                                               // The standby has none, because it only lists its tree.
         std::function<void(int fd, std::string const& path)> directory;  // It is called before a directory is listed.
         Proceed proceed;
     };
-    TreeIndex(std::string const& directory, std::uint64_t seed, Outputs outputs, std::set<std::string> numeric_homes = {});
+    TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs, PeerVersion peer);
 
     void refresh(std::string const& path, Depth depth);
     // Call it after a series of refreshes. It examines the files that may have been written through a name that is gone, and
@@ -36,6 +36,15 @@ public:
     bool has_unread() const { return !unread_.empty(); }
     // The records so far are complete. The next ones refer to their result.
     void end_moment();
+
+    // The entries that are left out, each with the reason. Each examination of the whole tree tries them again.
+    std::map<std::string, std::string> const& uncopied();
+    // The standby could not set the path's owner or attributes.
+    void note_incomplete(std::string const& path);
+    // The files whose contents differed from the standby's although their sizes and times did not, by inode.
+    std::map<ino_t, std::string> take_unexplained() { return std::exchange(unexplained_, {}); }
+    // A digest of each path's kind and content.
+    std::map<std::string, std::uint64_t> fingerprints() const;
 
     // Null unless the index has a regular file with this inode.
     std::string const* path_of(ino_t inode);
@@ -51,6 +60,7 @@ private:
     struct Object {
         files::EntryKind kind = {};
         bool has_content = false;
+        bool was_read = false;
         std::uint32_t names = 0;
         std::uint32_t number = 0;     // In the current moment, or 0.
         ino_t inode = 0;              // It is 0 until the standby's file has been matched with one of this node.
@@ -63,6 +73,9 @@ private:
     using Paths = std::map<std::string, ObjectPtr>;
 
     void visit(int directory, std::string const& path, Depth depth);
+    void update(int fd, std::string const& path, struct stat const& status, Depth depth);
+    bool update_content(int fd, std::string const& path, ObjectPtr const& object, struct stat const& status, bool looks_equal);
+    void leave_out(std::string const& path, std::string why) { uncopied_[path] = std::move(why); }
     void visit_directory(int fd, std::string const& path);
     ObjectPtr object_for(std::string const& path, struct stat const& status, files::EntryKind kind, bool has_content);
     bool read_content(int fd, std::string const& path, ObjectPtr const& object, struct stat const& status);
@@ -78,16 +91,19 @@ private:
     dev_t device_ = 0;
     std::set<dev_t> file_devices_;
     std::uint64_t seed_;
+    PeerVersion peer_;
+    bool is_listing_;
     Outputs outputs_;
     BlockReader reader_;
-    files::Metadata metadata_{false}, numeric_metadata_{true};
-    std::set<std::string> numeric_homes_;
+    HomeMetadata metadata_;
     Paths paths_;
     std::unordered_map<ino_t, std::weak_ptr<Object>> inodes_;
     std::vector<ObjectPtr> numbered_;
     std::map<ObjectPtr, std::string> former_paths_;  // Of the files that have lost a name in this moment, and may get another.
     std::unordered_map<std::uint64_t, ObjectPtr> received_;
     std::set<std::string> unread_, touched_directories_;
+    std::map<std::string, std::string> uncopied_;
+    std::map<ino_t, std::string> unexplained_;
     std::uint64_t blocks_ = 0;  // Of all files, including those that were removed in this moment.
 };
 

@@ -2,11 +2,9 @@
 
 #include "clusterd/adapters/copies/receiving/moment_applier.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "config/resource_types/data_layout.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <filesystem>
 
 namespace clusterd::copying {
 namespace {
@@ -16,13 +14,29 @@ std::string folder_of_moments(Homes const& homes) {
     return homes.path_of("%incoming");
 }
 
+// A draft shares files with the tree, so it must not appear before the moment is certain to remove them there.
+void publish_drafts(Homes const& homes, std::string const& drafts) {
+    auto const names_in = [](std::string const& path) {
+        UniqueFd const directory = files::open_in(AT_FDCWD, path, O_PATH | O_DIRECTORY);
+        return !directory && errno == ENOENT ? std::vector<std::string>() : files::names_in_directory(directory.get(), path);
+    };
+    for (std::string const& home : names_in(drafts))
+        for (std::string const& name : names_in(files::joined(drafts, home))) {
+            std::string const folder = files::joined(home, name), target = homes.path_of(folder);
+            if (name.starts_with(kept_prefix) && ::access(target.c_str(), F_OK) == 0) continue;  // A backup has restored the draft.
+            remove_tree(AT_FDCWD, target, target);
+            if (::rename(files::joined(drafts, folder).c_str(), target.c_str()) != 0) files::fail_to("create", target);
+        }
+}
+
 }  // namespace
 
 IncomingMoment::IncomingMoment(Homes homes, std::string const& group, std::set<std::string> allowed_homes)
     : homes_(std::move(homes)),
       tree_(homes_.directory()),
       allowed_homes_(std::move(allowed_homes)),
-      folder_(folder_of_moments(homes_) + "/" + group) {
+      folder_(folder_of_moments(homes_) + "/" + group),
+      metadata_(homes_) {
     homes_.require_space(0);
     make_private_directories(folder_);
     directory_ = files::open_in(AT_FDCWD, folder_, O_RDONLY | O_DIRECTORY);
@@ -36,7 +50,7 @@ void IncomingMoment::add(Record const& record) {
     if (record.kind == RecordKind::use || record.kind >= RecordKind::set) {
         std::string home = home_of_path(record.path);
         if (!allowed_homes_.contains(home)) throw Failure("a record of a copy is for another directory");
-        changed_homes_.insert(std::move(home));
+        changes_.try_emplace(std::move(home));
     }
     if (record.kind == RecordKind::create || record.kind == RecordKind::use) return add_file(record);
     if (record.kind >= RecordKind::set) return add_name(record);
@@ -44,14 +58,14 @@ void IncomingMoment::add(Record const& record) {
 }
 
 void IncomingMoment::add_file(Record const& record) {
-    if (record.file != is_new_.size() + 1) throw Failure("the files of a copy are out of order");
-    is_new_.push_back(record.kind == RecordKind::create);
+    if (record.file != former_paths_.size() + 1) throw Failure("the files of a copy are out of order");
+    former_paths_.push_back(record.kind == RecordKind::create ? "" : record.path);
     std::string const name = std::to_string(record.file);
-    if (is_new_.back()) {
+    if (record.kind == RecordKind::create) {
         if (::mknodat(directory_.get(), name.c_str(), S_IFREG | 0600, 0) != 0) files::fail_to("create a file in", folder_);
         return;
     }
-    files::Place const place = tree_.place(record.path);
+    files::Place const place = place_in(tree_, record.path);
     struct stat status{};
     if (!place.directory || ::fstatat(place.directory.get(), place.name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 ||
         !S_ISREG(status.st_mode))
@@ -61,13 +75,18 @@ void IncomingMoment::add_file(Record const& record) {
 }
 
 void IncomingMoment::add_content(Record const& record) {
-    constexpr std::uint64_t largest_size = std::uint64_t{1} << 44U;
-    if (record.file == 0 || record.file > is_new_.size() || record.size >= largest_size || record.offset > 4 * most_copied_bytes ||
-        (record.kind == RecordKind::zero && record.size > longest_record))
+    if (record.file == 0 || record.file > former_paths_.size() || record.size > largest_file_size ||
+        record.offset > largest_file_size || (record.kind == RecordKind::zero && record.size > longest_record))
         throw Failure("a record of a copy names no file, or is out of range");
-    if (is_new_[record.file - 1]) {
+    std::string const& former_path = former_paths_[record.file - 1];
+    if (former_path.empty()) {
         change_content(open_numbered_file(directory_.get(), record.file, folder_).get(), record, folder_);
     } else {
+        // Filesystems differ in their largest size.
+        if (record.kind == RecordKind::resize && ::lseek(open_numbered_file(directory_.get(), record.file, folder_).get(),
+                                                         static_cast<off_t>(record.size), SEEK_SET) < 0)
+            files::fail_to("enlarge", homes_.path_of(former_path));
+        changes_[home_of_path(former_path)].rewritten.insert(former_path);
         append_record(unwritten_, record);
         needed_bytes_ += record.bytes.size();
     }
@@ -81,11 +100,16 @@ void IncomingMoment::add_name(Record const& record) {
     if (record.kind == RecordKind::set) {
         bool const is_link = item.entry.kind == files::EntryKind::link && !item.entry.target.empty();
         if ((!item.entry.is_file() && !item.entry.is_directory() && !is_link) ||
-            (item.has_content() && (record.file == 0 || record.file > is_new_.size())))
+            (item.has_content() && (record.file == 0 || record.file > former_paths_.size())))
             throw Failure("a record of a copy names no file");
-        metadata_.check_accounts(item.entry, homes_.path_of(record.path), files::UnnamedIds::allowed);
+        metadata_.of(record.path).check_accounts(item.entry, homes_.path_of(record.path), files::UnnamedIds::allowed);
         needed_bytes_ += item.has_content() ? record.path.size() : block_size;
     }
+    MomentChanges& changes = changes_[home_of_path(record.path)];
+    if (item.entry.is_directory() || (item.has_content() && former_paths_[record.file - 1] == record.path))
+        changes.described[record.path] = {item.entry.is_directory(), item.entry.attributes.size()};
+    else
+        changes.cleared.insert(record.path);
     append_record(unwritten_, record);
     note_written(record.bytes.size());
 }
@@ -105,38 +129,40 @@ void IncomingMoment::write_journal() {
     unwritten_.clear();
 }
 
+std::string IncomingMoment::draft_of(std::string const& home, std::string const& name) const {
+    return folder_.substr(homes_.directory().size() + 1) + "/drafts/" + home + "/" + name;
+}
+
 void IncomingMoment::commit() {
     write_journal();
-    for (std::string const& home : changed_homes_) make_private_directories(homes_.path_of(home));
+    for (auto const& [home, changes] : changes_) make_private_directories(homes_.path_of(home));
     homes_.require_space(needed_bytes_);
     flush_filesystem(folder_);
     if (::renameat(directory_.get(), "journal", directory_.get(), "committed") != 0 || ::fsync(directory_.get()) != 0)
         files::fail_to("write", folder_);
 }
 
-void settle_moment(Homes const& homes, std::string const& group, BeforeStep const& before_step) {
+std::set<std::string> settle_moment(Homes const& homes, std::string const& group, BeforeStep const& before_step) {
     std::string const folder = folder_of_moments(homes) + "/" + group;
     UniqueFd const directory = files::open_in(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY);
-    if (!directory && errno == ENOENT) return;
+    if (!directory && errno == ENOENT) return {};
     if (!directory) files::fail_to("open", folder);
+    std::set<std::string> incomplete;
     if (UniqueFd const journal = files::open_in(directory.get(), "committed", O_RDONLY)) {
         if (::fsync(directory.get()) != 0) files::fail_to("write", folder);
-        apply_journal(homes, directory.get(), journal.get(), folder, before_step);
+        publish_drafts(homes, folder + "/drafts");
+        incomplete = apply_journal(homes, directory.get(), journal.get(), folder, before_step);
         flush_filesystem(folder);
         if (::unlinkat(directory.get(), "committed", 0) != 0 || ::fsync(directory.get()) != 0) files::fail_to("write", folder);
     } else if (errno != ENOENT) {
         files::fail_to("open", folder + "/committed");
     }
     remove_tree(AT_FDCWD, folder, folder);
+    return incomplete;
 }
 
 std::vector<std::string> groups_with_moments(Homes const& homes) {
-    std::vector<std::string> groups;
-    std::error_code error;
-    for (std::filesystem::directory_iterator each(folder_of_moments(homes), error), end; !error && each != end;
-         each.increment(error))
-        groups.push_back(each->path().filename());
-    return groups;
+    return names_in_folder(folder_of_moments(homes));
 }
 
 }  // namespace clusterd::copying

@@ -4,8 +4,7 @@
 // journal. The commit renames the journal, and whoever finds a renamed journal applies it again from its start.
 #pragma once
 
-#include "clusterd/adapters/copies/model/homes.hpp"
-#include "clusterd/adapters/files/disk/metadata.hpp"
+#include "clusterd/adapters/copies/model/stand_ins.hpp"
 #include "clusterd/adapters/files/disk/tree.hpp"
 
 namespace clusterd::copying {
@@ -13,13 +12,27 @@ namespace clusterd::copying {
 // It is called before each step that changes the tree. Tests throw from it.
 using BeforeStep = std::function<void()>;
 
+// What a moment does to the paths of one home.
+struct MomentChanges {
+    struct Description {
+        bool is_directory = false;
+        std::size_t attributes = 0;
+    };
+    std::set<std::string> cleared;                 // What is at these paths or below them is removed or replaced.
+    std::set<std::string> rewritten;               // The files at these paths get another content.
+    std::map<std::string, Description> described;  // The directories, and the files that stay at their paths.
+};
+using ChangesByHome = std::map<std::string, MomentChanges>;
+
 class IncomingMoment {
 public:
     // No other moment of the group may exist.
     IncomingMoment(Homes homes, std::string const& group, std::set<std::string> allowed_homes);
 
     void add(Record const& record);
-    std::set<std::string> const& changed_homes() const { return changed_homes_; }
+    ChangesByHome const& changes() const { return changes_; }
+    // A path below the homes' directory. A folder there gets the given name in the home if the moment is committed.
+    std::string draft_of(std::string const& home, std::string const& name) const;
     // Makes the moment durable. settle_moment() then applies it.
     void commit();
 
@@ -32,17 +45,19 @@ private:
 
     Homes homes_;
     files::Tree tree_;
-    std::set<std::string> allowed_homes_, changed_homes_;
+    std::set<std::string> allowed_homes_;
+    ChangesByHome changes_;
     std::string folder_;
     UniqueFd directory_, journal_;
-    files::Metadata metadata_;
-    std::vector<bool> is_new_;  // By the file's number less one.
+    HomeMetadata metadata_;
+    std::vector<std::string> former_paths_;  // By the file's number less one. A new file's is empty.
     std::string unwritten_;
     std::uint64_t needed_bytes_ = 0, unflushed_bytes_ = 0;
 };
 
 // Applies the group's committed moment, or drops one that is incomplete. Afterwards the tree is a whole moment.
-void settle_moment(Homes const& homes, std::string const& group, BeforeStep const& before_step = {});
+// It returns the paths whose owner or attributes could not be set.
+std::set<std::string> settle_moment(Homes const& homes, std::string const& group, BeforeStep const& before_step = {});
 // The groups that have a moment to settle. They may have been renamed since.
 std::vector<std::string> groups_with_moments(Homes const& homes);
 

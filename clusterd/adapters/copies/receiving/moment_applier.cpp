@@ -18,7 +18,9 @@ bool write_at(int fd, std::uint64_t offset, std::string_view bytes) {
 class MomentApplier {
 public:
     MomentApplier(Homes const& homes, int directory, std::string shown)
-        : tree_(homes.directory()), directory_(directory), shown_(std::move(shown)) {}
+        : tree_(homes.directory()), directory_(directory), shown_(std::move(shown)), metadata_(homes) {}
+
+    std::set<std::string> const& incomplete() const { return incomplete_; }
 
     void change(Record const& record) {
         if (record.kind < RecordKind::set) {
@@ -26,7 +28,8 @@ public:
                 open_ = open_numbered_file(directory_, record.file, shown_);
             return change_content(open_.get(), record, shown_);
         }
-        files::Place const place = tree_.place(record.path);
+        home_of_path(record.path);
+        files::Place const place = place_in(tree_, record.path);
         if (!place.directory) return;
         if (record.kind == RecordKind::remove) return remove_tree(place.directory.get(), place.name, place.shown);
         put(place, files::unpacked<Item>(record.bytes), std::to_string(record.file));
@@ -36,19 +39,31 @@ public:
     void describe(Record const& record) {
         if (record.kind != RecordKind::set) return;
         auto const item = files::unpacked<Item>(record.bytes);
-        files::Place const place = item.has_content() ? files::Place{} : tree_.place(record.path);
+        files::Place const place = item.has_content() ? files::Place{} : place_in(tree_, record.path);
         int const directory = item.has_content() ? directory_ : place.directory.get();
         std::string const name = item.has_content() ? std::to_string(record.file) : place.name;
         UniqueFd const fd = files::open_in(directory, name, O_PATH);
         struct stat status{};
         if (!fd || ::fstat(fd.get(), &status) != 0 || (status.st_mode & S_IFMT) != type_of(item)) return;
-        metadata_.write(fd.get(), item.entry, tree_.real_path() + "/" + record.path);
+        write_metadata(fd.get(), item.entry, record.path);
         auto const seconds = std::chrono::floor<std::chrono::seconds>(Duration(item.modified_ns));
         std::array<timespec, 2> const times{{{0, UTIME_OMIT}, {seconds.count(), (Duration(item.modified_ns) - seconds).count()}}};
         ::utimensat(directory, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW);
     }
 
 private:
+    // This filesystem may refuse what the owner's has stored. Without its ACL, the entry must admit nobody but its owner.
+    void write_metadata(int fd, files::Entry const& entry, std::string const& path) {
+        try {
+            metadata_.of(path).write(fd, entry, tree_.real_path() + "/" + path);
+            incomplete_.erase(path);
+        } catch (Failure const&) {
+            if (entry.kind != files::EntryKind::link && ::chmod(files::path_of_descriptor(fd).c_str(), entry.mode & S_IRWXU) != 0)
+                throw;
+            incomplete_.insert(path);
+        }
+    }
+
     static mode_t type_of(Item const& item) {
         if (item.entry.is_file()) return item.is_fifo ? S_IFIFO : S_IFREG;
         return item.entry.is_directory() ? S_IFDIR : S_IFLNK;
@@ -79,20 +94,23 @@ private:
     files::Tree tree_;
     int directory_;
     std::string shown_;
-    files::Metadata metadata_;
+    HomeMetadata metadata_;
+    std::set<std::string> incomplete_;
     UniqueFd open_;
     std::uint64_t open_number_ = 0;
 };
 
 }  // namespace
 
-void apply_journal(Homes const& homes, int directory, int journal, std::string const& shown, BeforeStep const& before_step) {
+std::set<std::string> apply_journal(Homes const& homes, int directory, int journal, std::string const& shown,
+                                    BeforeStep const& before_step) {
     MomentApplier applier(homes, directory, shown);
     for (auto const pass : {&MomentApplier::change, &MomentApplier::describe})
         read_records(journal, shown + "/committed", [&](Record const& record) {
             if (before_step) before_step();
             (applier.*pass)(record);
         });
+    return applier.incomplete();
 }
 
 UniqueFd open_numbered_file(int directory, std::uint64_t number, std::string const& shown) {

@@ -5,8 +5,9 @@
 
 namespace clusterd::copying {
 
-// `directory` has the moment's files under their numbers.
-void apply_journal(Homes const& homes, int directory, int journal, std::string const& shown, BeforeStep const& before_step);
+// `directory` has the moment's files under their numbers. It returns the paths whose owner or attributes could not be set.
+std::set<std::string> apply_journal(Homes const& homes, int directory, int journal, std::string const& shown,
+                                    BeforeStep const& before_step);
 
 UniqueFd open_numbered_file(int directory, std::uint64_t number, std::string const& shown);
 // Performs a `write`, `zero` or `resize`.

@@ -11,6 +11,7 @@ namespace {
 using std::chrono::seconds;
 
 constexpr Duration examine_all_every = seconds(60), search_writers_every = seconds(15), writer_is_remembered = seconds(60);
+constexpr Duration prove_every = std::chrono::minutes(10);
 // After a longer pass, much has changed again, and another pass shortens the pause.
 constexpr Duration short_pass = std::chrono::milliseconds(300);
 constexpr int most_passes = 3;
@@ -34,32 +35,71 @@ struct Thawing {
 
 }  // namespace
 
-MomentSender::MomentSender(Means means, std::set<std::string> const& homes)
+MomentSender::MomentSender(Means means, std::set<std::string> const& homes, std::optional<Fingerprints> const& expected)
     : means_(std::move(means)),
-      seed_(random_seed()),
+      seed_(expected ? expected->seed : random_seed()),
+      peer_(begin_series(homes)),
       outbox_(means_.homes.directory(), [this](RecordsCall const& call) { ask(call); }),
-      index_(means_.homes.directory(), seed_,
-             {[this](Record const& record) { outbox_.add(record); },
+      index_(means_.homes, seed_,
+             {[this](Record const& record) {
+                  if (record.kind >= RecordKind::set) changed_homes_.insert(record.path.substr(0, record.path.find('/')));
+                  outbox_.add(record);
+              },
               [this](int fd, std::string const& path) { watch_.watch(fd, path); }, means_.proceed},
-             means_.homes.numeric()) {
-    ask(OpenCall{homes, seed_});
+             peer_) {
     for (auto part = ask(ListCall{}); !part.empty(); part = ask(ListCall{})) index_.receive(part);
     for (std::string const& home : homes) {
         roots_[home] = means_.homes.root_inode(home);
-        file_counts_[home] = index_.regular_files_in(home);
+        shrinkage_.emplace(home, index_.regular_files_in(home));
     }
+    if (!expected) return;
+    std::map<std::string, std::uint64_t> differing;
+    std::ranges::set_symmetric_difference(expected->by_path, index_.fingerprints(), std::inserter(differing, differing.end()));
+    for (auto const& [path, fingerprint] : differing) note_difference(path);
 }
 
-MomentSender::Round MomentSender::send_moment(std::set<std::string> const& closed) {
+PeerVersion MomentSender::begin_series(std::set<std::string> const& homes) {
+    CopyHistory& history = means_.history;
+    BeginCall call{{homes, seed_}};
+    for (std::string const& home : homes) {
+        if (history.is_behind(home)) throw WentBackwards();
+        call.positions[home] = history.position(home);
+        call.known[home] = history.known(home);
+    }
+    StandbyHistory standby;
+    try {
+        standby = ask(call);
+    } catch (Failure const& failure) {
+        if (std::string_view const text = failure.what(); text != no_open_series && text != unknown_call) throw;
+        ask(call.open);
+        return PeerVersion::without_history;
+    }
+    for (std::string const& home : homes) {
+        history.learn(home, position_in(standby.known, home));
+        if (history.is_behind(home)) throw WentBackwards();
+        if (standby.behind.contains(home)) differences_.insert(root_of_home(home));
+    }
+    return PeerVersion::current;
+}
+
+// Either node may have the right version.
+void MomentSender::note_difference(std::string const& path) {
+    differences_.insert(path);
+    means_.history.set_unbroken(home_of_path(path), false);
+}
+
+void MomentSender::prove_next_moment() {
+    proved_ = long_ago;
+    examined_all_ = long_ago;
+}
+
+MomentSender::Round MomentSender::send_moment(std::set<std::string> const& closed, bool may_pause) {
     check_roots();
     Instant began = boot_now();
     // Only a file that the index has is looked for among the open ones, so a first pass must come before that search.
     if (examined_all_ == long_ago) pass({}, true);
     if (began - searched_writers_ > search_writers_every) learn_other_writers();
-    std::set<pid_t> processes = Cgroups::processes_in(cgroups_to_pause());
-    processes.insert(other_writers_.begin(), other_writers_.end());
-    OpenWriters const writers = writers_among(processes);
-    OpenWriters const known = united(std::exchange(last_writers_, writers), writers);
+    OpenWriters const known = present_writers();
     Instant pass_began = boot_now();
     bool const is_quiet = pass(known, closed != closed_ || began - examined_all_ > examine_all_every);
     if (is_quiet && outbox_.records_so_far() == committed_records_) {
@@ -73,16 +113,30 @@ MomentSender::Round MomentSender::send_moment(std::set<std::string> const& close
         pass_began = boot_now();
         pass(known);
     }
-    Round round = pass_in_pause(known);
+    Round round{.obstacle = "so much data changes all the time that the programs cannot be paused often enough"};
+    // Writes that have ended need no pause.
+    if (Instant const moment = boot_now(); may_pause)
+        round = pass_in_pause(known);
+    else if (pass(present_writers()))
+        round = {.moment = moment};
     outbox_.flush();
     if (round.moment) commit(*round.moment, closed);
     return round;
 }
 
 void MomentSender::check_roots() const {
-    for (auto const& [home, inode] : roots_)
+    for (auto const& [home, inode] : roots_) {
+        if (means_.history.is_behind(home)) throw WentBackwards();
         if (means_.homes.root_inode(home) != inode || inode == 0)
             throw Failure(means_.homes.path_of(root_of_home(home)) + " was removed or replaced");
+    }
+}
+
+OpenWriters MomentSender::present_writers() {
+    std::set<pid_t> processes = Cgroups::processes_in(cgroups_to_pause());
+    processes.insert(other_writers_.begin(), other_writers_.end());
+    OpenWriters const writers = writers_among(processes);
+    return united(std::exchange(last_writers_, writers), writers);
 }
 
 OpenWriters MomentSender::writers_among(std::set<pid_t> const& processes) {
@@ -143,16 +197,35 @@ MomentSender::Round MomentSender::pass_in_pause(OpenWriters const& known) {
     return without_moment("a program that cannot be paused keeps writing to the files, or has a lease on one");
 }
 
-void MomentSender::commit(Instant moment, std::set<std::string> const& closed) {
-    constexpr std::size_t many_files = 100;
-    check_roots();
-    CommitCall call{.age_ms = to_ms(boot_now() - moment), .closed = closed};
-    for (auto& [home, count] : file_counts_) {
-        if (outbox_.records_so_far() == committed_records_) break;
-        std::size_t const before = std::exchange(count, index_.regular_files_in(home));
-        if ((before > 0 && count == 0) || (before >= many_files && count < before / 2)) call.emptied.insert(home);
+MomentCall MomentSender::describe_moment(std::set<std::string> const& closed) {
+    CopyHistory& history = means_.history;
+    for (auto const& [inode, path] : index_.take_unexplained())
+        if (!last_writers_.mapped.contains(inode)) note_difference(path);
+    bool const is_proof = boot_now() - proved_ > prove_every;
+    if (is_proof) proved_ = boot_now();
+    MomentCall call{{.closed = closed}};
+    for (auto& [home, shrinkage] : shrinkage_) {
+        bool const has_changed = changed_homes_.erase(home) > 0;
+        auto const verdict = shrinkage.take(boot_now(), has_changed ? index_.regular_files_in(home) : shrinkage.files());
+        if (verdict != Shrinkage::Verdict::none) call.shrinking.insert(home);
+        if (verdict == Shrinkage::Verdict::emptied) call.commit.emptied.insert(home);
+        if (!history.is_unbroken(home)) call.broken.insert(home);
+        if (peer_ == PeerVersion::current)
+            call.positions[home] = has_changed || is_proof ? history.advance(home) : history.known(home);
     }
-    ask(call);
+    return call;
+}
+
+void MomentSender::commit(Instant moment, std::set<std::string> const& closed) {
+    check_roots();
+    MomentCall call = describe_moment(closed);
+    call.commit.age_ms = to_ms(boot_now() - moment);
+    if (peer_ == PeerVersion::without_history)
+        ask(call.commit);
+    else
+        for (std::string const& path : ask(call)) index_.note_incomplete(path);
+    for (auto const& [home, position] : call.positions) means_.history.remember(home, position);
+    for (std::string const& home : call.broken) means_.history.set_unbroken(home, true);
     index_.end_moment();
     committed_records_ = outbox_.records_so_far();
     closed_ = closed;

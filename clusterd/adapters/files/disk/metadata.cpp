@@ -142,6 +142,7 @@ void Metadata::check_accounts(Entry const& entry, std::string const& shown, Unna
 
 std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
     std::string& name = names_[{is_group, id}];
+    if (name.empty() && stand_ins_.account) name = stand_ins_.account(is_group, id);
     if (!name.empty()) return name;
     std::string const number =
         fmt::format("#{}{}", id, is_for_data_ && !by_number_ && is_first_personal_id(id) ? ownerless_mark : "");
@@ -162,10 +163,18 @@ std::string const& Metadata::account_name(bool is_group, std::uint32_t id) {
 
 std::uint32_t Metadata::account_id(bool is_group, std::string const& name, std::string const& shown) {
     if (auto const known = ids_.find({is_group, name}); known != ids_.end()) return known->second;
+    auto const id = own_id(is_group, name);
+    if (!id && !stand_ins_.id)
+        throw Failure(fmt::format("there is no {} {}, which {} needs; create it", is_group ? "group" : "user", name, shown));
+    return ids_[{is_group, name}] = id ? *id : stand_ins_.id(is_group, name);
+}
+
+std::optional<std::uint32_t> Metadata::own_id(bool is_group, std::string const& name) const {
     std::uint32_t id = 0;
     if (name.starts_with('#') && std::from_chars(name.data() + 1, name.data() + name.size(), id).ec == std::errc()) {
-        bool const is_anothers = name.ends_with(ownerless_mark) && !Metadata(false).account_name(is_group, id).starts_with('#');
-        return ids_[{is_group, name}] = is_anothers ? id + ownerless_offset : id;
+        auto const is_anothers = [&] { return !Metadata(false).account_name(is_group, id).starts_with('#'); };
+        if (name.ends_with(ownerless_mark) && is_anothers()) id += ownerless_offset;
+        return stand_ins_.id && !by_number_ && is_anothers() ? std::nullopt : std::optional(id);
     }
     std::string buffer(account_buffer_size, '\0');
     passwd user{}, *found_user = nullptr;
@@ -174,9 +183,8 @@ std::uint32_t Metadata::account_id(bool is_group, std::string const& name, std::
         ::getgrnam_r(name.c_str(), &group, buffer.data(), buffer.size(), &found_group);
     else
         ::getpwnam_r(name.c_str(), &user, buffer.data(), buffer.size(), &found_user);
-    if (found_user == nullptr && found_group == nullptr)
-        throw Failure(fmt::format("there is no {} {}, which {} needs; create it", is_group ? "group" : "user", name, shown));
-    return ids_[{is_group, name}] = is_group ? group.gr_gid : user.pw_uid;
+    if (found_user == nullptr && found_group == nullptr) return std::nullopt;
+    return is_group ? group.gr_gid : user.pw_uid;
 }
 
 // The kernel's form is in linux/posix_acl_xattr.h. libacl's text would not do, because it is ordered by id.

@@ -15,7 +15,7 @@ namespace {
 
 // A directory may have moved to another group since its moment was committed.
 void settle_all_moments(CopySetup const& setup) {
-    Homes const homes(setup.store_directory);
+    Homes const homes = homes_in(setup);
     for (std::string const& group : groups_with_moments(homes)) {
         try {
             settle_moment(homes, group);
@@ -40,6 +40,9 @@ void deliver(std::list<GroupKeeper>& keepers, std::string const& line) {
     } else if (auto situation = parse_copy_json<CopySituation>(line)) {
         auto const keeper = std::ranges::find(keepers, situation->group, &GroupKeeper::name);
         if (keeper != keepers.end()) keeper->post(std::move(*situation));
+    } else if (auto order = parse_copy_json<CopyOrder>(line)) {
+        auto const keeper = std::ranges::find(keepers, order->group, &GroupKeeper::name);
+        if (keeper != keepers.end()) keeper->post(std::move(*order));
     }
 }
 

@@ -8,6 +8,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/commands/directory_copies.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
 #include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -15,7 +16,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iostream>
 #include <memory>
 
 namespace clusterd::tool {
@@ -188,6 +188,9 @@ int give_copy_command(Options const& options, Command command, CopyWarning warni
     std::string const& resource = command.target;
     if (command.verb == Verb::accept_loss && (is_data_directory(*status, resource) || status->old_copies.contains(resource)))
         return accept_storage_loss(options, resource, command.to);
+    if (command.verb == Verb::verify && is_data_directory(*status, resource)) return verify_directory_copies(options, resource);
+    if (command.verb == Verb::use && is_data_directory(*status, resource))
+        return use_directory_copy(options, resource, node_of_copy(*status, command.to));
     if (is_data_directory(*status, resource))
         throw Stop{exit_refused,
                    fmt::format("refused: this command is for databases, but {0} is a data directory. Its copy on the standby is "
@@ -201,20 +204,14 @@ int give_copy_command(Options const& options, Command command, CopyWarning warni
     command.to = status->nodes[at(node)].name;
     if (command.verb == Verb::accept_loss && !status->old_copies.empty() && lacks_storage(options, resource, other(node)))
         warning = loss_warning_beside_storage;
-    fmt::print(stderr, "{}\nTo continue, type {}: ", wrapped(warning(*status, resource, node), stdout_paint().width, 0), resource);
-    std::string typed;
-    std::getline(std::cin, typed);
-    if (typed != resource) {
-        fmt::print(stderr, "\n");
-        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", resource)};
-    }
+    require_typed_name(wrapped(warning(*status, resource, node), stdout_paint().width, 0) + "\nTo continue", resource);
     return command.verb == Verb::use ? use_copy(options, *status, node, command) : give_or_stop(options, command);
 }
 
 }  // namespace
 
 void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const family = app.add_subcommand("copy", "Choose, compare or rebuild the copies of a replicated database");
+    auto const family = app.add_subcommand("copy", "Choose, compare or rebuild the copies of a database or a data directory");
     family.require_subcommand();
     auto const add = [&](Verb verb, char const* word, CopyWarning warning, char const* help) {
         auto const command = std::make_shared<Command>();
@@ -222,8 +219,8 @@ void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
         auto const syntax = family.add_subcommand(word, help);
         syntax
             .add_option("RESOURCE", command->target,
-                        verb == Verb::accept_loss ? "The name of a redis, postgres, mariadb or data resource"
-                                                  : "The name of a redis, postgres or mariadb resource")
+                        verb != Verb::rebuild && verb != Verb::discard ? "The name of a redis, postgres, mariadb or data resource"
+                                                                       : "The name of a redis, postgres or mariadb resource")
             .required();
         if (warning != nullptr)
             syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");
@@ -235,7 +232,8 @@ void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
         "Declare that this copy is the right one, after a restore or to adopt a running server. The other copy is preserved. You "
         "must type a confirmation");
     add(Verb::verify, "verify", nullptr,
-        "Compare the two copies while their servers run. A replica that differs is preserved, and stops replicating");
+        "Compare the two copies while their servers run. A database's replica that differs is preserved, and stops replicating. A "
+        "directory's copy is repaired");
     add(Verb::rebuild, "rebuild", rebuild_warning,
         "Replace the replica with a new copy of the primary's data. You must type a confirmation");
     add(Verb::accept_loss, "accept-loss", loss_warning,

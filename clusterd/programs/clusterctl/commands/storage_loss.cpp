@@ -63,6 +63,15 @@ std::string loss_question(PairSnapshot const& pair, std::vector<std::string> con
 
 }  // namespace
 
+void require_typed_name(std::string const& prompt, std::string const& name) {
+    fmt::print(stderr, "{}, type {}: ", prompt, name);
+    std::string typed;
+    std::getline(std::cin, typed);
+    if (typed == name) return;
+    fmt::print(stderr, "\n");
+    throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", name)};
+}
+
 int accept_storage_loss(Options const& options, std::string const& name, std::string const& node) {
     Daemon daemon(options.socket);
     PairSnapshot const pair(daemon);
@@ -74,13 +83,7 @@ int accept_storage_loss(Options const& options, std::string const& name, std::st
     std::erase_if(marks, [&](std::string const& mark) { return node_of(mark) != outdated; });
     if (std::string const& actual = pair.status.nodes[at(outdated)].name; !node.empty() && node != actual)
         throw Stop{exit_refused, fmt::format("refused: the outdated copy of {} is on {}, not on {}", name, actual, node)};
-    fmt::print(stderr, "{}To accept the data loss, type {}: ", loss_question(pair, marks), name);
-    std::string typed;
-    std::getline(std::cin, typed);
-    if (typed != name) {
-        fmt::print(stderr, "\n");
-        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", name)};
-    }
+    require_typed_name(loss_question(pair, marks) + "To accept the data loss", name);
     for (std::string const& mark : marks) {
         Command withdrawal{.verb = Verb::outdate, .target = mark, .to = pair.status.old_copies.at(mark).mark};
         withdrawal.on = false;

@@ -7,6 +7,9 @@
 
 namespace clusterd::tool {
 
+// Prints "PROMPT, type NAME: ", and throws Stop for any other answer.
+void require_typed_name(std::string const& prompt, std::string const& name);
+
 // `name` is a DRBD name, or the name of a mirror or a <data>. If `node` is not empty, it must have the outdated copy.
 int accept_storage_loss(Options const& options, std::string const& name, std::string const& node);
 

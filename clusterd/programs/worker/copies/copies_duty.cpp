@@ -5,6 +5,8 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/copies/copy_reports.hpp"
 #include "clusterd/programs/worker/copies/directory_use.hpp"
+#include "clusterd/programs/worker/copies/job_orders.hpp"
+#include "clusterd/programs/worker/copies/peer_positions.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/operations/operation_driver.hpp"
 #include "config/attributes.hpp"
@@ -24,6 +26,8 @@ namespace {
 
 // A permit comes and goes without notice.
 constexpr Duration situations_checked_every = std::chrono::seconds(1);
+
+constexpr char not_configured[] = "it is not in the active configuration";
 
 struct TrackedDirectory {
     DirectoryUse use;
@@ -63,7 +67,9 @@ public:
 
     void peer_connected() override {
         ++session_;
-        follow();
+        if (config_ != context_.node.config()) configure();
+        if (!directories_.empty()) positions_.ask(post_, peer(), [this] { follow(); });
+        advance();
     }
 
     void from_peer(std::string_view payload) override {
@@ -73,13 +79,18 @@ public:
     std::optional<api::Access> needs(std::string_view /*verb*/) const override { return api::Access::all; }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (config_ != context_.node.config()) configure();
+        if (auto const task = JobOrders::task_of(request.verb)) return order(*task, request, reply);
+        if (request.verb == "positions") {
+            positions_.is_asked(reply);
+            return advance();
+        }
         auto const asked = parse_copy_json<LeaseRequest>(request.body);
         if (!asked) return reply(asked.failure());
-        if (config_ != context_.node.config()) configure();
+        if (request.verb == "obstacle" || request.verb == "owners-obstacle") return tell_obstacle(request, asked->resource, reply);
         auto const respond = [reply](LeaseAnswer const& answer) { reply(copy_json(answer)); };
         auto const found = directories_.find(asked->resource);
-        if (found == directories_.end())
-            return respond({.error = request.verb == "finish" ? "" : "it is not in the active configuration"});
+        if (found == directories_.end()) return respond({.error = request.verb == "finish" ? "" : not_configured});
         TrackedDirectory& directory = found->second;
         if (request.verb == "begin")
             directory.use.begin(renew_situation(directory), respond);
@@ -107,11 +118,54 @@ private:
     Instant now() const { return context_.loop.now().mono; }
     NodeIndex peer() const { return other(context_.self); }
 
+    void order(CopyTask task, DutyRequest const& request, DutyReply const& reply) {
+        auto const asked = parse_copy_json<GroupRequest>(request.body);
+        if (!asked) return reply(asked.failure());
+        if (!job_ || std::ranges::count(setup_.groups, asked->group, &CopiedGroup::name) == 0)
+            return reply(Error{setup_.node + " copies no directory of that group; see 'clusterctl status'"});
+        if (task == CopyTask::choose)
+            context_.recorder.record({Severity::warning, asked->group, "",
+                                      fmt::format("{} has chosen the copied data on {}", request.user, setup_.node),
+                                      EventKind::note});
+        advance();
+        orders_.give(*job_, asked->group, task, reply);
+    }
+
+    // The standby shares the owner's obstacle. Otherwise the group would move there, and so choose a copy by itself.
+    void tell_obstacle(DutyRequest const& request, std::string const& resource, DutyReply const& reply) {
+        auto const found = directories_.find(resource);
+        if (found == directories_.end()) return reply(copy_json(LeaseAnswer{}));
+        CopyFacts const facts = facts_of(found->second);
+        bool const may_start = facts.is_owner || facts.is_arriving;
+        // Version 0.4.0 may answer with another error.
+        auto const pass_on = [reply](Result<std::string> const& answer) {
+            reply(answer && answer->find(not_configured) == std::string::npos ? *answer : copy_json(LeaseAnswer{}));
+        };
+        if (!may_start && facts.has_peer && request.verb == "obstacle")
+            return post_.ask(peer(), {"copies", "owners-obstacle", request.body}, std::chrono::milliseconds(400), pass_on);
+        LeaseAnswer answer;
+        for (auto& [name, each] : directories_)
+            if (may_start && answer.error.empty() && each.reports.names().group == found->second.reports.names().group)
+                answer.error = each.reports.obstacle();
+        reply(copy_json(answer));
+    }
+
+    KnownPositions own_positions() {
+        KnownPositions own;
+        for (auto& [resource, directory] : directories_) {
+            auto const& condition = directory.reports.condition();
+            own.is_awaited |= !condition;
+            if (condition) own.directories.push_back({directory.reports.names().path, condition->known});
+        }
+        return own;
+    }
+
     void configure() {
         config_ = context_.node.config();
         Spec const& spec = config_->spec;
-        CopySetup setup{context_.options.run_dir, std::string(data_copies_directory), name_of(spec, context_.self),
-                        name_of(spec, peer()), copied_groups(spec)};
+        CopySetup setup{context_.options.run_dir,     std::string(data_copies_directory),
+                        name_of(spec, context_.self), name_of(spec, peer()),
+                        copied_groups(spec),          context_.options.state_dir};
         std::map<std::string, TrackedDirectory> kept;
         for (CopiedGroup const& group : setup.groups)
             for (CopiedDirectory const& each : group.directories) {
@@ -128,7 +182,9 @@ private:
             }
         for (auto& [resource, removed] : directories_) removed.use.advance({.now = now()});
         directories_ = std::move(kept);
-        if (std::exchange(setup_, setup) != setup) start_job();
+        if (std::exchange(setup_, setup) == setup) return;
+        positions_.forget();
+        start_job();
     }
 
     DirectoryUse::Orders orders_for(std::string const& resource) {
@@ -150,6 +206,7 @@ private:
     void start_job() {
         job_.reset();
         told_.clear();
+        orders_.job_has_ended();
         if (setup_.groups.empty()) return;
         job_ = context_.jobs.start(
             "copies", {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
@@ -172,6 +229,7 @@ private:
         auto const note = parse_copy_json<CopyNote>(line);
         if (!note) return;
         job_failure_.clear();
+        if (note->news == CopyNews::done) return orders_.finish(*note);
         for (auto& [resource, directory] : directories_) {
             if (note->resource.empty() ? directory.reports.names().group != note->group : resource != note->resource) continue;
             bool const was_preparing = directory.use.is_preparing();
@@ -213,7 +271,7 @@ private:
 
     // Only a permit's holder with the current copy sends, and nothing overwrites the only current copy.
     CopySituation situation_of(CopiedGroup const& group) {
-        CopySituation situation{.group = group.name, .session = session_};
+        CopySituation situation{.group = group.name, .session = session_, .of_peer = positions_.of_peer()};
         CopyFacts facts;
         bool is_outdated = false;
         for (CopiedDirectory const& each : group.directories) {
@@ -247,11 +305,12 @@ private:
         for (CopiedGroup const& group : setup_.groups) tell_situation(group);
         for (auto& [resource, directory] : directories_) {
             directory.reports.follow_peer(context_.loop.now(), post_.has_peer());
-            directory.reports.add_findings(context_.loop.now(), findings);
+            directory.reports.add_findings(context_.loop.now(), facts_of(directory).is_owner, findings);
         }
         if (!job_failure_.empty() && !directories_.empty())
             findings.push_back({Cause::data_not_copied, fmt::format("{} does not copy data: {}.", setup_.node, job_failure_)});
         post_.report(std::move(findings));
+        positions_.offer(own_positions());
         timer_ = next == forever ? nullptr : context_.loop.at(next, [this] { follow(); });
         for (Command& command : std::exchange(commands_, {})) context_.order(event::CommandGiven{std::move(command)});
     }
@@ -265,6 +324,8 @@ private:
     std::map<std::string, CopySituation> told_;            // By group, and without the serial.
     std::vector<Command> commands_;                        // They are given last, because the core may call back.
     std::int64_t session_ = 0, serial_ = 0;
+    PeerPositions positions_;
+    JobOrders orders_;
     std::unique_ptr<Job> job_;
     std::string job_failure_;
     Instant last_end_ = long_ago;

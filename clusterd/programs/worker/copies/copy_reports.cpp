@@ -2,8 +2,6 @@
 
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/wire/rfc3339.hpp"
-#include "config/resource_types/data.hpp"
-#include "config/text/words.hpp"
 
 #include <fmt/format.h>
 
@@ -31,19 +29,23 @@ std::optional<effect::RecordEvent> CopyReports::take(Now now, CopyNote const& no
         case CopyNews::received:
             received_ = note;
             break;
-        case CopyNews::kept_folders:
-            kept_ = note;
+        case CopyNews::condition:
+            condition_ = note.condition;
             break;
+        case CopyNews::disturbed:
+            received_.reset();
+            return event(Severity::warning, fmt::format("another program has changed {} on {}, so {} is copied from {} again",
+                                                        note.text, names_.node, names_.path, names_.peer));
         case CopyNews::preserved:
             return event(Severity::info,
-                         fmt::format("{} has preserved its own files of {} in {}, because they may have writes that "
-                                     "never reached {}",
+                         fmt::format("{} has preserved its own files of {} in {}, because they may have writes that {} lacks",
                                      names_.node, names_.path, note.text, names_.peer));
         case CopyNews::emptied:
             return event(Severity::info, fmt::format("all or most files of {} were deleted; {} keeps the previous ones in {}",
                                                      names_.path, names_.node, note.text));
         case CopyNews::prepared:
         case CopyNews::unusable:
+        case CopyNews::done:
             break;
     }
     return std::nullopt;
@@ -72,23 +74,58 @@ void CopyReports::follow_peer(Now now, bool has_peer) {
         peer_lost_ = now.mono;
 }
 
-void CopyReports::add_findings(Now now, std::vector<Finding>& findings) const {
-    auto const add = [&](Cause cause, std::string message, std::string next = {}) -> Finding& {
-        return findings.emplace_back(Finding{cause, std::move(message), std::move(next), names_.group, names_.resource});
-    };
-    if (now.mono >= trouble_.shown_from) {
-        Finding& finding =
-            add(Cause::data_not_copied, fmt::format("{} is not being copied to {}: {}.", names_.path, names_.peer, trouble_.text));
-        finding.hinders = names_.peer_index;
-        finding.definite = true;
+std::string CopyReports::obstacle() const {
+    if (!condition_ || !condition_->is_behind) return {};
+    return fmt::format("the copy of {} on {} has gone backwards; choose a copy with 'clusterctl copy use'", names_.path,
+                       names_.node);
+}
+
+Finding CopyReports::finding(Cause cause, std::string message, std::string next, std::optional<NodeIndex> hinders) const {
+    return {cause, std::move(message), std::move(next), names_.group, names_.resource, hinders, hinders.has_value()};
+}
+
+void CopyReports::add_findings(Now now, bool is_owner, std::vector<Finding>& findings) const {
+    if (now.mono >= trouble_.shown_from)
+        findings.push_back(finding(Cause::data_not_copied,
+                                   fmt::format("{} is not being copied to {}: {}.", names_.path, names_.peer, trouble_.text), {},
+                                   names_.peer_index));
+    if (now.mono < missing_until_) findings.push_back(finding(Cause::data_missing, missing_ + "."));
+    if (condition_) add_condition(is_owner, findings);
+}
+
+void CopyReports::add_condition(bool is_owner, std::vector<Finding>& findings) const {
+    auto const& [group, resource, path, node, peer, peer_index] = names_;
+    std::string const behind = fmt::format(
+        "The copy of {} on {} has gone backwards: it was restored from a backup, or changed by another program.", path, node);
+    if (condition_->is_behind && is_owner)
+        findings.push_back(
+            finding(Cause::copy_unknown, behind + " Neither copy is overwritten until you choose one.",
+                    fmt::format("To use the copy on {1}, run 'clusterctl copy use {0} --node {1}'. For the restored one, name {2}.",
+                                resource, peer, node)));
+    if (condition_->is_behind && !is_owner)
+        findings.push_back(
+            finding(Cause::data_not_copied, behind, fmt::format("It is repaired from {} automatically.", peer), other(peer_index)));
+    if (!condition_->uncopied.empty())
+        findings.push_back(finding(
+            Cause::data_not_copied, fmt::format("{} gets all of {} except {}.", peer, path, condition_->uncopied),
+            fmt::format("Change or remove those entries. A move needs --force, and {} then keeps them.", node), peer_index));
+    if (!condition_->missing_accounts.empty())
+        findings.push_back(finding(
+            Cause::accounts_note,
+            fmt::format("{} has received files of {} for accounts that it lacks: {}. They have an unused ID there.", node, path,
+                        condition_->missing_accounts),
+            fmt::format("Create the accounts on {}, and they get their files. For a container's volume, set owners=\"numbers\".",
+                        node)));
+    constexpr std::size_t most_named = 3;
+    std::vector<KeptFolder> const& kept = condition_->kept;
+    for (std::size_t index = 0; index < std::min(kept.size(), most_named); ++index) {
+        bool const has_more = index + 1 == most_named && kept.size() > most_named;
+        findings.push_back(
+            finding(Cause::data_preserved,
+                    fmt::format("{} keeps the files of {} that the copy from {} has replaced, in {}: {}.{}", node, path, peer,
+                                kept[index].path, kept[index].contents, has_more ? " Older folders are beside it." : ""),
+                    "Take what you need, and delete the folder."));
     }
-    if (now.mono < missing_until_) add(Cause::data_missing, missing_ + ".");
-    if (kept_.count > 0)
-        add(Cause::data_preserved,
-            fmt::format("{} keeps its files of {} from before a failover in {}{}.", names_.node, names_.path, kept_.text,
-                        kept_.count > 1 ? fmt::format(", and {} older states beside it", kept_.count - 1) : ""),
-            fmt::format("Take what you need, and delete the folder. To list the differences, run on {}: {}", names_.node,
-                        join_words({"diff", "-rq", kept_.text, data_home_on("", names_.path) + "/files"})));
 }
 
 std::optional<Duration> CopyReports::received_age(Instant now) const {

@@ -24,7 +24,11 @@ public:
     void follow_peer(Now now, bool has_peer);
     void stop_sending() { trouble_ = {}; }
 
-    void add_findings(Now now, std::vector<Finding>& findings) const;
+    // It is empty until the job has looked at the directory.
+    std::optional<CopyCondition> const& condition() const { return condition_; }
+    // Why the group must wait if this node owns it, or empty.
+    std::string obstacle() const;
+    void add_findings(Now now, bool is_owner, std::vector<Finding>& findings) const;
     std::optional<Duration> received_age(Instant now) const;
 
 private:
@@ -33,11 +37,13 @@ private:
         Instant shown_from = forever;
     };
 
+    void add_condition(bool is_owner, std::vector<Finding>& findings) const;
+    Finding finding(Cause cause, std::string message, std::string next = {}, std::optional<NodeIndex> hinders = {}) const;
     effect::RecordEvent event(Severity severity, std::string message) const;
 
     Names names_;
     Trouble trouble_;
-    CopyNote kept_;
+    std::optional<CopyCondition> condition_;
     std::optional<CopyNote> received_;
     std::optional<Instant> peer_lost_;
     std::string missing_;

@@ -7,7 +7,9 @@ namespace clusterd::copying {
 
 class ChangeWatch {
 public:
-    ChangeWatch();
+    // Closing a file that was open for writing is the only sign of a brief mapping, but does not prove a change.
+    enum class Closing : std::uint8_t { counts, ignored };
+    explicit ChangeWatch(Closing closing = Closing::counts);
 
     void watch(int directory, std::string const& path);
 
@@ -22,6 +24,7 @@ private:
     void note(int watch, std::uint32_t mask, char const* name, Changes& changes);
 
     UniqueFd inotify_;
+    Closing closing_;
     std::unordered_map<int, std::string> directories_;
     bool lacks_watches_ = false;
 };

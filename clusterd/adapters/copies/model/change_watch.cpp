@@ -1,4 +1,4 @@
-#include "clusterd/adapters/copies/sending/change_watch.hpp"
+#include "clusterd/adapters/copies/model/change_watch.hpp"
 
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
@@ -7,11 +7,12 @@
 
 namespace clusterd::copying {
 
-ChangeWatch::ChangeWatch() : inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {}
+ChangeWatch::ChangeWatch(Closing closing) : inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)), closing_(closing) {}
 
 // A renamed directory keeps its watch, and gets its new path here.
 void ChangeWatch::watch(int directory, std::string const& path) {
-    constexpr std::uint32_t changes = IN_MODIFY | IN_CLOSE_WRITE | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE;
+    std::uint32_t const changes =
+        IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | (closing_ == Closing::counts ? IN_CLOSE_WRITE : IN_EXCL_UNLINK);
     int const watch = ::inotify_add_watch(inotify_.get(), files::path_of_descriptor(directory).c_str(), changes);
     if (watch < 0)
         lacks_watches_ = true;

@@ -1,0 +1,22 @@
+// Notices when another program changes the standby's files. The owner's index would otherwise no longer describe them.
+#pragma once
+
+#include "clusterd/adapters/copies/model/change_watch.hpp"
+#include "clusterd/adapters/copies/receiving/incoming_moment.hpp"
+
+namespace clusterd::copying {
+
+class StoreWatch {
+public:
+    void watch(int directory, std::string const& path) { watch_.watch(directory, path); }
+    // Call it right after a moment has been applied.
+    void excuse(Homes const& homes, ChangesByHome const& own);
+    // A changed path of each home that another program has changed since the last call.
+    std::map<std::string, std::string> take_disturbed();
+
+private:
+    ChangeWatch watch_{ChangeWatch::Closing::ignored};
+    std::map<std::string, std::string> disturbed_;
+};
+
+}  // namespace clusterd::copying
