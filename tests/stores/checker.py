@@ -1,11 +1,12 @@
 """Compares what each start of the writer found in the stores with the writes that had been acknowledged before."""
 import collections
+import itertools
 import json
 import math
 import os
 from typing import NamedTuple
 
-from stores.model import STORES, Damage, writes_behind
+from stores.model import NEW, REMOVED, STORES, Damage, body, operations, writes_behind
 
 
 class Broken(Exception):
@@ -30,6 +31,7 @@ class Checker:
         self._records = {}  # For each run, what it found.
         self._moments = {}  # For each judged run, the number of each earlier run's acknowledged writes that it found.
         self._before_loss = {}  # The same numbers, as they should have been at the last start that lost writes.
+        self._after_loss = {}
 
     def _read(self):
         for path, offset in self._offsets.items():
@@ -67,17 +69,23 @@ class Checker:
         self._read()
         return [self._judge(self._records[run], max_age_s, unflushed) for run in sorted(self._records.keys() - self._moments)]
 
-    def check_preserved(self, log):
-        """`log` is that of one start on a preserved copy, which must have the writes that went missing last. Raises Broken."""
+    def check_preserved(self, log, maildirs):
+        """The writes that went missing last must be preserved. Raises Broken.
+
+        `log` is that of one start on the preserved databases. `maildirs` need only have the messages that were lost.
+        """
         with open(log) as file:
             record = json.loads(file.readline())
         self._require_intact(record)
-        try:
-            moment = self._moment(record["found"])
-        except Damage as damage:
-            raise self._broken(record, damage) from None
-        if any(moment.get(run, 0) < writes for run, writes in self._before_loss.items()):
-            raise self._broken(record, f"the preserved copy has the writes {moment} instead of {self._before_loss}")
+        messages = {path.read_bytes() for folder in maildirs for path in folder.rglob("*.lab*")}
+        for run, writes in self._before_loss.items():
+            for store, wanted in (("sqlite", (writes + 2) // 3), ("ldap", (writes + 1) // 3)):
+                if record["found"][store].get(str(run), 0) < wanted:
+                    raise self._broken(record, f"the preserved copy of {store} has less than {wanted} operations of run {run}")
+            *lost, in_progress = itertools.islice(operations(), self._after_loss.get(run, 0) // 3, writes // 3 + 1)
+            for item, stage in lost:
+                if stage == NEW and (item, REMOVED) not in (*lost, in_progress) and body(run, item) not in messages:
+                    raise self._broken(record, f"the preserved copy lacks message {item} of run {run}")
 
     @staticmethod
     def _broken(record, text):
@@ -106,7 +114,7 @@ class Checker:
             raise self._broken(record, f"{len(lost)} acknowledged writes of {age_s:.1f} s are lost")
         self._moments[record["run"]] = moment
         if lost:
-            self._before_loss = expected
+            self._before_loss, self._after_loss = expected, moment
         return Start(record["host"], sum(moment.values()), len(lost), age_s, record["run"] / 1e6, min(lost, default=math.inf))
 
     def _moment(self, found):

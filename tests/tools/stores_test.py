@@ -82,9 +82,10 @@ class Stores(unittest.TestCase):
         for tree in (self.early, self.late):
             copy(tree, self.root)
             writer(self.root, tree.with_suffix(".log"), "--writes", "0").wait()
-        checker.check_preserved(self.late.with_suffix(".log"))
-        with self.assertRaisesRegex(Broken, "the preserved copy"):
-            checker.check_preserved(self.early.with_suffix(".log"))
+        checker.check_preserved(self.late.with_suffix(".log"), [self.late / "mail"])
+        for databases, mail in ((self.early, self.late), (self.late, self.early)):
+            with self.assertRaisesRegex(Broken, "the preserved copy"):
+                checker.check_preserved(databases.with_suffix(".log"), [mail / "mail"])
 
     def test_empty_directory(self):
         shutil.rmtree(self.root)

@@ -7,6 +7,7 @@ import signal
 import statistics
 import time
 
+from copied_data.backups import BACKUP_FAULTS, BackupFaults
 from copied_data.pair import COPIES, GROUP, LIMIT_S, PERMIT_S, copying_jobs
 from replication.disk_faults import DISK_FAULTS, DiskFaults
 from replication.pair import Violation
@@ -16,7 +17,7 @@ from var_lib import inside
 CHANGING = ("sqlite/files/items.db-wal", "ldap/files/data.mdb", "mail/files/new", "mail/files/cur")
 
 
-class Fault(DiskFaults):
+class Fault(DiskFaults, BackupFaults):
     """One fault. Each method in FAULTS injects one kind on `victim`, and repairs what does not repair itself."""
 
     def __init__(self, pair, dice, owner):
@@ -215,7 +216,7 @@ class Fault(DiskFaults):
 
 OF_THE_OWNER = " of the owner"
 # The faults that the promise is about come more often.
-FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move", *DISK_FAULTS,
+FAULTS = (*(name for name in vars(Fault) if not name.startswith("_") and name != "judge"), "move", *DISK_FAULTS, *BACKUP_FAULTS,
           "both_off_while_storing", "full_disk" + OF_THE_OWNER, *["power_cut" + OF_THE_OWNER] * 4)
 
 

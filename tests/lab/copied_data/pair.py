@@ -74,6 +74,7 @@ def copying_jobs(node, with_children=True):
 
 class StoresPair:
     """Use it as `with StoresPair(run) as pair:` in a scenario with `daemons=False`. The group then runs on alpha."""
+    disk_mib = 512
 
     def __init__(self, run, max_loss_s=30, resources=None):
         self.run, self.lab, self.max_loss_s = run, run.lab, max_loss_s
@@ -86,7 +87,7 @@ class StoresPair:
         self._copied = []  # Pairs of times: from the first, the standby was known to have every write before the second.
 
     def prepare(self, node):
-        prepare_node(node, 512)
+        prepare_node(node, self.disk_mib)
         prepare_stores(node)
 
     def __enter__(self):
@@ -136,6 +137,10 @@ class StoresPair:
     def marks(seen_by):
         """For each resource with an outdated copy, the name of that copy's node."""
         return {each["mirror"]: each["node"] for each in status_of(seen_by).get("old_copies", [])}
+
+    @staticmethod
+    def findings(node, code):
+        return [each["message"] for each in status_of(node)["diagnosis"]["findings"] if each["code"] == code]
 
     def wait_for_write(self, node):
         since = time.time()
@@ -238,11 +243,11 @@ class StoresPair:
         """The old owner's newest preserved trees must have the writes that the last failover lost."""
         scratch = pathlib.Path(node.directory, "preserved")
         scratch.mkdir()
-        for store in STORES:
+        for store in ("sqlite", "ldap"):  # Each database must open with nothing but its preserved files.
             if not (trees := self.kept_trees(node, store)):
                 raise Violation(f"{node.name} has preserved nothing of {store}")
             node.run(["cp", "--archive", f"{COPIES}/{trees[-1].parent.name}/{trees[-1].name}", f"/run/lab/preserved/{store}"])
         node.run([*WRITE, "/run/lab/preserved", "/run/lab/preserved/log", "--writes", "0"], check=False)
-        self.checker.check_preserved(scratch / "log")
+        self.checker.check_preserved(scratch / "log", self.kept_trees(node, "mail"))
         shutil.rmtree(scratch)
         self.counts["preserved_checked"] += 1
