@@ -18,7 +18,7 @@ file(GLOB archives CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*.tar.xz)
 foreach(archive ${archives})
   if(archive MATCHES "/database-[a-z]+\\.tar\\.xz$")
     compat_test(stored_database_test.py ${archive})
-  elseif(archive MATCHES "/(duties|mirror)\\.tar\\.xz$")
+  elseif(archive MATCHES "/(application|duties|mirror)\\.tar\\.xz$")
     compat_test(stored_${CMAKE_MATCH_1}_test.py ${archive})
   elseif(NOT archive MATCHES "/cutover-[a-z]+\\.tar\\.xz$")  # Those need containers: see tests/system/released_cutover.
     compat_test(stored_state_test.py ${archive})

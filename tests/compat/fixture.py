@@ -29,7 +29,7 @@ def pack(lab, archive):
     """Archives the lab's stored files without their owners and times."""
     base = pathlib.Path(lab.base)
     patterns = ("*/state/**/*", "*/key", "*/cluster.xml", "*/header-file", "*/ca-file", "disk.img", "witness/web/lab/*",
-                "own-witness/**/*", "etcd-keys.json")
+                "own-witness/**/*", "etcd-keys.json", "*/state-procedures/*")
     with tarfile.open(archive, "w:xz") as tar:
         for path in sorted(path for pattern in patterns for path in base.glob(pattern) if path.is_file()):
             content = path.read_bytes()

@@ -36,6 +36,9 @@ xml <xs:attribute name="made-up"
 made-up kind of line
 """.splitlines()
 
+# The list of bee3ae2 has members that are named after this group.
+BATCH = '  <group name="batch" preferred="alpha"> <dummy name="batch-job"/> </group>\n'
+
 ONLY_IN_TROUBLE = r"json .*\.(peer\.lacks|findings)\[\]|json plan .* \.(code|error|exit_code|problems)$|metric clusterd_findings "
 
 
@@ -95,7 +98,7 @@ def test():
     if not lines:
         raise LabError(f"{arguments.names} is empty")
     require("nginx")
-    with new_lab(arguments.bin, disk="file", xml=lab_config.cluster_xml(**lab_config.PATIENT)) as lab:
+    with new_lab(arguments.bin, disk="file", xml=lab_config.cluster_xml(extra=BATCH, **lab_config.PATIENT)) as lab:
         node = prepare(lab)
         expect_all(node, expect_names_of_trouble(node, lines))
         print(f"All {len(lines)} released names exist.")

@@ -7,18 +7,20 @@ import subprocess
 import tempfile
 
 import databases
-from harness import PATH, LabError
+from harness import PATH, LabError, run
 
 VERSIONS = ("8.4.11", "9.1.0")
+FILE = "/var/lib/clusterd-data/mirrors/files.img"
 ADDRESSES = ("10.0.0.11", "10.0.0.12")
 
 
 class Half:
     """One node's half of the mirror "files", in FOLDER/DRBD_VERSION/NODE."""
+    suffix, place = "", {"disk": "/dev/vdb", "peer_disk": "/dev/vdb", "mount": "/run/files"}
 
     def __init__(self, bin_dir, folder, version, index):
         self.agent, self.version, self.index = pathlib.Path(bin_dir, "cluster-agent").resolve(), version, index
-        self.name = f"{version}/{('alpha', 'beta')[index]}"
+        self.name = f"{version}/{('alpha', 'beta')[index]}{self.suffix}"
         self.folder = pathlib.Path(folder, self.name)
         self.renumber(ADDRESSES)
 
@@ -62,13 +64,24 @@ class Half:
 
     def store_node_id(self, node_id):
         """DRBD 9's kernel module does this when it first attaches a disk."""
-        drbdmeta = "drbdmeta --force - v09 /dev/vdb internal"
+        drbdmeta = f"drbdmeta --force - v09 {self.place['disk']} internal"
         self.run("sh", "-ec", f"{drbdmeta} dump-md | sed 's/^node-id .*/node-id {node_id};/' >/run/dump; "
                               f"{drbdmeta} restore-md /run/dump; {drbdmeta} dump-md | grep -x 'node-id {node_id};'")
 
 
+class HalfInFile(Half):
+    suffix = "-file"
+    place = {"disk": FILE, "peer_disk": FILE, "mount": "/var/lib/clusterd-data/volumes/files", "file_bytes": 16 << 20}
+
+    def prepare_new_disk(self, record):
+        (self.folder / "disk").unlink(missing_ok=True)
+        run(["mkfs.ext4", "-q", "-b", "4096", self.folder / "disk", "32M"])
+        self.step("prepare", record, overwrite="everything", fingerprint=self.step("inspect", record)["disk"]["fingerprint"])
+
+
 def halves(bin_dir, folder):
-    return [Half(bin_dir, folder, version, index) for version in VERSIONS for index in (0, 1)]
+    kinds = ((Half, 0), (Half, 1), (HalfInFile, 0))
+    return [kind(bin_dir, folder, version, index) for version in VERSIONS for kind, index in kinds]
 
 
 def record(bin_dir, stem):
@@ -78,7 +91,7 @@ def record(bin_dir, stem):
             (half.folder / "drbd.d").mkdir(parents=True)
             (half.folder / "drbd.d/global_common.conf").write_text("global { usage-count no; }\n")
             wanted = {"name": "files", "id": "00a1b2c3d4e5f607", "secret": "only-for-tests", "number": 3, "port": 7790,
-                      "link": half.link, "disk": "/dev/vdb", "peer_disk": "/dev/vdb", "mount": "/run/files"}
+                      "link": half.link, **half.place}
             half.prepare_new_disk(wanted)
             if node_ids := half.node_ids():
                 half.store_node_id(node_ids[0])

@@ -4,6 +4,7 @@ import argparse
 import json
 import pathlib
 
+import application
 import databases
 import duties
 import fixture
@@ -130,13 +131,16 @@ def record_all():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", required=True, help="the directory with the release's programs and lab-wallclock.so")
     parser.add_argument("directory", type=pathlib.Path, help="where to write the fixtures: tests/compat/RELEASE")
+    parser.add_argument("names", nargs="*", help="the fixtures to record (default: all)")
     arguments = parser.parse_args()
     arguments.directory.mkdir(exist_ok=True)
     fixtures = {"format1-gateway": (record, 1, "gateway", True), "format2-fence": (record, 2, "fence", False),
                 "format3-etcd": (record, 3, "etcd", False), "format4-own-witness": (record, 4, "own-witness", True),
                 "format6-transition": (record, 6, "file", False), "duties": (duties.record,), "mirror": (mirrors.record,),
+                "application": (application.record,),
                 **{f"database-{server}": (databases.record, server) for server in databases.SERVERS}}
-    for name, (recorder, *details) in fixtures.items():
+    for name in arguments.names or fixtures:
+        recorder, *details = fixtures[name]
         if not (arguments.directory / f"{name}.json").exists():  # A fixture is never recorded again.
             recorder(arguments.bin, arguments.directory / name, *details)
 

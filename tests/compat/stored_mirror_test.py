@@ -57,8 +57,9 @@ def test():
         raise Skip("this machine has no loop devices")
     with tempfile.TemporaryDirectory() as folder:
         databases.unpack(arguments.archive, folder)
-        for half in mirrors.halves(arguments.bin, folder):
-            recorded = report[half.name]
+        halves = {half.name: half for half in mirrors.halves(arguments.bin, folder)}
+        for name, recorded in report.items():
+            half = halves[name]
             mirror_opens_at_any_address(half, recorded)
             if node_ids := recorded["node_ids"]:
                 new_disk_gets_the_same_ids(half, recorded["record"], node_ids)
