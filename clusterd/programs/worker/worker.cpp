@@ -179,6 +179,7 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::has_old_agent_hosts, [this](Line) { versions_.found_old_agent_hosts(other(self_)); });
     peer_.on(PeerMessage::has_third_format_hosts, [this](Line) { versions_.found_third_format_hosts(other(self_)); });
     peer_.on(PeerMessage::reads_fourth_format, [this](Line) { versions_.peer_reads_fourth_format(); });
+    peer_.on(PeerMessage::reads_fifth_format, [this](Line) { versions_.peer_reads_fifth_format(); });
     peer_.on(PeerMessage::reads_second_format, [this](Line) { versions_.peer_reads_second_format(); });
     peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });

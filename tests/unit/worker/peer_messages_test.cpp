@@ -26,6 +26,7 @@ TEST(PeerMessages, EveryTypeKeepsItsBytes) {
         {PeerMessage::has_old_agent_hosts, "", "has old agent hosts"},
         {PeerMessage::has_third_format_hosts, "", "has agent hosts of format 3"},
         {PeerMessage::reads_fourth_format, "", "reads configuration format 4"},
+        {PeerMessage::reads_fifth_format, "", "reads configuration format 5"},
         {PeerMessage::reads_second_format, "", "reads configuration format 2"},
         {PeerMessage::lets_go, "", "lets go"},
         {PeerMessage::do_you_store, "", "do you store"},
@@ -87,7 +88,18 @@ TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     up = true;
     versions.peer_connected();
     EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "reads configuration format 4",
-                                           "lets go"));
+                                           "reads configuration format 5", "lets go"));
+}
+
+TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {
+    for (std::string const element : {"<group storage-timeout='1min'/>", "<redis reach='any'/>", "<data options='noexec'/>"}) {
+        MixedVersions versions(NodeIndex::a, peer);
+        versions.peer_reads_fourth_format();
+        EXPECT_TRUE(versions.check_readable({}, "<cluster><filesystem options='noexec'/></cluster>"));
+        EXPECT_FALSE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
+        versions.peer_reads_fifth_format();
+        EXPECT_TRUE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
+    }
 }
 
 TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/transition.hpp"
 #include "config/first_format.hpp"
+#include "config/fourth_format.hpp"
 #include "config/second_format.hpp"
 #include "config/third_format.hpp"
 
@@ -36,6 +37,7 @@ void MixedVersions::peer_connected() {
     if (hosts_[at(self_)] == AgentHosts::third_format) peer_.send(PeerMessage::has_third_format_hosts);
     peer_.send(PeerMessage::reads_second_format);
     peer_.send(PeerMessage::reads_fourth_format);
+    peer_.send(PeerMessage::reads_fifth_format);
     peer_.send(PeerMessage::lets_go);
 }
 
@@ -53,13 +55,15 @@ void MixedVersions::found_third_format_hosts(NodeIndex node) {
 Result<Done> MixedVersions::check_runnable(Spec const& next) const {
     auto const addition = addition_to_third_format(next);
     if (!addition) return Done{};
-    if (peer_.connected() && peer_format_ != Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);
+    if (peer_.connected() && peer_format_ < Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);
     for (std::size_t node = 0; node < hosts_.size(); ++node)
         if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(next.nodes[node], *addition);
     return Done{};
 }
 
 Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& xml) const {
+    if (peer_.connected() && peer_format_ < Format::fifth)
+        if (auto const addition = addition_to_fourth_format(xml)) return peer_cannot_read(spec.nodes[at(other(self_))], *addition);
     if (peer_.connected() && peer_format_ < Format::third)
         if (auto const addition = peer_format_ == Format::first ? addition_to_first_format(xml) : addition_to_second_format(xml))
             return peer_cannot_read(spec.nodes[at(other(self_))], *addition);

@@ -20,6 +20,7 @@ public:
     void peer_reads_second_format() { peer_format_ = Format::second; }
     void peer_has_duties() { peer_format_ = std::max(peer_format_, Format::third); }  // They came with the third format.
     void peer_reads_fourth_format() { peer_format_ = Format::fourth; }
+    void peer_reads_fifth_format() { peer_format_ = Format::fifth; }
     // Agent hosts survive an upgrade in place, so they can be older than the worker.
     void found_old_agent_hosts(NodeIndex node);
     void found_third_format_hosts(NodeIndex node);
@@ -32,7 +33,7 @@ public:
     void add_warnings(Status& status) const;
 
 private:
-    enum class Format { first, second, third, fourth };  // See config/first_format.hpp and its successors.
+    enum class Format { first, second, third, fourth, fifth };  // See config/first_format.hpp and its successors.
     enum class AgentHosts { current, third_format, old };
 
     NodeIndex self_;

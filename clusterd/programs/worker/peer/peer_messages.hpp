@@ -34,6 +34,7 @@ enum class PeerMessage {
     revision,
     has_third_format_hosts,  // Agent hosts of version 0.2.0 or 0.3.0 have survived an upgrade in place.
     reads_fourth_format,     // See config/third_format.hpp.
+    reads_fifth_format,      // See config/fourth_format.hpp.
     duty,                    // See wire/duty_message.hpp.
     event,                   // An entry of the event log as JSON. It has no keyword, so an unknown line also has this type.
 };
