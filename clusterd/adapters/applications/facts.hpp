@@ -57,8 +57,11 @@ struct PathFacts {
     FilesSpec files = {};                             // How `add service` would copy it.
     std::set<std::uint32_t> users = {}, groups = {};  // The owners of its files.
     bool is_of_container = false;
-    bool is_volume = false;   // A container keeps state there, so the owners are only numbers.
-    std::string volume = {};  // The engine's name for it.
+    bool is_volume = false;           // A container keeps state there, so the owners are only numbers.
+    std::string volume = {};          // The engine's name for it.
+    bool is_hearsay = false;          // An account of the application names it, but cannot read all of it.
+    std::int64_t apparent_bytes = 0;  // With the holes in its files.
+    std::set<std::pair<std::uint64_t, std::uint64_t>> linked_files = {};  // The devices and inodes of those with several names.
 
     // It then counts as data even among the logs.
     bool is_data_by_profile() const { return is_hinted && clue == Clue::written; }
@@ -134,6 +137,7 @@ struct Facts {
     bool needs_sync = false;                                       // The profile of one of its units says so.
     Names numbered = {};                                           // The files in these directories keep the IDs of their owners.
     Texts refusals = {};                                           // Why it cannot be protected as it is configured.
+    std::vector<RenamePath> renames = {};
 };
 
 }  // namespace clusterd::applications

@@ -58,6 +58,23 @@ std::string root_of_path(std::string const& path) {
     return path.size() > root.size() ? path.substr(0, path.find('/', root.size() + 1)) : "";
 }
 
+std::vector<ServiceAccount> Ownership::authors_of(std::string const& file) const {
+    std::vector<ServiceAccount> authors;
+    for (std::uint32_t const user : users)
+        if (ServiceAccount const account{user, groups}; user != 0 && account.can_change(file)) authors.push_back(account);
+    return authors;
+}
+
+bool FoundPaths::is_hearsay(std::string const& tree, Clue clue, std::vector<ServiceAccount> const& authors) {
+    bool const is_known = paths_.contains(tree) && paths_.at(tree).clue >= clue;
+    if (is_known || zone_of(tree) == Zone::log || is_on_network_filesystem(tree)) return false;
+    return std::ranges::any_of(authors, [&](ServiceAccount const& author) {
+        auto const [entry, is_new] = readable_.try_emplace({author.user, tree});
+        if (is_new) entry->second = author.can_read_tree(tree);
+        return !entry->second;
+    });
+}
+
 bool FoundPaths::is_skipped(std::string const& path) const {
     return std::ranges::any_of(skipped_, [&path](std::string const& each) { return lies_within(path, each); });
 }
@@ -99,7 +116,7 @@ std::string FoundPaths::software_root(std::string const& path, Clue& clue) {
 }
 
 // A file that does not exist yet still shows its directory.
-PathFacts* FoundPaths::add(std::string const& path, Clue clue) {
+PathFacts* FoundPaths::add(std::string const& path, Clue clue, std::vector<ServiceAccount> const& authors) {
     bool is_trusted = true;
     std::string real = is_skipped(path) || is_on_network_filesystem(path) ? "" : real_path_of(path, is_trusted);
     if (real.empty()) real = path;
@@ -109,7 +126,10 @@ PathFacts* FoundPaths::add(std::string const& path, Clue clue) {
     if (root.empty() || file_name_of(root) == ".cache") return nullptr;
     if (zone_of(root) == Zone::cache && clue == Clue::written) clue = Clue::used;
     if (is_on_network_filesystem(real) && !is_on_network_filesystem(root)) return nullptr;
-    return add_exactly(root, is_trusted ? clue : Clue::suspected);
+    if (!is_hearsay(root, clue, authors)) return add_exactly(root, is_trusted ? clue : Clue::suspected);
+    PathFacts* const found = add_exactly(root, Clue::suspected);
+    if (found != nullptr) found->is_hearsay = true;
+    return found;
 }
 
 void FoundPaths::add_written(std::string const& file) {
@@ -124,22 +144,25 @@ void FoundPaths::add_written(std::string const& file) {
     if (zone_of(file) == Zone::state && is_scratch(file) && is_scratch(root_of_path(file))) found->is_local = true;
 }
 
-void FoundPaths::add_mentions(std::string_view text) {
+void FoundPaths::add_mentions(std::string_view text, std::vector<ServiceAccount> const& authors) {
     mentions_host_ = mentions_host_ || fixes_host_name(text, own_host_name());
     ports_.merge(local_ports_in(text));
     for (std::string const& path : paths_in(text)) {
-        if (!mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path).second || zone_of(path) == Zone::settings)
+        bool const is_setting = zone_of(path) == Zone::settings;
+        if (is_setting && !std::ranges::all_of(authors, [&path](ServiceAccount const& each) { return each.can_read(path); }))
             continue;
-        if (PathFacts* const found = add(path, Clue::mentioned)) found->is_mentioned = true;
+        mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path);
+        if (is_setting) continue;
+        if (PathFacts* const found = add(path, Clue::mentioned, authors)) found->is_mentioned = true;
     }
 }
 
-void FoundPaths::read_texts(Names const& files) {
+void FoundPaths::read_texts(Names const& files, Ownership const& ownership) {
     for (std::string const& file : files) {
         if (read_.size() >= most_read_texts || !read_.insert(file).second || machine::is_dormant(file)) continue;
         std::string const text = machine::text_of_file(file);
         if (text.find('\0') != std::string::npos) continue;
-        add_mentions(text);
+        add_mentions(text, ownership.authors_of(file));
         if (zone_of(file) == Zone::state) add_commands(text);
     }
 }
@@ -151,7 +174,7 @@ void FoundPaths::examine_one(std::string const& path, PathFacts& found, Ownershi
     if (is_skipped(path) || (is_local && !found.is_wanted)) return;
     std::set<std::uint32_t> users = ownership.users;
     users.erase(0);
-    found.bytes = 0;
+    found.bytes = found.apparent_bytes = 0;
     TreeContents const contents = examine_tree(path, users, found);
     if (root_may_write(path, found, !contents.files.empty(), ownership)) found.is_writable = true;
     Names local = contents.files;
@@ -163,11 +186,11 @@ void FoundPaths::examine_one(std::string const& path, PathFacts& found, Ownershi
     found.has_local_files = !local.empty();
     if (found.clue == Clue::suspected) return;
     if (zone == Zone::settings && found.clue >= Clue::used)
-        for (Names const* const files : {&contents.files, &contents.aliases}) read_texts(*files);
+        for (Names const* const files : {&contents.files, &contents.aliases}) read_texts(*files, ownership);
     // What the application keeps in /var may come from anybody.
     std::erase_if(local, [&path](std::string const& file) { return !may_name_paths(file, path); });
     if (zone == Zone::state && found.clue >= Clue::used && !lies_within(path, "/var") && !path.starts_with("/usr/local/lib/"))
-        read_texts(local);
+        read_texts(local, ownership);
     for (std::string const& target : contents.links)
         if (zone_of(target) == Zone::state) add(target, Clue::suspected);
 }

@@ -36,15 +36,19 @@ void rewrite_cron_file(std::string const& path, std::string const& text) {
 }
 
 // The paths, and those in the administrator's scripts among them.
-Names with_paths_of_scripts(Names paths) {
-    for (std::string const& path : Names(paths))
-        if (zone_of(path) == Zone::state && ::access(path.c_str(), X_OK) == 0)
-            if (std::string const text = machine::text_of_file(path); text.starts_with("#!")) paths.merge(paths_in(text));
-    return paths;
+NamedPaths with_paths_of_scripts(Names const& paths, std::string const& source) {
+    NamedPaths named;
+    for (std::string const& path : paths) {
+        named.emplace(path, source);
+        if (zone_of(path) != Zone::state || ::access(path.c_str(), X_OK) != 0) continue;
+        if (std::string const text = machine::text_of_file(path); text.starts_with("#!"))
+            for (std::string const& inner : paths_in(text)) named.emplace(inner, path);
+    }
+    return named;
 }
 
-bool names_marked_path(JobMarks const& marks, Names const& paths) {
-    return std::ranges::any_of(paths, [&marks](std::string const& path) { return marks.paths.contains(application_root(path)); });
+bool names_marked_path(JobMarks const& marks, NamedPaths const& paths) {
+    return std::ranges::any_of(paths, [&marks](auto const& each) { return marks.paths.contains(application_root(each.first)); });
 }
 
 // Most programs have the name of their package, such as certbot.
@@ -71,11 +75,11 @@ bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
            (job.package.empty() && std::ranges::any_of(marks.stems, is_stem));
 }
 
-void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, Names& named) {
+void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, NamedPaths& named) {
     auto timer = properties_of(unit);
     auto service = properties_of(timer["Unit"]);
     JobFacts job{.name = unit, .service = timer["Unit"], .package = package_of(timer["FragmentPath"])};
-    Names paths = with_paths_of_scripts(paths_of_commands(service));
+    NamedPaths paths = with_paths_of_scripts(paths_of_commands(service), "");
     if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) &&
         !(job.package.empty() && names_marked_path(marks, paths)))
         return;
@@ -83,12 +87,12 @@ void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobF
     if (!job.package.empty()) job.plugins = plugins_of_package(job.package);
     job.files = own_unit_files(timer);
     std::ranges::copy(own_unit_files(service), std::back_inserter(job.files));
-    for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.insert("/var/lib/" + name);
+    for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.emplace("/var/lib/" + name, "");
     if (job.package.empty()) named.merge(paths);
     jobs.push_back(std::move(job));
 }
 
-void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<JobFacts>& jobs, Names& named) {
+void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<JobFacts>& jobs, NamedPaths& named) {
     std::string const text = machine::text_of_file(path);
     std::string const name = std::filesystem::path(path).filename();
     CronFormat const format = machine::cron_format_of(path);
@@ -100,9 +104,9 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
     bool const is_whole = is_marked_whole(marks, job) || (format == CronFormat::user_table && marks.users.contains(name));
     std::vector<CronJob> const all = machine::cron_jobs_in(text, format);
     std::size_t own = 0;
-    Names paths;
+    NamedPaths paths;
     for (CronJob const& each : all) {
-        Names its = with_paths_of_scripts(paths_in(each.command));
+        NamedPaths its = with_paths_of_scripts(paths_in(each.command), path);
         bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command));
         if (!is_whole && !marks.users.contains(each.user) && !is_named) continue;
         ++own;
@@ -140,7 +144,7 @@ Names paths_of_commands(std::map<std::string, std::string> const& properties) {
     return paths;
 }
 
-std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named) {
+std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
     std::vector<JobFacts> jobs;
     auto const timers = machine::output_of({"systemctl", "list-units", "--type=timer", "--state=active", "--plain", "--no-legend"});
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};

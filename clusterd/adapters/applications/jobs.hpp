@@ -13,8 +13,11 @@ struct JobMarks {
     Names wanted;
 };
 
+// Each path has the cron file or script that names it, or an empty text for a unit.
+using NamedPaths = std::set<std::pair<std::string, std::string>>;
+
 // Adds the paths that the jobs name to `named`.
-std::vector<JobFacts> find_jobs(JobMarks const& marks, Names& named);
+std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named);
 
 // The cron jobs of a group run only where this unit is active. It is a resource of the group, and no part of the application.
 inline std::string cron_unit_of(std::string const& group) {

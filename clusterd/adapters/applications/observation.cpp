@@ -147,8 +147,10 @@ private:
             if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
         facts_.needs_sync = facts_.needs_sync || profile.needs_sync;
+        std::string const instance = unit.name.substr(std::min(unit.name.find('@'), unit.name.size()));
         for (std::string const& program : profile.preparers)
-            if (preparers_.insert(program).second) apply_preparation(plan_preparation(program, unit.name, wishes_), profile, unit);
+            if (preparers_.insert(program + instance).second)
+                apply_preparation(plan_preparation(program, unit.name, wishes_), profile, unit);
         if (profile.runs_in_kernel) in_kernel_.insert(unit.name);
         unit.has_processes = unit.has_processes || profile.runs_in_kernel;
     }
@@ -169,6 +171,9 @@ private:
         // One distribution's name may be an alias in another.
         for (std::string const& name : preparation.units) named_units_[properties_of(editing::unit_name(name))["Id"]] = unit.name;
         facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
+        for (RenamePath const& each : preparation.renames)
+            if (std::error_code error; std::filesystem::exists(each.from, error))
+                facts_.renames.push_back({std::filesystem::canonical(each.from, error), each.to});
         std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));
         std::ranges::copy(preparation.refusals, std::back_inserter(facts_.refusals));
         std::ranges::copy(preparation.settings, std::back_inserter(facts_.settings));
@@ -227,7 +232,12 @@ private:
 
     void observe_activity(Activity const& activity) {
         for (std::string const& path : activity.written) paths_.add_written(path);
-        for (std::string const& path : activity.arguments) add_command_path(path);
+        // A process can choose its own arguments.
+        for (std::string const& path : activity.arguments)
+            if (is_on_network_filesystem(path) || std::ranges::any_of(activity.users, [&](std::uint32_t user) {
+                    return user == 0 || ServiceAccount{user, facts_.groups}.can_read(path);
+                }))
+                add_command_path(path);
         for (std::string const& path : activity.read) paths_.add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
         // A server that works in a directory of /var/cache keeps more than a cache there.
         for (std::string const& path : activity.directories)
@@ -255,6 +265,7 @@ private:
         }
         facts_.is_stateless = facts_.is_stateless && is_stateless;
         ownership_.has_root_unit = ownership_.has_root_unit || (activity.users == std::set<std::uint32_t>{0} && !is_stateless);
+        ownership_.groups = facts_.groups;
         ownership_.users.merge(activity.users);
         facts_.units.push_back(std::move(unit));
     }
@@ -337,13 +348,17 @@ private:
             if (std::string const package = package_of(path); !package.empty() && found.is_directory)
                 marks.packages.insert(package);
         }
-        Names named;
+        NamedPaths named;
         facts_.jobs = find_jobs(marks, named);
-        for (std::string const& path : named) {
+        for (auto const& [path, source] : named) {
             if (zone_of(path) == Zone::settings) continue;
             std::error_code error;
             bool const is_program = std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
-            is_program ? packages_.add_programs({path}) : void(paths_.add(path, Clue::mentioned));
+            auto const authors = ownership_.authors_of(source);
+            if (is_program && std::ranges::all_of(authors, [&program = path](auto const& each) { return each.can_read(program); }))
+                packages_.add_programs({path});
+            else
+                paths_.add(path, Clue::mentioned, authors);
         }
     }
 

@@ -19,11 +19,14 @@ namespace {
 // A larger tree of code is kept as data.
 constexpr std::int64_t most_entries_as_files = 2000;
 constexpr std::int64_t most_bytes_as_files = 256 << 20;
+constexpr char const* hearsay_reason =
+    "only a file that the application can change names it, and the application cannot read all of it";
 
 // The path is the application's, and is neither a log nor a cache.
 Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
     using enum Treatment;
-    bool const is_large = facts.entries > most_entries_as_files || facts.bytes > most_bytes_as_files;
+    bool const is_large =
+        facts.entries > most_entries_as_files || std::max(facts.bytes, facts.apparent_bytes) > most_bytes_as_files;
     Treatment const as_code = is_large && facts.is_directory ? data : files;
     if (facts.clue == Clue::configured) return as_code;
     if (facts.clue == Clue::written && (zone != Zone::settings || (facts.is_hinted && facts.is_directory))) return data;
@@ -180,7 +183,8 @@ private:
         if (treatment == Treatment::local) return plan_.local.push_back(path);
         if (is_taken(path, treatment)) return;
         if (treatment == Treatment::doubt)
-            return doubt(path, fmt::format("it may hold state. To protect it, add '--with {}'", path));
+            return doubt(path, fmt::format("{}. To protect it, add '--with {}'",
+                                           found.is_hearsay ? hearsay_reason : "it may hold state", path));
         if (is_left_out(path)) {
             if (treatment == Treatment::data) return leave(path, "you have left this data out");
             return plan_.local.push_back(path);

@@ -30,7 +30,8 @@ struct Plan {
     std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
     Names numbered = {};                              // The data whose files keep the IDs of their owners.
     std::vector<ServerSetting> settings = {};
-    Texts synced = {};  // The filesystems of these paths get the mount option `sync`.
+    Texts synced = {};                                      // The filesystems of these paths get the mount option `sync`.
+    std::map<std::string, std::string> mount_options = {};  // Of the data on a restricted mount.
 
     bool restarts() const {
         return !containers.empty() || !services.empty() || !timers.empty() || !data.empty() || !synced.empty();

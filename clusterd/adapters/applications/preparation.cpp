@@ -22,11 +22,13 @@ std::string installed_preparer(std::string const& program) {
     return program;
 }
 
-std::string output_of_preparer(Texts command, std::string const& group, std::string const& address, std::size_t shares) {
+std::string output_of_preparer(Texts command, std::string const& group, std::string const& address, std::size_t shares,
+                               std::string const& unit = {}) {
     command[0] = installed_preparer(command[0]);
-    Texts const environment = os::environment_with({"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C",
-                                                    "CLUSTERD_GROUP=" + group, fmt::format("CLUSTERD_SHARES={}", shares),
-                                                    "CLUSTERD_ADDRESS=" + address.substr(0, address.find('/'))});
+    Texts const environment =
+        os::environment_with({"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C",
+                              "CLUSTERD_UNIT=" + unit, "CLUSTERD_GROUP=" + group, fmt::format("CLUSTERD_SHARES={}", shares),
+                              "CLUSTERD_ADDRESS=" + address.substr(0, address.find('/'))});
     auto const run = os::run_child({.argv = command, .environment = environment, .own_process_group = true},
                                    {.timeout = std::chrono::seconds(60),
                                     .max_output = longest_preparation,
@@ -42,7 +44,7 @@ std::string output_of_preparer(Texts command, std::string const& group, std::str
 }  // namespace
 
 Preparation plan_preparation(std::string const& program, std::string const& unit, Wishes const& wishes) {
-    auto found = parse_preparation(output_of_preparer({program, "plan"}, wishes.group, wishes.address, wishes.shared.size()));
+    auto found = parse_preparation(output_of_preparer({program, "plan"}, wishes.group, wishes.address, wishes.shared.size(), unit));
     if (!found) throw procedures::Stop{procedures::exit_failed, fmt::format("the output of '{} plan', {}", program, found.error())};
     for (ServerSetting& setting : found->settings) {
         setting.program = program;

@@ -32,6 +32,9 @@ char const* add_preparation_line(Preparation& found, std::string_view line) {
     if (paths.contains(kind)) {
         if (!text.starts_with('/')) return "expected an absolute path";
         (found.*paths.at(kind)).emplace_back(text);
+    } else if (kind == "renames-to") {
+        if (!text.starts_with('/') || found.data.empty()) return "expected an absolute path, after a line with data";
+        found.renames.push_back({found.data.back(), std::string(text)});
     } else if (names.contains(kind)) {
         if (!is_plain_word(text)) return "expected a name";
         (found.*names.at(kind)).emplace_back(text);
@@ -42,7 +45,7 @@ char const* add_preparation_line(Preparation& found, std::string_view line) {
     } else if (kind == "note" || kind == "refuse") {
         (kind == "note" ? found.notes : found.refusals).emplace_back(text);
     } else {
-        return "begin with data, files, unprotected, unit, package, set, tune, note or refuse";
+        return "begin with data, files, unprotected, renames-to, unit, package, set, tune, note or refuse";
     }
     return nullptr;
 }

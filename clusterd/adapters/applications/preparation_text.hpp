@@ -21,8 +21,14 @@ struct ServerSetting {
     std::string program = {}, unit = {};
 };
 
+// The server renames files from one directory into the other, which works only within one mount.
+struct RenamePath {
+    std::string from, to;
+};
+
 struct Preparation {
     std::vector<std::string> data = {}, files = {}, unprotected = {}, units = {}, packages = {}, notes = {}, refusals = {};
+    std::vector<RenamePath> renames = {};
     std::vector<ServerSetting> settings = {};
 };
 

@@ -19,17 +19,6 @@ namespace {
 constexpr std::int64_t most_examined_entries = 200'000;
 constexpr std::size_t most_listed_files = 4000;
 
-// The primary group comes first.
-std::vector<gid_t> groups_of_user(std::uint32_t id) {
-    passwd const* const user = ::getpwuid(id);
-    if (user == nullptr) return {};
-    int count = 256;
-    std::vector<gid_t> groups(256);
-    ::getgrouplist(std::string(user->pw_name).c_str(), user->pw_gid, groups.data(), &count);
-    groups.resize(std::min(groups.size(), static_cast<std::size_t>(count)));
-    return groups;
-}
-
 struct TreeWalk {
     std::string const& top;
     std::set<std::uint32_t> const& users;
@@ -51,7 +40,9 @@ struct TreeWalk {
         bool const by_group = (status.st_mode & S_IWGRP) != 0 && groups.contains(status.st_gid);
         if (users.contains(status.st_uid) || by_group || (status.st_mode & S_IWOTH) != 0) facts.is_writable = true;
         if (!S_ISREG(status.st_mode)) return;
-        facts.bytes += status.st_size;
+        facts.bytes += std::min<std::int64_t>(status.st_size, status.st_blocks * 512);
+        facts.apparent_bytes += status.st_size;
+        if (status.st_nlink > 1) facts.linked_files.emplace(status.st_dev, status.st_ino);
         if (contents.files.size() < most_listed_files && path.extension() != ".pyc") contents.files.insert(path);
     }
 
@@ -71,6 +62,16 @@ struct TreeWalk {
 };
 
 }  // namespace
+
+std::vector<gid_t> groups_of_user(std::uint32_t id) {
+    passwd const* const user = ::getpwuid(id);
+    if (user == nullptr) return {};
+    int count = 256;
+    std::vector<gid_t> groups(256);
+    ::getgrouplist(std::string(user->pw_name).c_str(), user->pw_gid, groups.data(), &count);
+    groups.resize(std::min(groups.size(), static_cast<std::size_t>(count)));
+    return groups;
+}
 
 std::string real_path_of(std::string const& path, bool& is_trusted) {
     std::filesystem::path walked;

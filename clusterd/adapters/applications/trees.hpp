@@ -34,6 +34,9 @@ Names directories_of_users(std::set<std::uint32_t> const& users);
 // Empty if no package has the file.
 std::string package_of(std::string const& path);
 
+// The primary group comes first.
+std::vector<gid_t> groups_of_user(std::uint32_t id);
+
 // The groups, and then the users, without root. An ID that has no name is left out.
 std::vector<procedures::NeededAccount> accounts_with_ids(std::set<std::uint32_t> const& users, std::set<std::uint32_t> groups);
 

@@ -3,6 +3,7 @@
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/seen_writes.hpp"
+#include "clusterd/adapters/applications/separations.hpp"
 #include "clusterd/adapters/applications/state.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/agent/state/state_jobs.hpp"
@@ -109,6 +110,9 @@ private:
     }
 
     void add_settings_to(StateReport& report, Facts const& facts) const {
+        for (LeftBehind const& each : separations_among(facts, places_that_follow(spec_)))
+            if (!lies_in(each.name, wishes_.without))
+                report.states.push_back({group_.name, main_->name, each.name, each.reason, ""});
         for (ServerSetting const& each : facts.settings)
             if (!lies_in(each.name, wishes_.without))
                 report.states.push_back(

@@ -39,7 +39,10 @@ Texts entry_names(char const* option, Texts const& given) {
     for (std::string const& name : given) {
         bool const is_path = name.starts_with('/') && name.size() <= 1024 && plain_path(name) != "/" &&
                              std::ranges::none_of(name, [](unsigned char letter) { return letter < ' '; });
-        if (!is_path && !is_unit_name(name)) reject_name(option, name, "a unit, or an absolute path such as /srv/uploads");
+        bool const names_path = name.starts_with(setting_prefix) && name.find(":/") != std::string::npos;
+        if (names_path) entry_names(option, {name.substr(name.find(":/") + 1)});
+        if (!is_path && !names_path && !is_unit_name(name))
+            reject_name(option, name, "a unit, or an absolute path such as /srv/uploads");
         std::string const plain = is_path ? plain_path(name)
                                   : name.starts_with(setting_prefix) || name == accounts_entry
                                       ? name

@@ -178,6 +178,11 @@ private:
     }
 
     Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
+        if (state.name.starts_with("setting:apart:"))
+            return {Cause::state_unprotected, fmt::format("In the group {}, {}.", state.group, state.reason),
+                    "A common directory needs a hand-back first. To accept the risk, run: " +
+                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name}),
+                    state.group, state.resource};
         if (state.name.starts_with("setting:")) return describe_setting(state, node);
         std::string const remedy = state.command.empty()
                                        ? "Rename the service as its manual describes, to a name that suits both nodes"
