@@ -5,10 +5,10 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_STRUCT(ConsoleSetup, (), (names, admins, port, read_only, administrators, revoked))
-BOOST_DESCRIBE_STRUCT(ConsoleRequest, (), (resource, setup, xml))
+BOOST_DESCRIBE_STRUCT(ConsoleRequest, (), (resource, setup, xml, state_directory))
 BOOST_DESCRIBE_STRUCT(LogExcerpt, (), (source, text))
 BOOST_DESCRIBE_STRUCT(RunningService, (), (unit, description, ports, group, serves_machine))
-BOOST_DESCRIBE_STRUCT(ConsoleReply, (), (logs, units, address, port, fingerprint, notes, users, services))
+BOOST_DESCRIBE_STRUCT(ConsoleReply, (), (logs, units, address, port, fingerprint, notes, users, services, unknown))
 
 std::string console_json(ConsoleRequest const& request) {
     return json_fields::with_valid_utf8(boost::json::serialize(json_fields::object_of(request)));

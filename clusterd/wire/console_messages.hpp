@@ -22,9 +22,10 @@ struct ConsoleSetup {
 };
 
 struct ConsoleRequest {
-    std::optional<std::string> resource = {};  // For `log`. Without it, clusterd's own log is meant.
-    std::optional<ConsoleSetup> setup = {};    // For `enable`.
-    std::optional<std::string> xml = {};       // The duty sets it to the active configuration.
+    std::optional<std::string> resource = {};         // For `log`. Without it, clusterd's own log is meant.
+    std::optional<ConsoleSetup> setup = {};           // For `enable`.
+    std::optional<std::string> xml = {};              // The duty sets it to the active configuration.
+    std::optional<std::string> state_directory = {};  // The duty sets it too.
 };
 
 struct LogExcerpt {
@@ -49,6 +50,7 @@ struct ConsoleReply {
     std::vector<std::string> notes = {};
     std::optional<std::vector<std::string>> users = {};  // Those who may log in. A version without administrators leaves it out.
     std::optional<std::vector<RunningService>> services = {};
+    std::optional<std::vector<std::string>> unknown = {};  // The revoked names that have neither an account nor a role.
 };
 
 std::string console_json(ConsoleRequest const& request);

@@ -93,6 +93,7 @@ enum class Cause : std::uint8_t {
     files_behind,
     files_conflict,
     accounts_differ,
+    access_differs,
     failover_limit,
     node_flapping,
     fence_device,

@@ -244,6 +244,10 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::accounts_differ, "accounts-differ", Severity::warning, "a Unix account does not follow its group",
      "A node cannot create or change a selected account, usually because another account has its ID or name there.",
      "Give one of the two accounts another ID or name, or leave it out with 'clusterctl add accounts --except NAME'."},
+    {Cause::access_differs, "access-differs", Severity::warning, "users may have more access than intended",
+     "A directory above a group's files admits more users on one node, a mount lacks a restriction, a database is open to more "
+     "hosts than its own settings allow, or a console user's rights could not be ended.",
+     "Apply the remedy that the finding names."},
     {Cause::failover_limit, "failover-limit", Severity::warning, "a group has reached its failover limit",
      "A group has reached its failover limit, and will not move after another failure.",
      "To allow failovers again, run 'clusterctl reset GROUP'."},

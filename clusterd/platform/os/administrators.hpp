@@ -15,6 +15,8 @@
 namespace clusterd::os {
 
 inline constexpr char const* administrators_file = "/etc/clusterd/administrators";
+// The names of the users whose account is locked or expired on either node. They have no role meanwhile.
+inline constexpr char const* suspended_users_file = "/etc/clusterd/suspended-users";
 inline constexpr off_t largest_administrators_file = 64 << 10;
 
 // The line of this user, or an empty text if there is no such user.
@@ -28,8 +30,8 @@ inline std::string administrator_name(std::string const& line) {
 }
 
 // The file counts as empty if it is too large, or if anyone but root can write to it.
-inline std::set<std::string> administrator_lines() {
-    int const file = ::open(administrators_file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+inline std::set<std::string> lines_of_roots_file(char const* path) {
+    int const file = ::open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (file < 0) return {};
     struct stat status{};
     bool const is_safe = ::fstat(file, &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == 0 &&
@@ -42,6 +44,10 @@ inline std::set<std::string> administrator_lines() {
     for (std::string line; std::getline(stream, line);)
         if (!line.empty()) lines.insert(line);
     return lines;
+}
+
+inline std::set<std::string> administrator_lines() {
+    return lines_of_roots_file(administrators_file);
 }
 
 inline bool is_administrator(std::string const& user) {

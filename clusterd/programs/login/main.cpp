@@ -11,6 +11,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <security/pam_appl.h>
+#include <shadow.h>
 #include <unistd.h>
 #include <cstdio>
 #include <cstdlib>
@@ -29,6 +30,7 @@ constexpr char const* administrator_role = "administer";
 
 // Null if the user has no role.
 char const* role_of(std::string const& user) {
+    if (clusterd::os::lines_of_roots_file(clusterd::os::suspended_users_file).contains(user)) return nullptr;
     if (clusterd::os::is_administrator(user)) return administrator_role;
     passwd const* const account = getpwnam(user.c_str());
     // A directory may accept several spellings of a name. Each would have its own rate limit and its own name in the history.
@@ -58,13 +60,13 @@ int converse(int count, pam_message const** messages, pam_response** responses, 
     return PAM_SUCCESS;
 }
 
-bool pam_accepts(PasswordRequest& request) {
+bool pam_accepts(PasswordRequest& request, bool checks_password = true) {
     pam_conv const conversation{converse, request.password.data()};
     pam_handle_t* handle = nullptr;
     int result = pam_start("clusterd", request.user.c_str(), &conversation, &handle);
     if (result == PAM_SUCCESS) result = pam_set_item(handle, PAM_RHOST, request.address.c_str());
     if (result == PAM_SUCCESS) result = pam_fail_delay(handle, failure_delay_seconds * 1'000'000);
-    if (result == PAM_SUCCESS) result = pam_authenticate(handle, PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK);
+    if (result == PAM_SUCCESS && checks_password) result = pam_authenticate(handle, PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK);
     if (result == PAM_SUCCESS) result = pam_acct_mgmt(handle, PAM_SILENT | PAM_DISALLOW_NULL_AUTHTOK);
     if (result != PAM_SUCCESS)
         std::fprintf(stderr, "PAM refused %s from %s: %s\n", request.user.c_str(), request.address.c_str(),
@@ -73,7 +75,18 @@ bool pam_accepts(PasswordRequest& request) {
     return result == PAM_SUCCESS;
 }
 
+// PAM notices a locked or deleted password only when it checks one. An account that never had one may use Kerberos.
+char const* remaining_role(PasswordRequest request) {
+    spwd const* const entry = getspnam(request.user.c_str());
+    std::string_view const hash = entry != nullptr ? entry->sp_pwdp : "*";
+    bool const is_locked = hash.empty() || (hash.starts_with('!') && hash.size() > 2);
+    char const* const role = role_of(request.user);
+    return role != nullptr && !is_locked && pam_accepts(request, false) ? role : "denied";
+}
+
 char const* verdict_for(PasswordRequest& request, bool needs_administrator) {
+    if (request.address == clusterd::console::review_mark)
+        return needs_administrator ? "denied" : remaining_role({.user = request.user, .password = "", .address = request.password});
     // The role comes first, so that the console cannot be used to guess the password of another account, such as root.
     char const* const role = role_of(request.user);
     if (needs_administrator ? role == administrator_role : role != nullptr) return pam_accepts(request) ? role : "denied";

@@ -161,6 +161,24 @@ def console_passwords(run):
         run.expect("correct h" not in server.log(), "the log has a password")
 
 
+@scenario(fresh=True, **config.PATIENT)
+def console_sessions_end_with_the_account(run):
+    """A lock, an expiry, the loss of the role and a deletion each end that user's session, and nobody else's."""
+    prepare(run)
+    with remote(run, "--pam", clients="empty.pem") as server, verifier(run, "/run/clusterd-login.sock"):
+        reader = visitor(run, server).log_in(user="lab-reader", password=PASSWORD)
+        for change, repair in (("usermod -L", "usermod -U"), ("usermod -e 1", "usermod -e -1"),
+                               ("usermod -G clusterd", "usermod -G clusterd-admin"), ("userdel", "true")):
+            operator = visitor(run, server).log_in(user="lab-operator", password=PASSWORD)
+            run.alpha.run([*change.split(), "lab-operator"])
+            expect_status(run, operator.ask("/console/session"), 401, f"the session after {change}")
+            expect_status(run, reader.ask("/console/session"), 200, "another user's session")
+            run.alpha.run([*repair.split(), "lab-operator"])
+        with reader.stream() as stream:
+            run.alpha.run(["passwd", "-l", "lab-reader"])
+            stream.wait("logout", lambda _: True)
+
+
 def helper_admits(run, user, password):
     """Asks the privileged helper as the network server does, so that none of that server's checks apply."""
     return run.alpha.run([*as_user("lab-service"), "/usr/bin/python3", "-c", ASK_HELPER, user, password]).stdout == "+"

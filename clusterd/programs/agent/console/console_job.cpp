@@ -31,7 +31,8 @@ std::vector<std::string> installed_units() {
 
 ConsoleReply perform(std::string const& verb, ConsoleRequest const& request) {
     if (verb == "units") return {.units = installed_units()};
-    if (verb == "enable") return enable_console(request.setup.value_or(ConsoleSetup()));
+    if (verb == "enable")
+        return enable_console(request.setup.value_or(ConsoleSetup()), request.state_directory.value_or("/var/lib/clusterd"));
     if (verb == "disable") return disable_console();
     if (verb == "log" && !request.resource) return {.logs = {log_of_unit("clusterd.service")}};
     ParseResult const parsed = parse_config(request.xml.value_or(""), "the active configuration", Standing::counts);

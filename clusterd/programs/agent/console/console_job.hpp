@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/wire/console_messages.hpp"
 
+#include <set>
 #include <stdexcept>
 
 namespace clusterd::console_job {
@@ -17,6 +18,8 @@ Value required(Result<Value> result) {
 
 // Responds with a ConsoleReply, or with the text of an error.
 void run(JobChannel& channel);
+// The job `console-users`, which responds to a ConsoleUsersOrder with a ConsoleUsersReport.
+void run_standings(JobChannel& channel);
 
 // The output and the errors of a program that has succeeded.
 Result<std::string> output_of(std::vector<std::string> const& argv);
@@ -30,7 +33,11 @@ std::vector<RunningService> running_services(Spec const& spec);
 
 // Throws if a user who is to get a role does not exist.
 void require_console_users(ConsoleSetup const& setup);
-void revoke_console_roles(ConsoleSetup const& setup);
+// The users that are listed as administrators, or in one of the two groups.
+std::set<std::string> console_role_holders();
+void take_console_roles(std::string const& user);
+// Records the revocations for both nodes, and carries them out on this one. A user who gets a role is no longer suspended.
+void record_console_roles(ConsoleSetup const& setup, std::string const& state_directory, ConsoleReply& reply);
 void grant_console_roles(ConsoleSetup const& setup);
 // Throws if a user has kept a role through a group.
 void require_roles_revoked(ConsoleSetup const& setup);
@@ -38,7 +45,7 @@ bool has_console_administrators();
 // Sets the reply's `users`, and adds notes on their roles and passwords.
 void describe_console_users(ConsoleReply& reply);
 
-ConsoleReply enable_console(ConsoleSetup const& setup);
+ConsoleReply enable_console(ConsoleSetup const& setup, std::string const& state_directory);
 ConsoleReply disable_console();
 
 }  // namespace clusterd::console_job

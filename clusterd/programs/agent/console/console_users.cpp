@@ -58,13 +58,19 @@ void require_console_users(ConsoleSetup const& setup) {
                 throw std::runtime_error("there is no user '" + user + "'. Each node needs the user, with a password");
 }
 
-void revoke_console_roles(ConsoleSetup const& setup) {
-    for (std::string const& user : setup.revoked.value_or(UserNames())) {
-        auto lines = os::administrator_lines();
-        std::erase_if(lines, [&user](std::string const& line) { return os::administrator_name(line) == user; });
-        store_administrators(lines);
-        for (char const* const name : role_groups) (void)output_of({"gpasswd", "--delete=" + user, name});
-    }
+std::set<std::string> console_role_holders() {
+    std::set<std::string> holders;
+    for (auto const& entry : roles_of_users()) holders.insert(entry.first);
+    for (std::string const& line : os::administrator_lines()) holders.insert(os::administrator_name(line));
+    return holders;
+}
+
+void take_console_roles(std::string const& user) {
+    auto lines = os::administrator_lines();
+    std::erase_if(lines, [&user](std::string const& line) { return os::administrator_name(line) == user; });
+    store_administrators(lines);
+    for (char const* const name : role_groups)
+        if (std::ranges::count(members_of(name), user) > 0) (void)output_of({"gpasswd", "--delete=" + user, name});
 }
 
 void grant_console_roles(ConsoleSetup const& setup) {
@@ -102,6 +108,8 @@ void describe_console_users(ConsoleReply& reply) {
     for (std::string const& user : users)
         if (lacks_password(user))
             reply.notes.push_back(fmt::format("{0} cannot log in, because the account has no password. Run 'passwd {0}'.", user));
+        else if (os::lines_of_roots_file(os::suspended_users_file).contains(user))
+            reply.notes.push_back(user + " cannot log in, because the account is locked or expired on one of the nodes.");
 }
 
 }  // namespace clusterd::console_job

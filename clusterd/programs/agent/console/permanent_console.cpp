@@ -102,11 +102,11 @@ void require_systemd() {
 
 }  // namespace
 
-ConsoleReply enable_console(ConsoleSetup const& setup) {
+ConsoleReply enable_console(ConsoleSetup const& setup, std::string const& state_directory) {
     require_systemd();
     require_console_users(setup);
     ConsoleReply reply{.fingerprint = provide_certificate(setup.names)};
-    revoke_console_roles(setup);  // The restart ends these users' sessions.
+    record_console_roles(setup, state_directory, reply);
     restart_with(setup);
     required(output_of({"systemctl", "enable", "--now", login_unit, remote_unit}));
     grant_console_roles(setup);

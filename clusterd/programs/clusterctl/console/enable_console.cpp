@@ -62,13 +62,31 @@ struct SwitchedNodes {
     }
 };
 
+void report_unknown_users(ConsoleSetup const& wanted, SwitchedNodes& switched) {
+    for (std::string const& user : wanted.revoked.value_or(std::vector<std::string>())) {
+        std::vector<std::string> nodes;
+        for (auto const& [node, reply] : switched.replies)
+            if (reply.unknown && std::ranges::count(*reply.unknown, user) > 0) nodes.push_back(node);
+        if (!nodes.empty() && nodes.size() == switched.replies.size())
+            switched.failures.push_back(
+                fmt::format("--revoke: there is no user '{}' on {}. Check the name.", user, fmt::join(nodes, " or ")));
+    }
+}
+
 SwitchedNodes switch_nodes(Options const& options, bool on, ConsoleSetup const& wanted) {
     Daemon daemon(options.socket);
     Status const status = setup::value_or_stop(parse_status(daemon.get("/v1/status")));
     if (wanted.port == status.facts.port)
         throw Stop{exit_usage, fmt::format("--port: the nodes' links use port {}. Choose another port", status.facts.port)};
     SwitchedNodes switched;
+    bool const only_revokes = wanted.revoked && wanted.admins.empty() && !wanted.administrators && !wanted.port &&
+                              !wanted.read_only && wanted.names.empty();
+    std::string absent;
     for (NodeStatus const& node : status.nodes) {
+        if (only_revokes && node.state == NodeState::down && &node != &status.nodes[at(status.self)]) {
+            absent = node.name;
+            continue;
+        }
         ConsoleSetup own = wanted;
         own.names = console_host_names(daemon, node.name, wanted.names);
         Reply const answer =
@@ -84,6 +102,12 @@ SwitchedNodes switch_nodes(Options const& options, bool on, ConsoleSetup const& 
         switched.urls.push_back(console_urls(own.names, reply));
         switched.replies.emplace_back(node.name, reply);
     }
+    report_unknown_users(wanted, switched);
+    if (absent.empty() || switched.replies.empty()) return switched;
+    if (ConsoleReply& own = switched.replies.front().second; own.unknown)
+        own.notes.push_back(absent + " is down. It takes the roles away as soon as it reaches this node again.");
+    else
+        switched.failures.push_back(absent + " is down, and this node's clusterd is too old to tell it later");
     return switched;
 }
 

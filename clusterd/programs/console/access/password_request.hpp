@@ -15,6 +15,8 @@ namespace clusterd::console {
 
 inline constexpr std::size_t largest_password_request = 1024;
 inline constexpr char administrator_admitted = '+';
+// With this word as its address, and the address as its password, a request asks which role a user who has logged in still has.
+inline constexpr char review_mark[] = "review";
 
 struct PasswordRequest {
     std::string user;

@@ -50,6 +50,17 @@ std::optional<Session> Sessions::close(std::string_view secret, Clock::time_poin
     return std::move(entry.mapped());
 }
 
+void Sessions::close_if(std::function<bool(Identity const&)> const& has_ended, Clock::time_point now) {
+    std::unique_lock lock(mutex_);
+    auto const all = by_digest_;
+    lock.unlock();
+    for (auto const& [digest, session] : all) {
+        if (has_expired(session, now) || !has_ended(session.identity)) continue;
+        std::lock_guard const erasing(mutex_);
+        by_digest_.erase(digest);
+    }
+}
+
 bool Sessions::has_expired(Session const& session, Clock::time_point now) const {
     return now >= session.expires || now - session.used >= limits_.idle;
 }

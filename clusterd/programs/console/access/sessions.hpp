@@ -4,6 +4,7 @@
 #include "clusterd/programs/console/access/identity.hpp"
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -39,6 +40,8 @@ public:
     std::optional<Session> find(std::string_view secret, Clock::time_point now);
     // Removes the session, and returns it if it was still valid.
     std::optional<Session> close(std::string_view secret, Clock::time_point now);
+    // Ends the sessions of the identities for which `has_ended` is true. It may block, and the table stays usable meanwhile.
+    void close_if(std::function<bool(Identity const&)> const& has_ended, Clock::time_point now);
 
 private:
     bool has_expired(Session const& session, Clock::time_point now) const;

@@ -1,6 +1,8 @@
 #include "clusterd/programs/console/api/logins.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/stamp.hpp"
+#include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/console/access/password_request.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
@@ -9,6 +11,7 @@
 
 #include <sys/socket.h>
 #include <algorithm>
+#include <condition_variable>
 #include <cstdio>
 
 namespace clusterd::console {
@@ -24,6 +27,13 @@ Result<std::string> ask_verifier(std::string const& path, std::string const& req
     return verdict;
 }
 
+std::uint32_t stamp_of_accounts() {
+    std::uint32_t stamp = 0;
+    for (char const* const path : {"/etc/passwd", "/etc/shadow", "/etc/group", "/etc/clusterd", os::administrators_file})
+        stamp += machine::stamp_of(path);
+    return stamp;
+}
+
 HttpResponse login_failure(std::string const& message) {
     return error_response(401, "login-failed", message);
 }
@@ -35,7 +45,39 @@ void log_line(std::string const& text) {
 }
 
 Logins::Logins(Cluster& cluster, LoginSettings settings)
-    : cluster_(cluster), settings_(std::move(settings)), sessions_(settings_.limits) {}
+    : cluster_(cluster), settings_(std::move(settings)), sessions_(settings_.limits), reviewed_stamp_(stamp_of_accounts()) {
+    if (!settings_.password_socket.empty()) reviewer_ = std::jthread([this](std::stop_token const& stop) { keep_reviewing(stop); });
+}
+
+// An open page sends no requests. An expiry date or a directory service changes no file, and needs the regular review.
+void Logins::keep_reviewing(std::stop_token const& stop) {
+    constexpr unsigned rounds_in_a_minute = 30;
+    std::mutex unused;
+    std::unique_lock lock(unused);
+    std::condition_variable_any pause;
+    for (unsigned round = 1; !pause.wait_for(lock, stop, std::chrono::seconds(2), [&stop] { return stop.stop_requested(); });
+         ++round)
+        review_sessions(round % rounds_in_a_minute == 0);
+}
+
+// A verifier that is busy ends a session only if there is a reason for doubt.
+void Logins::review_sessions(bool is_regular) {
+    if (settings_.password_socket.empty() || (!is_regular && stamp_of_accounts() == reviewed_stamp_)) return;
+    std::lock_guard const lock(review_mutex_);
+    std::uint32_t const stamp = stamp_of_accounts();
+    bool const has_changed = stamp != reviewed_stamp_;
+    auto const has_ended = [&](Identity const& identity) {
+        if (identity.method != LoginMethod::password) return false;
+        Verdict const verdict = check_password(identity.user, identity.address, review_mark);
+        auto const* const refusal = std::get_if<HttpResponse>(&verdict);
+        bool const ends =
+            refusal != nullptr ? refusal->status == 401 || has_changed : std::get<Identity>(verdict).role < identity.role;
+        if (ends) log_line("a session of " + identity.user + " was ended, because the account or its role is no longer confirmed");
+        return ends;
+    };
+    if (is_regular || has_changed) sessions_.close_if(has_ended, Clock::now());
+    reviewed_stamp_ = stamp;
+}
 
 std::vector<std::string> Logins::methods_for(HttpRequest const& request) const {
     std::vector<std::string> methods;
@@ -112,7 +154,8 @@ std::variant<std::string, HttpResponse> Logins::log_in(HttpRequest const& reques
         return std::move(*refusal);
     }
     if (by_password) throttle_.succeeded(request.client_address, user);
-    Identity const& identity = std::get<Identity>(verdict);
+    Identity& identity = std::get<Identity>(verdict);
+    if (by_password) identity.address = request.client_address;
     log_line(identity.user + " logged in from " + request.client_address + (identity.role == Role::look ? " (read-only)" : ""));
     return sessions_.open(identity, Clock::now());
 }
@@ -140,6 +183,7 @@ void Logins::log_out(HttpRequest const& request) {
 }
 
 std::optional<Session> Logins::session_of(HttpRequest const& request) {
+    review_sessions(false);
     auto session = sessions_.find(bearer_token(request), Clock::now());
     bool const needs_certificate = session && session->identity.method == LoginMethod::certificate;
     if (needs_certificate && request.certificate_name != session->identity.user) return std::nullopt;

@@ -6,6 +6,8 @@
 #include "clusterd/programs/console/cluster/cluster.hpp"
 #include "clusterd/programs/console/http/message.hpp"
 
+#include <atomic>
+#include <thread>
 #include <variant>
 #include <vector>
 
@@ -33,7 +35,8 @@ public:
     // only limits the rate and gives a quick answer; the privileged helper verifies the password again.
     std::optional<HttpResponse> confirm_password(HttpRequest const& request, Identity& identity);
     void log_out(HttpRequest const& request);
-    // A session that began with a certificate is valid only together with that certificate's name.
+    // A session that began with a certificate is valid only together with that certificate's name. One that began with a
+    // password ends with its account or its role.
     std::optional<Session> session_of(HttpRequest const& request);
     Sessions& sessions() { return sessions_; }
 
@@ -44,11 +47,16 @@ private:
     Verdict check_token(std::string const& token);
     Verdict check_certificate(HttpRequest const& request) const;
     Verdict check_password(std::string const& user, std::string const& password, std::string const& address) const;
+    void review_sessions(bool is_regular);
+    void keep_reviewing(std::stop_token const& stop);
 
     Cluster& cluster_;
     LoginSettings const settings_;
     Sessions sessions_;
     LoginThrottle throttle_;
+    std::mutex review_mutex_;
+    std::atomic<std::uint32_t> reviewed_stamp_;  // Of the account files, before the last review.
+    std::jthread reviewer_;                      // It uses the members above.
 };
 
 }  // namespace clusterd::console
