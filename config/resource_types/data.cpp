@@ -9,6 +9,7 @@
 #include "config/file_sets.hpp"
 #include "config/profiles/layouts.hpp"
 #include "config/resource_types/data_layout.hpp"
+#include "config/resource_types/mount_restrictions.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 
@@ -16,6 +17,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 namespace clusterd {
 namespace {
@@ -49,6 +51,11 @@ void validate_data(ElementValidation const& element) {
             element.attribute_error("path", *objection);
     if (element.given.given("max-loss") && element.given.given("storage") && element.given.text("storage") != copy_storage)
         element.attribute_error("max-loss", "a filesystem loses no flushed write; remove the attribute");
+    if (std::string const options = element.given.text("options");
+        element.given.given("options") && options != "defaults" &&
+        std::popcount(attributes_of_restrictions(options)) != std::ranges::count(options, ',') + 1)
+        element.attribute_error("options",
+                                "write defaults, or some of ro, nosuid, nodev, noexec and nosymfollow, separated by commas");
 }
 
 // The directory in which another resource keeps its files, or empty.
@@ -240,6 +247,10 @@ TypeInfo data_type() {
          .description = "what the files' owners keep on the other node: their names (the default), or their numbers, which a "
                         "container's volume needs",
          .choices = {"names", "numbers"}},
+        {.name = "options",
+         .kind = AttributeKind::text,
+         .description = "the restrictions of the mount: some of ro, nosuid, nodev, noexec and nosymfollow, separated by commas, "
+                        "or defaults for none"},
     };
     return {
         .name = "data",

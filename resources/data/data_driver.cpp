@@ -59,6 +59,7 @@ public:
         : name_(resource.name),
           place_{Attributes(resource.attributes).text("path"), data_home_of(resource)},
           has_numeric_owners_(has_numeric_owners(resource)),
+          options_(Attributes(resource.attributes).text("options")),
           guard_(context.guard),
           mount_(make_plain_mount_driver(as_bind_mount(resource), context)),
           renewals_(context.guard, context.events, context.changed) {
@@ -130,7 +131,7 @@ private:
         if (lease_)
             if (auto const begun = lease_->begin(before_deadline(deadline)); !begun) return failed(begun.error());
         UniqueFd const point = open_real_directory(place_.path, true);
-        UniqueFd const mapped = has_numeric_owners_ ? UniqueFd() : home.mapped_files();
+        UniqueFd const mapped = restricted_mount(has_numeric_owners_ ? UniqueFd() : home.mapped_files(), home.files(), options_);
         home.cover();
         if (mapped) {
             auto const known = guard_.track_object(name_, guard::ObjectAction::start, guard::ObjectKind::mount, place_.path);
@@ -183,6 +184,7 @@ private:
     std::string const name_;
     procedures::DataPlace const place_;
     bool const has_numeric_owners_;
+    std::string const options_;
     GuardClient& guard_;
     DriverPtr const mount_;
     std::optional<CopyLease> lease_;  // Only a copy has one.

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/directory_accounts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "config/resource_types/mount_restrictions.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -216,6 +217,16 @@ std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {
     if (mount_with_maps(directory, map, map)) return {};
     if (errno != EINVAL) return errno_text();
     return is_storage ? "the filesystem does not support them" : "";
+}
+
+UniqueFd restricted_mount(UniqueFd mapped, std::string const& directory, std::string const& options) {
+    MountAttributes attributes{.set = attributes_of_restrictions(options)};
+    if (attributes.set == 0) return mapped;
+    bool const is_mapped = static_cast<bool>(mapped);
+    if (!is_mapped) mapped.reset(static_cast<int>(::syscall(SYS_open_tree, AT_FDCWD, directory.c_str(), clone_tree | O_CLOEXEC)));
+    if (::syscall(SYS_mount_setattr, mapped.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) == 0) return mapped;
+    require_call(!is_mapped, "set the mount options of", directory);
+    return {};
 }
 
 void attach_mount(UniqueFd const& mount, int point, std::string const& shown) {

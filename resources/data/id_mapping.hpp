@@ -33,6 +33,10 @@ UniqueFd mapped_mount(std::string const& directory, procedures::DataAccounts con
 // Why ids cannot be mapped in that directory, or empty. Unless it `is_storage`, only the kernel is tested, and not the filesystem.
 std::string obstacle_to_mapping(std::string const& directory, bool is_storage);
 
+// Gives `mapped`, or else a new detached mount of the directory, these options. If the result is empty, mount(8) has to set them,
+// which does not reach the mount's copies in other namespaces.
+UniqueFd restricted_mount(UniqueFd mapped, std::string const& directory, std::string const& options);
+
 void attach_mount(UniqueFd const& mount, int point, std::string const& shown);
 
 }  // namespace clusterd

@@ -296,7 +296,11 @@ private:
     bool link_to_earlier_name(struct stat const& source, LocalEntry const& to, std::string const& relative) {
         auto const [first, is_first] = first_names_.try_emplace(source.st_ino, FirstName{source.st_dev, order_.name + relative});
         if (is_first || first->second.device != source.st_dev) return false;
-        LocalEntry const earlier{order_.parent, first->second.path};
+        // The whole path may be longer than a system call takes.
+        std::filesystem::path const path = first->second.path;
+        UniqueFd directory = LocalEntry{order_.parent, "."}.open(O_PATH);
+        for (auto const& part : path.parent_path()) directory = LocalEntry{directory.get(), part}.open(O_PATH);
+        LocalEntry const earlier{directory.get(), path.filename()};
         struct stat wanted{};
         struct stat present{};
         require_call(earlier.examine(wanted), "link the copy of", order_.shown + relative);

@@ -60,6 +60,22 @@ TEST_F(LocalCopyTest, KeepsEveryKindOfEntryAndFollowsNoLink) {
     EXPECT_EQ(getxattr(real("home/copy/a/f").c_str(), "user.kind", nullptr, 0), has_attributes ? 4 : -1);
 }
 
+TEST_F(LocalCopyTest, TakesEveryLegalNameAndCountsNoHoles) {
+    shell(R"sh(cd source; touch -- .clusterd-tmp-1 copy.known -rf ' ' '{}' "$(printf 'a\nb\377')" $(printf %0255d 0)
+        echo start >huge; truncate -s 29G huge)sh");
+    EXPECT_LT(measure_data(real("source")).bytes, 1 << 20);
+    EXPECT_LT(pass().written, 1 << 20);
+    shell("[ $(stat -c %s home/copy/huge) = $(stat -c %s source/huge) ]; rm source/huge");
+    pass();
+    expect_equal_trees();
+}
+
+TEST_F(LocalCopyTest, LinksFilesWhosePathIsLongerThanASystemCallTakes) {
+    shell("cd source; mkdir d; touch z; ln z d/f; for i in $(seq 20); do mkdir e; mv d e/$(printf %0250d 0); mv e d; done");
+    EXPECT_NO_THROW(pass());
+    shell("links=$(stat -c %h home/copy/z); rm -r source home; [ $links = 2 ]");
+}
+
 TEST_F(LocalCopyTest, ALaterPassFindsChangesThatKeepSizeAndTime) {
     shell(
         "cd source; mkdir x y gone; echo 1 >x/f; echo 2 >y/f; echo 3 >edited; echo 4 >kind; echo 5 >x/l; ln x/l y/l; touch gone/f;"

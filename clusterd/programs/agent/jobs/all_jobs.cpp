@@ -1,4 +1,5 @@
 // The list of jobs. Each is a function in its own file or folder.
+#include "clusterd/programs/agent/access/access_job.hpp"
 #include "clusterd/programs/agent/clients/clients_job.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "clusterd/programs/agent/files/files_job.hpp"
@@ -27,6 +28,8 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"files", run_files_job});
     all.push_back({"copies", copying::run_copies_job});
     all.push_back({"accounts", accounts::run_accounts_job});
+    all.push_back({"access", access_job::run});
+    all.push_back({"console-users", console_job::run_standings});
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"nfs-grace", run_nfs_grace_job});
     all.push_back({"console", console_job::run});

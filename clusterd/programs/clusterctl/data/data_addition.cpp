@@ -5,6 +5,7 @@
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
 #include "clusterd/operations/procedures/additions/unfinished.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "clusterd/programs/clusterctl/data/surrounding_rights.hpp"
 #include "clusterd/programs/clusterctl/mirrors/group_volume.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/builder/problems.hpp"
@@ -56,6 +57,8 @@ public:
         place_ = {path_, data_home_on(mount_, path_)};
         check_contents();
         for (procedures::Machine* const node : {&owner(), &standby()}) check_node(*node);
+        std::ranges::copy(match_standby(procedures::AccessStep::preview), std::back_inserter(notes_));
+        mount_options_ = mount_options_at(pair_, owner().name, path_);
         write_configuration(volume_ ? volume_->edit.xml : active_.xml, storage_);
         return adopt();
     }
@@ -72,6 +75,10 @@ private:
         typename Action::Reply reply;
         if (auto const failure = pair_.attempt([&] { reply = node.perform(action); })) throw data_refusal(failure->message);
         return reply;
+    }
+
+    procedures::Texts match_standby(procedures::AccessStep step) const {
+        return match_parents(pair_, standby().name, {step, {{.path = path_, .is_data = true}}});
     }
 
     void choose_group() {
@@ -247,13 +254,16 @@ private:
     void check_accounts(procedures::InspectDataTarget::Reply const& found) {
         std::string const& node = standby().name;
         std::string const obstacle = found.mapping_obstacle.empty() ? mapping_obstacle_ : found.mapping_obstacle;
-        std::set<std::string> mapped;
+        std::set<std::string> mapped, unknown;
         for (std::size_t index = 0; index < size_.accounts.size(); ++index) {
             procedures::DataAccount const& own = size_.accounts[index];
             std::int64_t const peers_id = found.accounts.at(index).id;
             std::string const noun = own.is_group ? "group" : "user";
             char const letter = own.is_group ? 'g' : 'u';
-            if (peers_id < 0)
+            // A service cannot start without its account, but a person's files can wait for theirs.
+            if (peers_id < 0 && is_copy() && own.id >= 1000)
+                unknown.insert(own.name);
+            else if (peers_id < 0)
                 throw data_refusal(
                     fmt::format("the {0} {1} owns files in {2}, but does not exist on {3}. Install the service's package "
                                 "there, or run '{0}add --system -{4} {5} {1}' there",
@@ -268,6 +278,10 @@ private:
                                 fact, obstacle, noun, letter, own.id, own.name, node));
             mapped.insert(own.name);
         }
+        if (!unknown.empty())
+            notes_.push_back(
+                fmt::format("These accounts own files, but do not exist on {}: {}. Create those that the service needs.", node,
+                            listed(unknown)));
         if (!mapped.empty())
             notes_.push_back(fmt::format("{} will use an ID-mapped mount, because it has other IDs for {}.", node, listed(mapped)));
     }
@@ -275,6 +289,7 @@ private:
     void write_configuration(std::string const& xml, std::string const& storage) {
         editing::Attributes attributes{{"name", name_}, {"path", path_}, {"storage", storage}};
         if (!wishes_.max_loss.empty()) attributes.emplace_back("max-loss", wishes_.max_loss);
+        if (!mount_options_.empty()) attributes.emplace_back("options", mount_options_);
         edit_ = procedures::value_or_stop(editing::with_data(xml, running_.name, attributes), exit_refused);
         ParseResult const parsed = parse_config(edit_.xml, "the new configuration");
         for (Problem const& problem : parsed.problems)
@@ -325,6 +340,7 @@ private:
             return pair_.finish_dry_run(shown,
                                         fmt::format(R"({{"xml":{},"storage":{}}})", json_text(edit_.xml), json_text(storage_)));
         pair_.confirm();
+        match_standby(procedures::AccessStep::adopt);
         if (volume_) run_procedure(pair_, volume_->procedure);
         run_procedure(pair_, procedure);
         std::string const outcome = fmt::format("{} now follows the group {}.", path_, running_.name);
@@ -360,7 +376,7 @@ private:
     Status status_;
     CheckedFile active_;
     GroupStatus running_;
-    std::string path_, name_;
+    std::string path_, name_, mount_options_;
     procedures::DataSize size_;
     std::string storage_;  // The attribute's value.
     std::string mount_;    // Of the filesystem. It is empty for a copy.

@@ -1,4 +1,5 @@
 // The list of duties. Each is made by a function in its own folder.
+#include "clusterd/programs/worker/accounts/access_duty.hpp"
 #include "clusterd/programs/worker/accounts/accounts_duty.hpp"
 #include "clusterd/programs/worker/adoption/adoption_duty.hpp"
 #include "clusterd/programs/worker/adoption/data_duty.hpp"
@@ -34,6 +35,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"files", make_files_duty});
     all.push_back({"copies", copying::make_copies_duty});
     all.push_back({"accounts", make_accounts_duty});
+    all.push_back({"access", make_access_duty});
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"nfs-grace", clients::make_nfs_grace_duty});
