@@ -14,6 +14,8 @@ namespace clusterd {
 // An obstacle stops an adoption. In a running pair, it is reported like a risk.
 enum class AuditWeight : std::uint8_t { note, risk, obstacle };
 
+inline constexpr char wider_reach_kind[] = "wider-reach";
+
 // All objects of one server that have the same problem.
 struct AuditFinding {
     static constexpr std::size_t most_objects = 50;
@@ -81,6 +83,8 @@ struct DatabaseAudit {
     std::vector<Provision> provisions = {};  // Of the machine that answers, in the order of the needs.
     bool allows_row_logging = false;         // No large table of MariaDB lacks a key.
     std::vector<AuditAcknowledgement> acknowledged = {};
+    std::optional<std::string> reach = {};    // What the server's own settings allow, as a value of that attribute.
+    std::optional<bool> admits_anybody = {};  // Redis has no password.
 };
 
 // What the duty asks of its job, and of the peer.

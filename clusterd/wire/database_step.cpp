@@ -17,7 +17,8 @@ BOOST_DESCRIBE_STRUCT(AuditFinding, (),
 BOOST_DESCRIBE_STRUCT(MachineNeed, (), (kind, name, purpose, vital, package))
 BOOST_DESCRIBE_STRUCT(Provision, (), (state, value, shown))
 BOOST_DESCRIBE_STRUCT(AuditAcknowledgement, (), (in, values))
-BOOST_DESCRIBE_STRUCT(DatabaseAudit, (), (error, findings, needs, provisions, allows_row_logging, acknowledged))
+BOOST_DESCRIBE_STRUCT(DatabaseAudit, (),
+                      (error, findings, needs, provisions, allows_row_logging, acknowledged, reach, admits_anybody))
 BOOST_DESCRIBE_STRUCT(AuditOrder, (), (resource, needs, xml))
 BOOST_DESCRIBE_STRUCT(PackagedDatabase, (),
                       (type, unit, series, cluster, config, data, port, socket, user, program, running, content, root_is_denied,

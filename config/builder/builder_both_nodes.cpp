@@ -5,6 +5,7 @@
 #include "config/attributes.hpp"
 #include "config/builder/builder.hpp"
 #include "config/builder/depends.hpp"
+#include "config/resource_types/reach.hpp"
 
 #include <fmt/core.h>
 
@@ -46,6 +47,12 @@ void check_http_port(Validation& validation, ResourceSpec const& resource) {
                               {fmt::format("<{} name=\"{}\">", resource.type, resource.name), resource.line});
 }
 
+void check_reach(Validation& validation, ResourceSpec const& resource) {
+    if (!resource.attributes.contains("reach")) return;
+    if (auto const objection = objection_to_reach(resource.attributes.at("reach")))
+        validation.error(resource, "attribute 'reach': " + *objection);
+}
+
 void check_mark_name(Validation& validation, Spec const& spec, ResourceSpec const& resource) {
     if (ResourceSpec const* const mirror = mirror_of_drbd_resource(spec, resource.name)) {
         validation.error(resource, fmt::format("the name is also the DRBD name of the mirror {} at {}. Rename this resource",
@@ -59,6 +66,7 @@ void SpecBuilder::check_both_nodes() {
     for (GroupSpec const& group : spec_.groups) {
         for (ResourceSpec const& resource : group.resources) {
             if (resource.traits.replicated) check_http_port(validation_, resource);
+            check_reach(validation_, resource);
             if (resource.traits.replicated || resource.traits.copied) check_mark_name(validation_, spec_, resource);
             if (resource.traits.replicated)
                 check_replicated(group, resource);

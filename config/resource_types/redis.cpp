@@ -1,6 +1,7 @@
 // The descriptor of the resource type <redis>.
 #include "config/attributes.hpp"
 #include "config/common_attributes.hpp"
+#include "config/resource_types/reach.hpp"
 #include "config/resource_types/redis_slots.hpp"
 #include "config/resource_types/replication.hpp"
 #include "config/types.hpp"
@@ -86,7 +87,8 @@ void validate_redis_cluster(Spec& spec, Validation& file) {
 }
 
 std::optional<std::string> advise_on_redis(GroupSpec const& /*group*/, ResourceSpec const& resource) {
-    if (resource.attributes.contains("password-file")) return std::nullopt;
+    if (resource.attributes.contains("password-file") || Attributes(resource.attributes).text("reach") == reach_of_nodes)
+        return std::nullopt;
     return "Redis listens on all addresses, and every host that reaches its port can read and change the data; add the attribute "
            "'password-file'";
 }

@@ -51,6 +51,11 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                        "block clients",
                    .min = "10s",
                    .max = "365d"});
+    own.push_back({.name = "reach",
+                   .kind = AttributeKind::text,
+                   .description =
+                       "where other machines can connect; all (the default): at every address; nodes: nowhere; or a list of "
+                       "the nodes' addresses and the word group, which stands for the group's addresses"});
     return own;
 }
 

@@ -26,7 +26,9 @@ PortGate::PortGate(Loop& loop, GateOptions options)
       table_(std::make_shared<gate::PortTable>(options_.table + "_ports", options_.margin)),
       thread_("port-gate", loop) {}
 
-void PortGate::configure(std::set<std::string> resources, std::vector<std::string> const& peer_addresses) {
+void PortGate::configure(std::set<std::string> resources, std::vector<std::string> const& peer_addresses,
+                         std::vector<Reach> reaches) {
+    reaches_ = std::move(reaches);
     resources_ = std::move(resources);
     peer_.clear();
     for (std::string const& text : peer_addresses)
@@ -34,7 +36,7 @@ void PortGate::configure(std::set<std::string> resources, std::vector<std::strin
     if (state_ == State::unused && !resources_.empty()) return open();
     if (std::erase_if(servers_, [&](auto const& server) { return !resources_.contains(server.first); }) > 0 || !inherited_.empty())
         write_now();
-    if (state_ == State::installed && peer_ != peer_in_nft_) install();
+    install_if_outdated();
 }
 
 void PortGate::arm(std::string const& resource, std::uint16_t port, Instant admit_until) {
@@ -56,7 +58,9 @@ void PortGate::disarm(std::string const& resource, std::uint16_t port) {
 }
 
 void PortGate::set_second_port(std::string const& resource, std::uint16_t port) {
-    if (std::exchange(second_ports_[resource], port) != port) write_now();
+    if (std::exchange(second_ports_[resource], port) == port) return;
+    write_now();
+    install_if_outdated();
 }
 
 void PortGate::seal(std::set<std::uint16_t> ports) {
@@ -149,10 +153,27 @@ void PortGate::open() {
     install();
 }
 
+gate::LimitedPorts PortGate::limited_ports() {
+    gate::LimitedPorts limited;
+    for (Reach const& reach : reaches_) {
+        std::set<gate::Address>& addresses = limited[reach.port];
+        for (std::string const& text : reach.addresses)
+            if (auto const address = gate::parse_address(text)) addresses.insert(*address);
+        if (std::uint16_t const second = second_ports_[reach.resource]; second != 0) limited[second] = addresses;
+    }
+    return limited;
+}
+
+void PortGate::install_if_outdated() {
+    if (state_ == State::installed && (peer_ != peer_in_nft_ || limited_ports() != limited_in_nft_)) install();
+}
+
 void PortGate::install() {
     state_ = State::installing;
     peer_in_nft_ = peer_;
-    if (auto const started = nft_.start(options_.nft, table_->ruleset(peer_)); !started) return install_failed(started.error());
+    limited_in_nft_ = limited_ports();
+    if (auto const started = nft_.start(options_.nft, table_->ruleset(peer_, limited_in_nft_)); !started)
+        return install_failed(started.error());
     nft_watch_ = loop_.on_readable(nft_.pidfd(), [this] { nft_ended(); });
     nft_deadline_ = loop_.at(boot_now() + options_.nft_deadline, [this] { nft_ended(); });
 }
@@ -169,7 +190,7 @@ void PortGate::nft_ended() {
     write_now();
     written(sealing_error);
     restore_if_damaged();
-    if (state_ == State::installed && peer_ != peer_in_nft_) install();
+    install_if_outdated();
 }
 
 void PortGate::install_failed(std::string const& why) {
@@ -188,9 +209,9 @@ void PortGate::report_problem(std::string const& why) {
     bool const is_new = problem_.empty();
     problem_ = fmt::format(
         "the firewall for the ports of replicated resources is not installed: {}. A primary server is still "
-        "killed when the permit to run resources expires, but max-loss is not enforced. Install nftables, and "
+        "killed when the permit to run resources expires, but max-loss is not enforced{}. Install nftables, and "
         "run clusterd as root",
-        why);
+        why, reaches_.empty() ? "" : ", and every host can connect in spite of the attribute 'reach'");
     if (is_new && options_.notify) options_.notify(problem_);
 }
 
@@ -210,8 +231,8 @@ void PortGate::read_notices() {
 
 bool PortGate::is_intact() {
     std::string const& name = table_->name();
-    return reader_.rules(NFPROTO_INET, name) == gate::PortTable::rule_count && reader_.ports(name, "armed") == armed_ &&
-           reader_.ports(name, "sealed") == sealed_;
+    return reader_.rules(NFPROTO_INET, name) == gate::PortTable::rule_count(limited_in_nft_) &&
+           reader_.ports(name, "armed") == armed_ && reader_.ports(name, "sealed") == sealed_;
 }
 
 void PortGate::restore_if_damaged() {

@@ -17,8 +17,16 @@ public:
     // The table is named after `options.table`, with the suffix _ports. It stays when the gate is destroyed.
     PortGate(Loop& loop, GateOptions options);
 
+    // Hosts other than the peer can connect to this port of a resource, and to its second port, only at these addresses.
+    struct Reach {
+        std::string resource;
+        std::uint16_t port = 0;
+        std::vector<std::string> addresses;
+    };
+
     // Names the replicated resources. The first one has the table installed, or adopted from an earlier worker.
-    void configure(std::set<std::string> resources, std::vector<std::string> const& peer_addresses);
+    void configure(std::set<std::string> resources, std::vector<std::string> const& peer_addresses,
+                   std::vector<Reach> reaches = {});
 
     // From now on the port is open only during the permit, and after `admit_until` only for the peer. The port 0 is unknown.
     void arm(std::string const& resource, std::uint16_t port, Instant admit_until);
@@ -47,6 +55,8 @@ private:
 
     void open();
     void install();
+    void install_if_outdated();
+    gate::LimitedPorts limited_ports();
     void install_later();
     void nft_ended();
     void install_failed(std::string const& why);
@@ -69,6 +79,7 @@ private:
 
     std::set<std::string> resources_;
     std::set<gate::Address> peer_;
+    std::vector<Reach> reaches_;
     std::map<std::string, Server> servers_;  // The resources that the core has spoken of.
     gate::ArmedPorts inherited_;             // Armed by an earlier worker, for a resource that is not known yet.
     std::set<std::uint16_t> armed_;          // The ports of both.
@@ -85,6 +96,7 @@ private:
     gate::Netlink reader_, notices_;
     gate::NftRun nft_;
     std::set<gate::Address> peer_in_nft_;
+    gate::LimitedPorts limited_in_nft_;
     Duration retry_{0};
     Instant installed_at_ = long_ago;
     Loop::HandlePtr notice_watch_, nft_watch_, nft_deadline_, retry_timer_, renew_timer_;

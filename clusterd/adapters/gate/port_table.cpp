@@ -27,11 +27,26 @@ ElementChange admission(std::uint16_t port, Instant until, Instant permit_end, s
     return port_change("admitted", port, admitted, admitted ? static_cast<std::uint64_t>(left_ms) : 0);
 }
 
+std::vector<std::string> reach_rules(LimitedPorts const& limited) {
+    if (limited.empty()) return {};
+    std::vector<std::string> rules{"iifname \"lo\" accept", "ip saddr @peer4 accept", "ip6 saddr @peer6 accept"};
+    for (auto const& [port, addresses] : limited) {
+        for (Address const& address : addresses)
+            rules.push_back(fmt::format("tcp dport {} {} daddr {} accept", port, address.v6 ? "ip6" : "ip", to_text(address)));
+        rules.push_back(fmt::format("tcp dport {} reject with tcp reset", port));
+    }
+    return rules;
+}
+
 }  // namespace
+
+int PortTable::rule_count(LimitedPorts const& limited) {
+    return 13 + static_cast<int>(reach_rules(limited).size());
+}
 
 // The input hook comes after DNAT and the output hook before SNAT, so both see the server's own port. Forwarded packets pass
 // neither hook.
-std::string PortTable::ruleset(std::set<Address> const& peer) const {
+std::string PortTable::ruleset(std::set<Address> const& peer, LimitedPorts const& limited) const {
     constexpr auto sets = R"(add table inet {0}
 flush table inet {0}
 add set inet {0} armed {{ type inet_service; }}
@@ -54,6 +69,9 @@ add rule inet {0} {1} tcp {3} @armed tcp {3} != @admitted drop
     std::string text = fmt::format(sets, name_);
     for (Address const& address : peer)
         text += fmt::format("add element inet {} peer{} {{ {} }}\n", name_, address.v6 ? 6 : 4, to_text(address));
+    if (!limited.empty())
+        text += fmt::format("add chain inet {} reach {{ type filter hook input priority -299; policy accept; }}\n", name_);
+    for (std::string const& rule : reach_rules(limited)) text += fmt::format("add rule inet {} reach {}\n", name_, rule);
     return text + fmt::format(chain, name_, "input", "iifname", "dport", "saddr") +
            fmt::format(chain, name_, "output", "oifname", "sport", "daddr") +
            fmt::format("insert rule inet {} input tcp dport @sealed meta mark != {} reject with tcp reset\n", name_,

@@ -1,7 +1,7 @@
 // The nftables table of the port gate: its rules, and the elements of its sets.
 //
 // A port in `armed` is blocked unless it is in `permitted`. For hosts other than the peer it must also be in `admitted`.
-// A port in `sealed` refuses every client, also a local one.
+// A port in `sealed` refuses every client, also a local one. The chain `reach` keeps other machines from a limited port.
 #pragma once
 
 #include "clusterd/adapters/gate/netlink.hpp"
@@ -19,6 +19,8 @@ struct ArmedPort {
     std::optional<Instant> admit_until;  // Without a value, the limit that an earlier worker has set stays.
 };
 using ArmedPorts = std::map<std::uint16_t, ArmedPort>;
+// Hosts other than the peer can connect to each of these ports only at its addresses.
+using LimitedPorts = std::map<std::uint16_t, std::set<Address>>;
 
 // Thread-safe. Each write uses the newest wanted state, so a renewal that was delayed cannot undo a later change.
 class PortTable {
@@ -30,8 +32,8 @@ public:
     [[nodiscard]] std::string const& name() const { return name_; }
 
     // Input for nft that creates or corrects the table. It changes no element, so it neither opens nor closes a port.
-    [[nodiscard]] std::string ruleset(std::set<Address> const& peer) const;
-    static constexpr int rule_count = 13;
+    [[nodiscard]] std::string ruleset(std::set<Address> const& peer, LimitedPorts const& limited) const;
+    static int rule_count(LimitedPorts const& limited);
 
     // These two never wait for the kernel.
     void want_ports(ArmedPorts ports);

@@ -170,6 +170,17 @@ TEST_F(PortGateTest, RemovingTheResourceReleasesItsPort) {
     EXPECT_TRUE(passes(client[1]));
 }
 
+TEST_F(PortGateTest, ALimitedPortIsOpenOnlyAtItsAddresses) {
+    install();
+    auto const v4 = connections(1);
+    auto const v6 = connections(1, test::World::address6);
+    gate->configure({"db"}, {stranger}, {{"db", port, {test::World::address4}}});
+    ASSERT_TRUE(loop.run_until([&] { return gate->is_installed(); }, 30s)) << gate->problem();
+    EXPECT_TRUE(passes(v4[0]));
+    EXPECT_TRUE(is_blocked(v6[0]));
+    EXPECT_TRUE(messages.empty());
+}
+
 TEST_F(PortGateTest, WithoutNftItWarnsOnce) {
     options.nft = "/nonexistent/nft";
     gate = std::make_unique<PortGate>(loop, options);

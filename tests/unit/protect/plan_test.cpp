@@ -1,6 +1,8 @@
 // What `clusterctl protect` decides for the observed facts.
+#include "clusterd/adapters/applications/separations.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "config/parse.hpp"
+#include "config/resource_types/reach.hpp"
 
 #include <gmock/gmock.h>
 
@@ -55,6 +57,25 @@ protected:
                           {"/var/log/shop", {.clue = Clue::written}},
                           {"/usr/bin/python3", {.clue = Clue::used, .is_directory = false, .has_local_files = false}}}};
 };
+
+TEST_F(ProtectPlan, RenamesAndHardLinksNeedOneMount) {
+    facts.paths["/srv/a"] = facts.paths["/srv/b"] = {.clue = Clue::written, .linked_files = {{1, 7}}};
+    facts.renames = {{"/srv/a", "/srv/a/.recycle"}, {"/srv/a", "/srv/bin"}};
+    auto const found = separations_among(facts, plan().data);
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_EQ(found[0].name, "setting:apart:/srv/bin");
+    EXPECT_THAT(found[1].reason, HasSubstr("hard links"));
+    facts.paths["/srv"] = {.is_wanted = true};
+    EXPECT_THAT(separations_among(facts, plan().data), IsEmpty());
+}
+
+TEST(DatabaseReach, KeepsWhatTheServerHasListenedOn) {
+    EXPECT_EQ(reach_of_listener({"localhost", "127.0.1.1", "::1"}), "nodes");
+    EXPECT_EQ(reach_of_listener({"127.0.0.1", "::*"}), "all");
+    EXPECT_EQ(published_reach(reach_of_listener({"127.0.0.1", "10.0.0.11"})), "group 10.0.0.11");
+    EXPECT_FALSE(objection_to_reach("group 10.0.0.11"));
+    for (char const* const wrong : {"", "nodes group", "10.0.0.0/24"}) EXPECT_TRUE(objection_to_reach(wrong)) << wrong;
+}
 
 TEST_F(ProtectPlan, StateIsDataEvenWhileItIsEmpty) {
     EXPECT_THAT(plan().data, ElementsAre("/var/lib/shop"));

@@ -135,8 +135,8 @@ Procedure adoption_procedure(DatabaseAdoption const& plan, AdoptionMeans const& 
     if (is_new) add_replica_steps(steps, plan, means);
     steps.push_back(
         {"start the primary",
-         fmt::format("{} {} on {} as the primary, with the data in {}. It will listen on port {} of all addresses.",
-                     server.running ? "Restart" : "Start", database_title(server), plan.primary, server.data, server.port),
+         fmt::format("{} {} on {} as the primary, with the data in {} and port {}.{}", server.running ? "Restart" : "Start",
+                     database_title(server), plan.primary, server.data, server.port, means.reach.empty() ? "" : " " + means.reach),
          "", [=](MachinePair& pair) { choose_adopted_copy(pair, plan); }});
     steps.push_back({"wait for the primary",
                      fmt::format("Create the account clusterd_replication, and build the replica on {} while the primary serves.",

@@ -21,6 +21,7 @@ struct AdoptionMeans {
     std::string files_change = {};
     // It gives the node the secrets, and throws Stop if the node could not start the resource.
     std::function<void(std::string const& node)> require_startable = {};
+    std::string reach = {};  // A sentence on who can connect.
 };
 
 // Such as "PostgreSQL 15".

@@ -96,10 +96,6 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
     if (server.running) examine_running_redis(server, own, has_users);
     if (own.is_on("cluster-enabled"))
         server.obstacle = "it belongs to a Redis Cluster. See /usr/share/doc/clusterd/recipes/redis-cluster.md";
-    if (own.value("requirepass").empty() && (!has_users || ask_redis_server(server, own, "PING").starts_with("PONG")))
-        server.warnings.push_back(fmt::format(
-            "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
-            server.port, own.path));
     return server;
 }
 

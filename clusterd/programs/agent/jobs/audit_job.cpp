@@ -4,8 +4,12 @@
 #include "clusterd/platform/machine/databases/audit/audit.hpp"
 #include "config/attributes.hpp"
 #include "config/parse.hpp"
+#include "config/resource_types/reach.hpp"
+#include "config/resource_types/server_instance.hpp"
 #include "resources/replication/postgres/installation.hpp"
 #include "resources/replication/redis/settings.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -42,6 +46,22 @@ Result<machine::AuditedServer> audited_server_of(ResourceSpec const& resource) {
     return audited;
 }
 
+// A database that has a group and a password to itself is there for other machines.
+void audit_reach(GroupSpec const& group, ResourceSpec const& resource, DatabaseAudit& audit) {
+    Attributes const given(resource.attributes);
+    std::string const own = audit.reach.value_or(reach_of_all);
+    if (own == reach_of_all || resource.attributes.contains("reach") || !listens_on_all_addresses(resource)) return;
+    bool const is_open = audit.admits_anybody.value_or(false) && given.text("password-for") == "clusterd";
+    if (!is_open && !has_application(group)) return;
+    AuditFinding finding{wider_reach_kind, AuditWeight::risk,
+                         "Every host can connect, which the server's own settings would not allow",
+                         fmt::format("With 'clusterctl edit', give it reach=\"{}\", or reach=\"{}\" if other machines use the "
+                                     "group's address. Nothing restarts.",
+                                     own, published_reach(own))};
+    finding.add("port " + given.text("port"), is_open ? "no password" : "");
+    audit.findings.push_back(std::move(finding));
+}
+
 DatabaseAudit perform_audit_order(AuditOrder const& order) {
     ParseResult const parsed = parse_config(order.xml, "the active configuration", Standing::counts);
     ResourceSpec const* const resource = parsed.spec ? find_by_name(*parsed.spec, order.resource).resource : nullptr;
@@ -50,6 +70,7 @@ DatabaseAudit perform_audit_order(AuditOrder const& order) {
     if (!audited) return {.error = audited.error()};
     if (order.needs) return machine::check_needs(*audited, *order.needs);
     DatabaseAudit audit = machine::audit_database(*audited);
+    audit_reach(*find_by_name(*parsed.spec, order.resource).group, *resource, audit);
     // The configuration has settled these.
     Attributes const given(resource->attributes);
     std::erase_if(audit.findings, [&](AuditFinding const& finding) {

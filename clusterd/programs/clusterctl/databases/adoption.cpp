@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/operations/procedures/additions/first_primary.hpp"
@@ -142,9 +143,16 @@ private:
         for (std::string const& warning : plan.warnings) pair_.dialog.say(warning, "Warning: ", Tone::warn);
     }
 
+    bool joins_application(AdoptionPlan const& plan, CheckedFile const& file) const {
+        auto const edit = editing::with_addition(file.xml, file.spec, completed_addition(order_.addition, plan, {}));
+        GroupSpec const* const group = edit ? find_group(file.spec, edit->group) : nullptr;
+        return group != nullptr && has_application(*group);
+    }
+
     int add(AdoptionPlan& plan, CheckedFile const& active, std::uint64_t revision) {
         CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
         machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
+        if (order_.addition.address.empty() && joins_application(plan, original)) order_.wish.publication = Publication::none;
         audit(plan, copy);
         editing::Edit const edit = procedures::value_or_stop(
             editing::with_addition(original.xml, original.spec, completed_addition(order_.addition, plan, copy)), exit_refused);

@@ -52,6 +52,23 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
                            offer.empty() ? "" : "\n", offer)};
 }
 
+void choose_reach(AdoptionPlan& plan, AdoptionWish const& wish, DatabaseAudit const& audit) {
+    bool const is_open = audit.admits_anybody.value_or(false);
+    bool const is_withheld = wish.publication == Publication::with_password && is_open;
+    plan.reach = audit.reach.value_or(reach_of_all);
+    if (wish.publication != Publication::none && !is_withheld) plan.reach = published_reach(plan.reach);
+    if (wish.attributes.contains("reach")) plan.reach = wish.attributes.at("reach");
+    if (is_open && plan.reach != reach_of_nodes)
+        plan.warnings.push_back(fmt::format(
+            "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
+            plan.server.port, plan.server.config));
+    else if (is_withheld)
+        plan.warnings.push_back(fmt::format(
+            "Redis has no password, so it stays closed to other machines. To open it at the group's address, first set requirepass "
+            "in {}, or later set reach=\"group\" with 'clusterctl edit'.",
+            plan.server.config));
+}
+
 }  // namespace
 
 AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy, bool copies_files,
@@ -67,6 +84,7 @@ AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const&
 void audit_adoption(AdoptionPlan& plan, AdoptionWish const& wish, AskAboutDatabase const& ask, AuditScope const& scope) {
     DatabaseRequest request{.step = DatabaseStep::audit, .server = plan.server, .root_password = wish.root_password};
     std::optional<DatabaseAudit> own = audit_on(plan.primary, request, ask);
+    choose_reach(plan, wish, own.value_or(DatabaseAudit()));
     request.root_password.clear();
     request.needs = own ? own->needs : std::vector<MachineNeed>();
     std::optional<DatabaseAudit> const theirs = audit_on(plan.replica, request, ask);

@@ -136,6 +136,7 @@ editing::Addition completed_addition(editing::Addition addition, AdoptionPlan co
     // Without this attribute, the new secret would replace the clients' password.
     if (plan.server.type == "redis" && !given.contains("password-file")) found.emplace_back("password-for", "clusterd");
     found.insert(found.end(), plan.attributes.begin(), plan.attributes.end());
+    if (plan.reach != reach_of_all) found.emplace_back("reach", plan.reach);
     std::erase_if(found, [&given](auto const& attribute) { return given.contains(attribute.first); });
     addition.attributes.insert(addition.attributes.begin(), found.begin(), found.end());
     addition.kind = editing::Addition::Kind::database;
@@ -160,6 +161,7 @@ procedures::ReleaseDatabase release_of(PackagedDatabase const& server, ResourceS
 
 procedures::AdoptionMeans means_of(AdoptionPlan const& plan, machine::FirstCopy const& copy, std::string const& aside) {
     procedures::AdoptionMeans means{.displaced = plan.displaced, .aside = plan.sets_data_aside() ? aside : ""};
+    means.reach = reach_in_words(plan.reach);
     if (!copy.sets.empty())
         means.files_change = fmt::format("Keep the server's configuration equal on both nodes. {}",
                                          fmt::join(describe_first_copy(copy, plan.primary, plan.replica), " "));

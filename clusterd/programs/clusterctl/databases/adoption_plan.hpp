@@ -7,12 +7,16 @@
 #include "config/edit/edits.hpp"
 #include "config/profiles/database_type.hpp"
 #include "config/profiles/layouts.hpp"
+#include "config/resource_types/reach.hpp"
 
 #include <array>
 #include <map>
 #include <optional>
 
 namespace clusterd::tool {
+
+// Whether other machines are to reach the server at its group's address, even if it has not listened there.
+enum class Publication : std::uint8_t { none, with_password, wanted };
 
 struct AdoptionWish {
     std::string type = {};
@@ -21,6 +25,7 @@ struct AdoptionWish {
     std::string primary = {};
     std::string root_password = {};
     layouts::Family family = layouts::Family::debian;
+    Publication publication = Publication::wanted;
 };
 
 // In both arrays, the node on which the command runs comes first.
@@ -34,9 +39,10 @@ struct AdoptionPlan {
     PackagedDatabase server;
     std::optional<PackagedDatabase> displaced = {};  // The same instance on the replica's node.
     std::string refusal = {};
-    // The audit adds to these two.
+    // The audit completes these.
     std::vector<std::string> warnings = {};
     editing::Attributes attributes = {};
+    std::string reach = reach_of_all;
 
     bool sets_data_aside() const;
 };

@@ -29,6 +29,7 @@ struct Surroundings {
     procedures::PreviewEquipment::Reply equipment = {};
     Texts replaced = {};                             // The other node's files that the first copy changes or removes.
     std::map<std::string, std::string> checks = {};  // The health checks of each new service, in words.
+    std::string reach = {};                          // The attribute of the new database.
 };
 
 // `spec` has the plan's services.

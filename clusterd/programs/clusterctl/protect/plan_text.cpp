@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
+#include "config/resource_types/reach.hpp"
 #include "config/text/sizes.hpp"
 
 #include <fmt/format.h>
@@ -112,7 +113,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     }
     add("Services", "The cluster starts the containers itself, so no command of ",
         listed(Texts(former_units.begin(), former_units.end())), " will run.");
-    add("Database", "", listed(plan.databases), ": replicated. It restarts once, and then listens on all addresses.");
+    add("Database", "", listed(plan.databases), ": replicated. It restarts once. " + reach_in_words(surroundings.reach));
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
     if (!plan.data.empty()) add("Data", "", surroundings.promise);
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");

@@ -200,6 +200,7 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
         edit.data[path] = take_name(taken, stem, "-data");
         editing::Attributes attributes{{"name", edit.data[path]}, {"path", path}, {"storage", storage}};
         if (plan.numbered.contains(path)) attributes.emplace_back("owners", "numbers");
+        if (plan.mount_options.contains(path)) attributes.emplace_back("options", plan.mount_options.at(path));
         edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, attributes)).xml;
     }
     spec_or_stop(edit.xml);

@@ -9,6 +9,7 @@
 #include "clusterd/operations/procedures/additions/application_steps.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/data/data_commands.hpp"
+#include "clusterd/programs/clusterctl/data/surrounding_rights.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption.hpp"
 #include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
 #include "clusterd/programs/clusterctl/protect/container_stages.hpp"
@@ -61,6 +62,13 @@ private:
         pair_->say(fmt::format("{} {}", protection_.installs() ? "Installing the application on" : "Preparing", peer().name));
         peer().perform(procedures::Equip{protection_.equipment});
         require_mappable_accounts(*pair_, protection_.storage, plan_);
+        // An engine makes the parents of its volumes itself.
+        procedures::AccessOrder order{procedures::AccessStep::adopt};
+        for (std::string const& path : plan_.data)
+            if (!plan_.volumes.contains(path) || plan_.volumes.at(path).empty())
+                order.paths.push_back({.path = path, .is_data = true});
+        for (FilesSpec const& files : plan_.files) order.paths.push_back({files.path});
+        for (std::string const& change : match_parents(*pair_, peer().name, order)) pair_->say(change);
     }
 
     // The other node has the packages that they need by now.
@@ -129,6 +137,8 @@ private:
         AdoptionOrder order;
         order.addition.group = plan_.group;
         order.addition.address = protection_.address;
+        if (std::string const& reach = protection_.surroundings.reach; reach != reach_of_all)
+            order.addition.attributes.emplace_back("reach", reach);
         order.wish = adoption_wish(unit, here().name, "");
         order.wish.root_password = protection_.request.root_password;
         order.is_confirmed = order.choices.yes = true;
@@ -168,8 +178,12 @@ private:
         Names marked;
         for (auto const& entry : status.old_copies) marked.insert(entry.first);
         std::string const active = here().configuration();
+        Plan mounted = plan_;
+        for (std::string const& path : plan_.data)
+            if (std::string const options = mount_options_at(*pair_, here().name, path); !options.empty())
+                mounted.mount_options[path] = options;
         ApplicationEdit edit =
-            procedures::value_or_stop(with_application(active, plan_, protection_.address, storage.name, marked));
+            procedures::value_or_stop(with_application(active, mounted, protection_.address, storage.name, marked));
         procedures::ApplicationAddition addition{.command = command_of(protection_.request),
                                                  .group = plan_.group,
                                                  .source = here().name,

@@ -5,6 +5,7 @@
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/processes.hpp"
+#include "clusterd/adapters/applications/separations.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
@@ -73,9 +74,10 @@ public:
             if (keeps_one_database() && (found_.plan.databases.empty() || can_replicate(found_.plan.databases.front()))) break;
         }
         complete_plan();
+        refuse_separations();
         found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
         plan_syncing();
-        found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise};
+        found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise, .reach = reach_};
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
         preview_equipment();
@@ -283,6 +285,9 @@ private:
         AskAboutDatabase const ask = ask_through(site_.pair);
         AdoptionWish wish = adoption_wish(unit, here().name, request.root_password_file);
         if (!request.root_password.empty()) wish.root_password = request.root_password;
+        // An application's address is not meant for its database.
+        bool const is_alone = found_.facts.units.empty() && found_.facts.containers.empty();
+        wish.publication = is_alone && !request.wishes.address.empty() ? Publication::with_password : Publication::none;
         auto adoption = survey_databases(wish, {here().name, peer().name}, ask);
         if (!adoption || std::ranges::count(request.wishes.with, adoption->server.data) > 0 || takes_as_data(*adoption)) {
             request.wishes.unreplicated.insert(unit);
@@ -305,6 +310,7 @@ private:
         };
         audit_adoption(*adoption, wish, ask, {may_come, true, own_command_with("--with", adoption->server.data, false), !rival});
         warnings_ = adoption->warnings;
+        reach_ = adoption->reach;
         return true;
     }
 
@@ -315,6 +321,20 @@ private:
         if (plan.adds_accounts) found_.facts.followers = find_followers(found_.facts, plan.account_ids);
         for (Texts const* const notes : {&found_.request.notes, &warnings_})
             std::ranges::copy(*notes, std::back_inserter(plan.notes));
+    }
+
+    // Status reports those that exist already.
+    void refuse_separations() {
+        Texts mounts = places_that_follow(spec_);
+        Texts settled = wishes_.without;
+        for (LeftBehind const& each : separations_among(found_.facts, mounts)) settled.push_back(each.name);
+        std::ranges::copy(found_.plan.data, std::back_inserter(mounts));
+        for (LeftBehind const& each : separations_among(found_.facts, mounts))
+            if (std::ranges::count(settled, each.name) == 0)
+                throw data_refusal(fmt::format(
+                    "each protected directory becomes a mount of its own, but {}. To accept the risk, add '--without {}'",
+                    each.reason, each.name));
+        if (std::string note = note_on_neighbours(found_.plan.data); !note.empty()) found_.plan.notes.push_back(std::move(note));
     }
 
     void plan_syncing() {
@@ -416,6 +436,7 @@ private:
     editing::Addition address_;  // Without a subject, the group keeps its addresses.
     Wishes wishes_;
     Texts warnings_;  // About the database.
+    std::string reach_;
 };
 
 }  // namespace

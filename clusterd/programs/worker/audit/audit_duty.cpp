@@ -186,6 +186,7 @@ private:
                                fmt::format("{} To accept this, run: clusterctl compare --acknowledge {}", finding.remedy,
                                            audit_name(finding)),
                                group->name, resource});
+                if (finding.kind == wider_reach_kind) all.back().cause = Cause::access_differs;
                 if (finding.hinders_takeover) all.back().hinders = other(context_.self);
             }
         }

@@ -4,6 +4,7 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/resource_types/reach.hpp"
 #include "config/resource_types/udp_ports.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/words.hpp"
@@ -93,7 +94,7 @@ void plan_group(GroupSpec const& group, AddressList const& addresses, SurveyPlan
         if (addresses.empty()) continue;
         Attributes const given(resource.attributes);
         Port port{.group = group.name, .resource = resource.name, .number = port_of_type(resource), .claim = Claim::resource_type};
-        if (port.number != 0) add_on_each(addresses, port, survey.ports);
+        if (port.number != 0 && is_reached_at_group(resource)) add_on_each(addresses, port, survey.ports);
         if (resource.traits.replicated) plan.replicated.insert(resource.name);
         if (descriptor_of(resource).is_server && survey.servers.size() < most_ports) {
             survey.servers.push_back({group.name, resource.name, given.text("unit"), addresses});

@@ -3,6 +3,8 @@
 
 #include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "config/attributes.hpp"
+#include "config/resource_types/reach.hpp"
 
 #include <utility>
 
@@ -113,13 +115,19 @@ void Enforcement::set_address_open(std::string const& address, bool open) {
 
 void Enforcement::configure_ports(Spec const& spec, NodeIndex self) {
     std::set<std::string> resources;
+    std::vector<PortGate::Reach> reaches;
     for (GroupSpec const& group : spec.groups) {
-        for (ResourceSpec const& resource : group.resources)
-            if (resource.traits.replicated) resources.insert(resource.name);
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.replicated) continue;
+            resources.insert(resource.name);
+            auto const port = static_cast<std::uint16_t>(Attributes(resource.attributes).number("port", 0));
+            if (auto const addresses = addresses_in_reach(spec, resource, self))
+                reaches.push_back({resource.name, port, *addresses});
+        }
     }
     std::vector<std::string> peer_addresses;
     for (LinkSpec const& link : spec.nodes[at(other(self))].links) peer_addresses.push_back(link.address);
-    port_gate_.configure(std::move(resources), peer_addresses);
+    port_gate_.configure(std::move(resources), peer_addresses, std::move(reaches));
     sealed_ports_.configure(spec);
 }
 

@@ -1,7 +1,9 @@
 #include "clusterd/platform/machine/databases/audit/report.hpp"
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "config/resource_types/reach.hpp"
 
+#include <netdb.h>
 #include <algorithm>
 #include <stdexcept>
 
@@ -38,6 +40,20 @@ void AuditReport::need(MachineNeed wanted) {
         result.needs.push_back(std::move(wanted));
     else
         result.error = "the server takes more than " + std::to_string(MachineNeed::most) + " things from its machine";
+}
+
+void AuditReport::listens_on(std::vector<std::string> const& places) {
+    std::vector<std::string> addresses = places;
+    for (std::string const& place : places) {
+        addrinfo* found = nullptr;
+        if (place.ends_with('*') || place == "localhost" || ::getaddrinfo(place.c_str(), nullptr, nullptr, &found) != 0) continue;
+        for (addrinfo const* each = found; each != nullptr; each = each->ai_next)
+            if (char text[NI_MAXHOST];
+                ::getnameinfo(each->ai_addr, each->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0)
+                addresses.emplace_back(text);
+        ::freeaddrinfo(found);
+    }
+    result.reach = reach_of_listener(addresses);
 }
 
 DatabaseAudit audit_database(AuditedServer const& audited) {

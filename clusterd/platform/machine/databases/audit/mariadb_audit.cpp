@@ -97,6 +97,12 @@ std::map<std::string, std::string> configured_mariadb_options(PackagedDatabase c
     return options;
 }
 
+std::vector<std::string> mariadb_listening_places(std::map<std::string, std::string> options) {
+    static std::set<std::string> const off{"", "0", "off", "OFF", "false", "FALSE"};
+    if (!off.contains(options["skip_networking"])) return {};
+    return words_between(options["bind_address"].empty() ? "*" : options["bind_address"], ", ");
+}
+
 // The client escapes tabs, line breaks and backslashes as a string literal does, so a value needs only its quotes doubled.
 std::string mariadb_literal_of(std::string const& value) {
     std::string literal = "'";
@@ -129,6 +135,7 @@ public:
         : audited_(audited), server_(audited.server), report_(report), options_(configured_mariadb_options(server_)) {}
 
     void run() {
+        report_.listens_on(mariadb_listening_places(options_));
         audit_options();
         audit_directory();
         if (!server_.running) {

@@ -52,6 +52,8 @@ constexpr AuditRule own_standby_names{"synchronous-standbys", AuditWeight::note,
 constexpr char const* postgres_server_query = R"(
     SELECT 'folder', name, setting FROM pg_config WHERE name IN ('PKGLIBDIR', 'SHAREDIR', 'BINDIR');
     SELECT 'folder', 'libraries', current_setting('dynamic_library_path');
+    SELECT 'listen', current_setting('listen_addresses'), coalesce(
+        (SELECT setting FROM pg_file_settings WHERE lower(name) = 'listen_addresses' ORDER BY seqno DESC LIMIT 1), 'localhost');
     SELECT 'setting', lower(name), value FROM (
         SELECT name, setting FROM pg_settings WHERE source <> 'client'
         UNION SELECT name, setting FROM pg_file_settings WHERE applied OR error IS NOT NULL AND name IS NOT NULL
@@ -94,6 +96,10 @@ constexpr char const* postgres_database_query = R"(
     SELECT 'stale', 'database ' || quote_ident(datname), 'was ' || datcollversion FROM pg_database
         WHERE datname = current_database() AND datcollversion <> pg_database_collation_actual_version(oid);)";
 
+std::string postgres_programs_of(PackagedDatabase const& server) {
+    return server.program.empty() ? layouts::DebianCluster{server.series, ""}.programs() : server.program;
+}
+
 class PostgresAuditor {
 public:
     PostgresAuditor(AuditedServer const& audited, AuditReport& report)
@@ -124,9 +130,7 @@ private:
             "-c lock_timeout=5s -c max_parallel_workers_per_gather=0 -c log_statement=none -c log_min_duration_statement=-1 "
             "-c standard_conforming_strings=on -c quote_all_identifiers=off -c default_transaction_isolation=read\\ committed";
         if (auto const major = parse_integer(server_.series); major && *major >= 17) options += " -c event_triggers=off";
-        std::string const programs =
-            server_.program.empty() ? layouts::DebianCluster{server_.series, ""}.programs() : server_.program;
-        return {.argv = {programs + "/psql", "-XqAtwz0", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"},
+        return {.argv = {postgres_programs_of(server_) + "/psql", "-XqAtwz0", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"},
                 .user = server_.user,
                 .input = statements,
                 .environment = {"PGHOST=" + std::string(lines[4]), "PGPORT=" + server_.port, "PGDATABASE=" + database,
@@ -149,6 +153,7 @@ private:
 
     void take(std::string const& tag, std::string const& name, std::string const& detail) {
         if (postgres_rules().contains(tag)) report_.add(postgres_rules().at(tag), name, detail);
+        if (tag == "listen") report_.listens_on(words_between(audited_.is_managed ? detail : name, ", "));
         if (tag == "folder") folders_[name] = detail;
         if (tag == "database") databases_.push_back(name);
         if (tag == "setting") take_setting(name, detail);
@@ -236,7 +241,11 @@ private:
 }  // namespace
 
 void audit_postgres(AuditedServer const& audited, AuditReport& report) {
-    if (audited.server.running) PostgresAuditor(audited, report).run();
+    PackagedDatabase const& server = audited.server;
+    if (server.running) return PostgresAuditor(audited, report).run();
+    os::RunResult const printed = try_database_tool(
+        {{postgres_programs_of(server) + "/postgres", "-C", "listen_addresses", "-D", server.config}, server.user});
+    report.listens_on(words_between(printed.success() ? printed.output : "", ", \n"));
 }
 
 }  // namespace clusterd::machine

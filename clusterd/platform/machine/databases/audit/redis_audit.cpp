@@ -3,6 +3,7 @@
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 
+#include <strings.h>
 #include <algorithm>
 #include <filesystem>
 #include <set>
@@ -53,11 +54,27 @@ void audit_redis_modules(AuditedServer const& audited, RedisConfiguration const&
             report.add(unsaved_modules, lines[line]);
 }
 
+// In protected mode, a server without a password serves only local clients, wherever it listens.
+void audit_redis_reach(AuditedServer const& audited, RedisConfiguration const& own, AuditReport& report) {
+    std::vector<std::string> places{"*"};
+    for (auto const& words : own.lines)
+        if (words.size() > 1 && ::strcasecmp(words[0].c_str(), "bind") == 0) places.assign(words.begin() + 1, words.end());
+    for (std::string& place : places)
+        if (place.starts_with('-')) place.erase(0, 1);
+    bool const has_users = !own.value("user").empty() || !own.value("aclfile").empty();
+    bool const is_open = own.value("requirepass").empty() &&
+                         (!has_users || ask_redis_server(audited.server, own, "PING", audited.is_managed).starts_with("PONG"));
+    if (is_open && (own.value("protected-mode").empty() || own.is_on("protected-mode"))) places.clear();
+    report.listens_on(places);
+    report.result.admits_anybody = is_open;
+}
+
 }  // namespace
 
 void audit_redis(AuditedServer const& audited, AuditReport& report) {
     auto const own = audited.server.config.empty() ? RedisConfiguration{} : read_redis_configuration(audited.server.config);
     if (!own) throw std::runtime_error(own.error());
+    audit_redis_reach(audited, *own, report);
     audit_redis_commands(*own, report);
     for (std::string const& file : own->files)
         if (file != own->path) report.need({NeedKind::file, file, "include", true});

@@ -21,6 +21,8 @@ public:
     void add(AuditRule const& rule, std::string_view name, std::string_view detail = {});
     // The first purpose of a need is kept.
     void need(MachineNeed wanted);
+    // The addresses or host names in the server's own settings.
+    void listens_on(std::vector<std::string> const& places);
 
     DatabaseAudit result;
 };
