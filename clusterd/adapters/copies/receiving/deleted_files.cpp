@@ -47,9 +47,10 @@ void DeletedFiles::collect(IncomingMoment const& moment) {
 std::optional<std::string> DeletedFiles::keep_as_previous(IncomingMoment const& moment) {
     std::string const folder = deleted_folder(home_), previous = home_ + "/previous";
     KeptTree kept(homes_, home_, folder, proceed_);
+    auto const fits = [this](WalkedEntry const& entry) { return homes_.has_space(room_for_remaining_files + entry.allocated()); };
     for (std::string const& path : moment.changes().at(home_).cleared)
         homes_.walk(path, [&](WalkedEntry const& entry) {
-            if (!changed_.contains(entry.path)) kept.take(entry);
+            if (!changed_.contains(entry.path) && (entry.status.st_nlink == 1 || fits(entry))) kept.take(entry);
         });
     std::uint64_t const deleted = allocated_below(homes_, folder);
     bool is_recent = false;
@@ -57,9 +58,7 @@ std::optional<std::string> DeletedFiles::keep_as_previous(IncomingMoment const& 
     if (is_recent && allocated_below(homes_, previous) >= deleted) return std::nullopt;
     std::uint64_t room = deleted + std::max(deleted, room_for_remaining_files);
     homes_.walk(root_of_home(home_), [&](WalkedEntry const& entry) {
-        if (changed_.contains(entry.path) || entry.allocated() > room ||
-            !homes_.has_space(room_for_remaining_files + entry.allocated()))
-            return;
+        if (changed_.contains(entry.path) || entry.allocated() > room || !fits(entry)) return;
         room -= entry.allocated();
         kept.copy(entry);
     });
