@@ -218,12 +218,15 @@ private:
         if (!dispute_.empty() && armed_) {
             state.warning += (state.warning.empty() ? "" : " ") + dispute_ + " Take the group offline, and choose a copy.";
         } else if (!dispute_.empty()) {
+            if (last_dispute_.empty()) is_untouched_ = !state.foreign;
             state.id = 0;
             state.foreign = true;
             last_dispute_ = dispute_;
         }
         if (!state.foreign) last_dispute_.clear();
-        if (!last_dispute_.empty()) state.attributes.try_emplace(copy_disputed_key, last_dispute_);
+        if (last_dispute_.empty()) return;
+        state.attributes.try_emplace(copy_disputed_key, last_dispute_);
+        if (is_untouched_) state.attributes[copy_untouched_key] = "1";
     }
 
     bool is_disputed_now() {
@@ -561,6 +564,7 @@ private:
     CopyStamps stamps_{replication_settings(resource_).node, stamp_memory_of(name_)};
     std::string dispute_;       // Why the copy has to become foreign.
     std::string last_dispute_;  // Why it is foreign.
+    bool is_untouched_ = false;
     WriteProof proof_{[this] { return begin_test_write(); }};
 
     std::mutex wake_mutex_;

@@ -1,4 +1,4 @@
-// How a planned move waits until the replica has shown a new write of the primary (resources/replication/write_proof.hpp).
+// The drivers' evidence that a copy is current, or is not (write_proof.hpp and copy_stamps.hpp in resources/replication).
 #pragma once
 
 namespace clusterd {
@@ -7,5 +7,7 @@ namespace clusterd {
 inline constexpr char const* proof_wanted_key = "proof-wanted";
 // A primary that can give the proof has this attribute until it has done so. It delays the move as `copy_unflushed_key` does.
 inline constexpr char const* copy_unproven_key = "unproven";
+// The copy is foreign only because of its history. Nothing shows that somebody has prepared it while its server was stopped.
+inline constexpr char const* copy_untouched_key = "untouched";
 
 }  // namespace clusterd

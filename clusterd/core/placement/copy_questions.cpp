@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_comparison.hpp"
+#include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/replacement.hpp"
 
 namespace clusterd {
@@ -48,7 +49,9 @@ private:
         bool const unknown = has_unknown_data(record, node, state);
         bool const peer_serves = has_role(other(node), CopyRole::primary);
         if (unknown) record.missing[at(node)] = record.ids[at(node)] != 0;
-        if (unknown && peer_serves && record.kept != node) {
+        // A replica that has merely gone back in time is no reason to keep the last primary waiting.
+        bool const is_old_replica = state.attributes.contains(copy_untouched_key) && record.last_primary != node && !record.kept;
+        if (unknown && (peer_serves || is_old_replica) && record.kept != node) {
             keep(node);
             explain(Severity::warning, EventKind::replica_problem, reasons::unknown_copy_preserved(resource_.name, name(node)));
         }

@@ -47,8 +47,28 @@ def expect_keys(pair, node, keys):
     pair.run.expect(keys <= set(stored), f"{node.name} has lost {len(keys - set(stored))} writes")
 
 
-def survive_snapshots(run, adapter, needs_stamps=False):
+def survive_snapshots(run, adapter, folder, needs_stamps=False):
     with Pair(run, adapter) as pair:
+        run.step("an older backup is unpacked over the running replica")
+        replica = pair.other(pair.settle())
+        take_snapshot(pair, replica)
+        replica.run(["sh", "-ec", "mkdir /run/old; mount -o loop /run/lab/data.snapshot /run/old; "
+                     f"cp -af /run/old/{folder} /run/data || true; umount /run/old"], timeout=LIMIT_S)
+        run.expect(replica.ctl("move", "data", "--to", replica.name, timeout=LIMIT_S).returncode != 0, "the group has moved")
+        pair.settle(pair.other(replica).name)
+        pair.check()
+
+        run.step("after a blackout, the replica's data disk is rolled back")
+        take_snapshot(pair, replica)
+        black_out(pair)
+        roll_back(replica)
+        replica.power_on()
+        pair.wait("the replica's report", lambda: pair.copy(replica)["role"] == "replica")
+        pair.other(replica).power_on()
+        await_standing(pair, replica, "kept")
+        pair.settle(pair.other(replica).name)
+        pair.check()
+
         run.step("after a blackout, the primary's data disk is rolled back")
         old, new, keys = roll_back_primary(pair, whole_machine=False)
         old.power_on()
@@ -76,21 +96,21 @@ def survive_snapshots(run, adapter, needs_stamps=False):
 @scenario(daemons=False, fresh=True)
 def postgres_snapshot_is_noticed(run):
     """A primary from a snapshot waits for a choice. If it cannot know, the replica that is ahead is preserved."""
-    survive_snapshots(run, PostgresAdapter())
+    survive_snapshots(run, PostgresAdapter(), "pg")
 
 
 @scenario(daemons=False, fresh=True)
 def mariadb_snapshot_is_noticed(run):
     """A primary from a snapshot waits for a choice. If it cannot know, the replica that is ahead is preserved."""
-    survive_snapshots(run, MariadbAdapter())
+    survive_snapshots(run, MariadbAdapter(), "mysql")
 
 
 @scenario(daemons=False, fresh=True)
 def redis_snapshot_is_noticed(run):
     """Even with accept-loss="auto", a primary from a snapshot does not overwrite the newer replica."""
     adapter = RedisAdapter('max-loss="20s"', append_only=("alpha", "beta"))
-    adapter.accepts_loss = True
-    survive_snapshots(run, adapter, needs_stamps=True)
+    adapter.accepts_loss = adapter.may_lose = True
+    survive_snapshots(run, adapter, "redis", needs_stamps=True)
 
 
 @scenario(daemons=False, fresh=True)
@@ -187,3 +207,27 @@ def redis_move_is_proven(run):
             return connection("PING")
         heard = pair.ask(listen, pair.other(pair.settle()).name)
         run.expect(heard[0] == "message", "the move has written nothing")
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_peer_remembers_the_primary(run):
+    """A machine that was rolled back as a whole learns of that from its peer, and is not promoted."""
+    with Pair(run, MariadbAdapter()) as pair:
+        old, new, keys = roll_back_primary(pair, whole_machine=True)
+        new.power_on()
+        pair.wait("the replica's report", lambda: pair.copy(new)["role"] == "replica")
+        old.power_on()
+        await_standing(pair, old, "undecided")
+        pair.accept_loss(new, "use")
+        expect_keys(pair, pair.settle(new.name), keys)
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_strict_survives_a_reset(run):
+    """A reset under a writer loses nothing, and the replica can be rebuilt although all commits wait for it."""
+    with Pair(run, MariadbAdapter("strict")) as pair:
+        primary = pair.settle()
+        pair.adapter.sql(primary, "RESET MASTER")
+        pair.wait("a preserved replica", lambda: pair.copy(pair.other(primary))["kept"])
+        move(pair)
+        pair.compare_copies()
