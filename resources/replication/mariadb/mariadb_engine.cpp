@@ -56,8 +56,13 @@ constexpr Duration farewell_patience = std::chrono::milliseconds(20);
 constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
 // The reason why a copy was made foreign in order to preserve it.
 constexpr char const* dispute_note = "clusterd-disputed";
-constexpr char const* log_reset_text =
-    "The primary's binary log was reset, as by RESET MASTER, so this copy cannot receive the later writes.";
+
+// A rebuild needs a finished commit in the log. While all commits wait for the replica, only a promotion writes one.
+std::string log_reset_text(Settings const& settings) {
+    std::string text = "The primary's binary log was reset, as by RESET MASTER, so this copy cannot receive the later writes.";
+    if (settings.replication.mode != ReplicationMode::strict) return text;
+    return text + " Before you discard it, run 'clusterctl restart " + settings.resource + "'.";
+}
 
 Instant soon(Instant deadline) {
     return std::min(deadline, boot_now() + short_call_timeout);
@@ -154,7 +159,7 @@ public:
         if (!login) return login.failure();
         auto const obstacle = obstacle_to_following(*login, status->stored(), soon(deadline));
         if (!obstacle) return Error{"cannot query the primary on " + settings_.replication.peer + ": " + obstacle.error()};
-        if (*obstacle == log_reset_text || *obstacle == ahead_of_primary_text) return preserve(*obstacle);
+        if (*obstacle == log_reset_text(settings_) || *obstacle == ahead_of_primary_text) return preserve(*obstacle);
         run_.rebuild_cause = *obstacle;
         if (obstacle->empty() && doubt_.needs_rebuild(context_.copy_view(), true))
             run_.rebuild_cause = "a crash or a failed transaction may have damaged this copy's tables outside InnoDB";
@@ -579,7 +584,7 @@ private:
         CopyView const cluster = context_.copy_view();
         if (status.receiving && identity_.origin == Origin::own && resets_.differs_from_peer(cluster) &&
             cluster.peer->role == CopyRole::primary)
-            (void)preserve(log_reset_text);
+            (void)preserve(log_reset_text(settings_));
         progress_.applied = log_position(status.stored()).offset;
         progress_.changes = progress_.applied + log_position(status.logged).offset;
     }
@@ -825,7 +830,7 @@ private:
         if (!known) return known.failure();
         if (position.empty()) return std::string("this copy has never been a replica of the primary");
         if (identity_.origin != Origin::own) return std::string("this copy has changes that are not in its binary log");
-        if (resets_.differs_from_peer(context_.copy_view())) return std::string(log_reset_text);
+        if (resets_.differs_from_peer(context_.copy_view())) return log_reset_text(settings_);
         // This node's own transactions may be unconfirmed commits from before a failover.
         auto const is_lost = [&](Gtid const& gtid) {
             return settings_.was_drawn_by_peer(gtid.server) && !includes(*known, {gtid});

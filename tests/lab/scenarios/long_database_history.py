@@ -229,5 +229,7 @@ def mariadb_strict_survives_a_reset(run):
         primary = pair.settle()
         pair.adapter.sql(primary, "RESET MASTER")
         pair.wait("a preserved replica", lambda: pair.copy(pair.other(primary))["kept"])
+        run.expect("clusterctl restart db" in primary.ctl("status").stdout, "the status does not ask for the restart")
+        primary.ctl("restart", "db", check=True, timeout=LIMIT_S)
         move(pair)
         pair.compare_copies()
