@@ -41,7 +41,6 @@ def await_findings(run, code, *parts):
         found = [each["message"] for each in run.alpha.status()["diagnosis"]["findings"] if each["code"] == code]
         return len(found) == len(parts) and all(part in " ".join(found) for part in parts)
     wait_for(f"the findings {parts}", agree, 60, 1)
-    print(run.alpha.ctl("status").stdout)
 
 
 def expect_same_rights(run, paths):
@@ -58,7 +57,7 @@ def added_data_keeps_its_parents_and_mount_flags(run):
     refusal = run.alpha.ctl(*command, timeout=LIMIT_S)
     run.expect(refusal.returncode == 5 and "chmod 750" in " ".join(refusal.stderr.split()), f"the refusal: {refusal}")
     shell(run.beta, "rm /srv/hr/other")
-    print(refusal.stderr, run.alpha.ctl(*command, check=True, timeout=LIMIT_S).stdout)
+    run.alpha.ctl(*command, check=True, timeout=LIMIT_S)
     for node in (run.alpha, run.beta):
         move(node)
         options = shell(node, "findmnt -no VFS-OPTIONS /srv/hr/2030/pay")
@@ -70,6 +69,8 @@ def added_data_keeps_its_parents_and_mount_flags(run):
     wait_for("the narrower mode", lambda: shell(run.alpha, "stat -c %a /srv/hr") == "710\n", LIMIT_S)
     await_findings(run, "access-differs")
     shell(run.alpha, "chmod 755 /srv/hr")
+    await_findings(run, "access-differs", "/srv/hr may admit more users on alpha")
+    move(run.beta)
     await_findings(run, "access-differs", "/srv/hr may admit more users on alpha")
 
 

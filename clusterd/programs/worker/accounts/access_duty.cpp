@@ -10,6 +10,8 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 
+#include <algorithm>
+
 namespace clusterd {
 namespace {
 
@@ -33,7 +35,7 @@ public:
 
     void follow() override {
         if (std::exchange(config_, context_.node.config()) != context_.node.config()) configure();
-        if (owned_groups() != owned_) look_soon();
+        if (owners() != owners_) look_soon();
     }
 
     void peer_connected() override { look_soon(); }
@@ -67,13 +69,23 @@ private:
         look_soon();
     }
 
-    std::set<std::string> owned_groups() const {
-        std::set<std::string> owned;
+    std::map<std::string, NodeIndex> owners() const {
+        std::map<std::string, NodeIndex> found;
         DecisionPtr const decision = context_.node.decision();
         for (auto const& [group, path] : paths_)
-            if (!decision || !decision->groups.contains(group) || decision->groups.at(group).owner != other(context_.self))
-                owned.insert(group);
-        return owned;
+            if (decision && decision->groups.contains(group)) found[group] = decision->groups.at(group).owner;
+        return found;
+    }
+
+    // The peer's rights are a model only if the group works with them, and if they did not differ already while it ran here.
+    // Otherwise a mistake on the standby would spread with a failover.
+    std::set<std::string> groups_to_follow() const {
+        std::set<std::string> groups;
+        if (paths_.empty() || !post_.has_peer()) return groups;
+        for (GroupStatus const& group : context_.status().groups)
+            if (group.owner == other(context_.self) && group.state == GroupState::online && !disputed_.contains(group.name))
+                groups.insert(group.name);
+        return groups;
     }
 
     void run_job(AccessOrder order, DutyReply const& reply) {
@@ -99,15 +111,15 @@ private:
 
     // A group that has just come here still takes its rights from the peer. Without the peer, the last findings stay.
     void look() {
-        std::set<std::string> const before = std::exchange(owned_, owned_groups());
+        bool const has_moved = std::exchange(owners_, owners()) != owners();
+        std::set<std::string> const before = std::exchange(followed_, groups_to_follow());
         bool const has_groups = share_users_.find_first_of("@+") != std::string::npos;
         if (paths_.empty() && !has_groups) post_.report({});
         if ((paths_.empty() && !has_groups) || !post_.has_peer()) return task_.finish();
         AccessOrder order{.selections = accounts::selections_in(config_->spec), .share_users = share_users_};
-        bool const is_new = std::exchange(examined_, config_) != config_;
         for (auto const& [group, path] : paths_) {
             order.paths.push_back(path);
-            order.paths.back().follows = !owned_.contains(group) || (!is_new && !before.contains(group));
+            order.paths.back().follows = followed_.contains(group) || (has_moved && before.contains(group));
         }
         compare(order, [this](Result<std::string> const& line) {
             auto const report = access_message_in<AccessReport>(line);
@@ -123,6 +135,9 @@ private:
             if (findings.size() < most_access_findings)
                 findings.push_back({each.is_of_account ? Cause::accounts_differ : Cause::access_differs, each.message, each.next});
         post_.report(std::move(findings));
+        for (auto const& [group, owner] : owners_)
+            if (owner == context_.self) disputed_.insert(group);
+        if (std::ranges::all_of(report.problems, &procedures::AccessProblem::is_of_account)) disputed_.clear();
         for (std::string const& change : report.changes) context_.recorder.record(Severity::info, EventKind::note, change);
         changes_.expect(report.watched, report.stamp);
         std::string facts = pack(AccessReport{report.facts});
@@ -132,10 +147,11 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    ConfigPtr config_, examined_;
+    ConfigPtr config_;
     std::multimap<std::string, procedures::AccessPath> paths_;  // By group.
     std::string share_users_;
-    std::set<std::string> owned_;  // At the last look.
+    std::map<std::string, NodeIndex> owners_;  // By group, at the last look.
+    std::set<std::string> followed_, disputed_;
     std::string facts_;
     std::list<std::unique_ptr<Job>> jobs_;
     ScheduledTask task_{context_.scheduler, {.is_check = true}, [this] { look(); }};
