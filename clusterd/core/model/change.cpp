@@ -19,15 +19,11 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
     }
 }
 
-// The driver of a virtual server applies changes of the real servers while it stays online
-// (config/resource_types/virtual_servers.hpp). The attribute `trial` concerns only the standby, and the worker serves `http-port`,
-// `reach` and `compare-every`.
+// The driver of a virtual server applies changes of the real servers while it stays online (config/resource_types/virtual_servers.hpp).
+// The attribute `trial` concerns only the standby, and the worker serves `http-port`, `reach` and `compare-every`.
 bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) {
     auto const without_live_parts = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) {
-            return attribute.first.starts_with("real-server ") || attribute.first == "http-port" ||
-                   attribute.first == "compare-every" || attribute.first == "reach" || attribute.first == "trial";
-        });
+        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "compare-every" || attribute.first == "reach" || attribute.first == "trial"; });
         return attributes;
     };
     return was == is || without_live_parts(was) == without_live_parts(is);
@@ -35,16 +31,14 @@ bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) 
 
 // The resource is in both configurations, and has to be stopped and started again.
 bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec const& is) {
-    return next.group->name != old.group->name || !goes_on_as(*old.resource, *next.resource) ||
-           loses_its_link(*old.resource, was, is);
+    return next.group->name != old.group->name || !goes_on_as(*old.resource, *next.resource) || loses_its_link(*old.resource, was, is);
 }
 
 }  // namespace
 
 // What it depends on belongs to how it was started: it must not be online without what it needs.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
-    return was.type == is.type && differ_only_in_live_parts(was.attributes, is.attributes) && was.depends == is.depends &&
-           was.isolate == is.isolate;
+    return was.type == is.type && differ_only_in_live_parts(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
 }
 
 bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& is) {
@@ -52,9 +46,7 @@ bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& i
     std::size_t number = 1;
     if (auto const given = resource.attributes.find("link"); given != resource.attributes.end())
         std::from_chars(given->second.data(), given->second.data() + given->second.size(), number);
-    auto const address = [number](NodeSpec const& node) {
-        return number - 1 < node.links.size() ? node.links[number - 1].address : std::string();
-    };
+    auto const address = [number](NodeSpec const& node) { return number - 1 < node.links.size() ? node.links[number - 1].address : std::string(); };
     return address(was.nodes[0]) != address(is.nodes[0]) || address(was.nodes[1]) != address(is.nodes[1]);
 }
 
@@ -74,8 +66,7 @@ std::set<std::string> what_makes_way(Config const& counts, Decision const* actin
     for (auto const& [name, group] : groups.was) {
         for (ResourceSpec const& resource : group->resources) {
             auto const found = after.find(resource.name);
-            if (found == after.end() || is_replaced({group, &resource}, found->second, counts.spec, acting->config->spec))
-                all.insert(resource.name);
+            if (found == after.end() || is_replaced({group, &resource}, found->second, counts.spec, acting->config->spec)) all.insert(resource.name);
         }
     }
     return all;
@@ -86,10 +77,8 @@ OtherGroups other_groups(Spec const& was, Spec const& is) {
     auto const renumbered = [&](ResourceSpec const& r) { return loses_its_link(r, was, is); };
     for (auto const& g : is.groups) {
         auto const old = other.was.find(g.name);
-        if (old != other.was.end() && *old->second == g && std::none_of(g.resources.begin(), g.resources.end(), renumbered))
-            other.was.erase(old);
-        else
-            other.is.emplace(g.name, &g);
+        if (old != other.was.end() && *old->second == g && std::none_of(g.resources.begin(), g.resources.end(), renumbered)) other.was.erase(old);
+        else other.is.emplace(g.name, &g);
     }
     return other;
 }
@@ -107,12 +96,9 @@ ConfigChange compare(Spec const& was, Spec const& is) {
     auto const before = resources_by_name(groups.was), after = resources_by_name(groups.is);
     for (auto const& [name, old] : before) {
         auto const found = after.find(name);
-        if (found == after.end())
-            change.dropped.emplace_hint(change.dropped.end(), name);
-        else if (is_replaced(old, found->second, was, is))
-            change.replaced.emplace(name);
-        else if (*old.resource != *found->second.resource)
-            change.adjusted.emplace(name);
+        if (found == after.end()) change.dropped.emplace_hint(change.dropped.end(), name);
+        else if (is_replaced(old, found->second, was, is)) change.replaced.emplace(name);
+        else if (*old.resource != *found->second.resource) change.adjusted.emplace(name);
     }
     for (auto const& [name, place] : after)
         if (!before.contains(name)) change.added.emplace_hint(change.added.end(), name);
