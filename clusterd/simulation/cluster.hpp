@@ -367,6 +367,7 @@ struct Cluster {
     std::map<std::string, std::unique_ptr<ReplicatedService>> services;  // by resource; only those of the first configuration
     std::map<std::string, std::shared_ptr<CopiedFiles>> copied;          // by resource, from its first action on
     std::array<std::optional<StorageFault>, 2> storage;
+    std::array<Ns, 2> storage_changed{};
     SyncChannel sync;
     Memory memory;
     Ns now = 0;

@@ -52,6 +52,7 @@ public:
             pair_.run_until([this] { return pair_.is_in_sync(); });
             while (pair_.cluster.now < 60'000 * ms) {
                 if (data_ != OtherData::none && random_.chance(0.5)) disturb_other_data();
+                if (pair_.cluster.setup.seed >= first_seed_with_ill_storage && random_.chance(0.15)) disturb_storage();
                 inject_fault();
                 if (restores() && random_.chance(0.3)) handle_a_copy();
                 pair_.run(random_.between(0, longest_pause_));
@@ -138,6 +139,15 @@ private:
             default:
                 pair_.give(node, Verb::move, "db");
         }
+    }
+
+    void disturb_storage() {
+        Cluster& cluster = pair_.cluster;
+        NodeIndex const node = random_.chance(0.5) ? NodeIndex::a : NodeIndex::b;
+        Ns const lasts = random_.between(100, 25'000) * ms;
+        cluster.set_storage(node, random_.pick<StorageFault>({StorageFault::failed, StorageFault::full, StorageFault::stalled}));
+        if (random_.chance(0.5)) pair_.service.cut_until = cluster.now + lasts;
+        cluster.after(lasts, [&cluster, node] { cluster.set_storage(node, StorageFault::none); });
     }
 
     void disturb_other_data() {

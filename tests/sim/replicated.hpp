@@ -39,6 +39,8 @@ private:
 
 // From this seed on, backups are restored too, and the operator chooses, rebuilds and compares copies.
 inline constexpr std::uint64_t first_seed_with_restores = 1'000'000;
+// From this seed on, a node's storage also fails, fills and hangs.
+inline constexpr std::uint64_t first_seed_with_ill_storage = 5'000'000;
 
 // Runs random faults, ends them, and expects a primary with a current replica. It returns what went wrong, or nothing.
 std::string run_replicated_seed(std::uint64_t seed, BrokenPromise broken = BrokenPromise::none, OtherData data = OtherData::none);

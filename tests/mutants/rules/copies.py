@@ -49,7 +49,7 @@ mutant("two-changes-of-waiting", "Waiting for the replica is turned on again bef
 mutant("handed-over-before-demotion", "A group is handed over while the server on the old owner is still the primary.",
        ("planner.cpp", "return «is_warm(r)» || (it != report.resources.end()", "is_warm(r) || r.traits.replicated"))
 mutant("final-position-ignored", "In a planned move, the replica is promoted without the old primary's last writes.",
-       (PROMOTION, "if (switchover && «s.lacks_final_position()») return", "false"))
+       (PROMOTION, "if (switchover && «s.lacks_final_position()» && !is_failover) return", "false"))
 mutant("forced-quorum-trusts-copies",
        "After forced quorum a copy is considered current, although a mark on that copy may have been lost.",
        ("leader.cpp", "if («membership.forced()» && replication_.first_of_term() && forget_current_copies", "false"))

@@ -81,6 +81,16 @@ TEST_F(CopiedDirectoryUse, AFailedLastCopyEndsOnlyWithAMark) {
     EXPECT_TRUE(answer);
 }
 
+TEST_F(CopiedDirectoryUse, AStopOnAbandonedStorageTriesTheLastCopyButNeedsNoMark) {
+    start(true);
+    facts.storage_is_abandoned = true;
+    stop();
+    EXPECT_FALSE(answer);
+    note(CopyNews::failed);
+    EXPECT_EQ(answer.value().error, "");
+    EXPECT_EQ(marks, 0);
+}
+
 TEST_F(CopiedDirectoryUse, ASlowLastCopyLeavesTimeForTheMark) {
     start(true);
     stop();

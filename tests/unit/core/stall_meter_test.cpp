@@ -1,0 +1,36 @@
+#include "clusterd/programs/agent/storage/stall_meter.hpp"
+
+#include <gtest/gtest.h>
+
+namespace clusterd {
+namespace {
+
+// `counters` maps each second of two minutes to the disk's numbers.
+template <class Counters>
+bool ever_stalls(Instant probe_began, Counters const& counters) {
+    StallMeter meter;
+    for (std::uint64_t second = 0; second < 120 && !meter.is_stalled(); ++second)
+        meter.sample(Instant{} + std::chrono::seconds(second), counters(second), probe_began);
+    return meter.is_stalled();
+}
+
+TEST(StallMeter, AnIdleOrSlowDiskDoesNotStall) {
+    EXPECT_FALSE(ever_stalls(forever, [](std::uint64_t) { return DiskCounters{}; }));
+    EXPECT_FALSE(ever_stalls({}, [](std::uint64_t second) { return DiskCounters{.writes = second / 2, .pending_writes = 9}; }));
+    EXPECT_FALSE(ever_stalls({}, [](std::uint64_t second) { return DiskCounters{.reads = second, .pending_reads = 9}; }));
+}
+
+TEST(StallMeter, OccasionalReadsDoNotHideAHang) {
+    EXPECT_TRUE(ever_stalls({}, [](std::uint64_t second) { return DiskCounters{.reads = second}; }));
+    EXPECT_TRUE(ever_stalls(forever, [](std::uint64_t second) { return DiskCounters{.reads = second, .pending_writes = 1}; }));
+}
+
+TEST(StallMeter, APauseOfTheMachineIsNoStall) {
+    StallMeter meter;
+    meter.sample({}, {}, {});
+    meter.sample(Instant{} + std::chrono::minutes(5), {}, {});
+    EXPECT_FALSE(meter.is_stalled());
+}
+
+}  // namespace
+}  // namespace clusterd
