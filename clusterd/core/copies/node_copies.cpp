@@ -51,6 +51,7 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.state = reconciler_.state_of(name);
     s.promotion_due = reconciler_.start_is_due(name);
     s.joined = rights.joined;
+    s.storage_is_ill = storage_.is_ill(control.group().name);
     s.storage_may_recover = storage_.may_recover(control.group().name);
     s.peer_is_blocked = is_blocked(*spec_, control.resource(), {rights.peer});
     s.may_run = rights.may_run;

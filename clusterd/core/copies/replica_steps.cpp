@@ -4,6 +4,7 @@
 #include "clusterd/core/model/copy_work.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -77,6 +78,7 @@ std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_p
 
 std::optional<ActionKind> ReplicaSteps::next_call(CopySituation const& situation, bool before_promotion) {
     held_until_ = forever;
+    if (std::exchange(storage_was_ill_, situation.storage_is_ill) && !situation.storage_is_ill) attempts_.clear();
     if (!situation.wanted) attempts_.erase(ActionKind::start_copy);
     std::optional<ActionKind> const call = due_replica_call(situation, before_promotion);
     if (!call) return std::nullopt;

@@ -26,6 +26,7 @@ private:
     std::map<ActionKind, Attempts> attempts_;
     Instant held_until_ = forever;
     Instant running_since_ = forever;
+    bool storage_was_ill_ = false;
     bool had_obstacle_ = false;
 };
 

@@ -30,6 +30,7 @@ struct CopySituation {
     bool moves_away = false;     // The group is to leave this node, and no failure makes that urgent.
     bool move_can_wait = false;  // That move is not forced, and this node is not being stopped.
 
+    bool storage_is_ill = false;
     bool storage_may_recover = false;  // See StorageHealth.
     bool peer_is_blocked = false;      // The peer could not run the resource, as with a disk that has failed.
 

@@ -158,6 +158,11 @@ StorageHealth::Watched const* StorageHealth::find(std::string const& group) cons
     return found == groups_.end() ? nullptr : &found->second;
 }
 
+bool StorageHealth::is_ill(std::string const& group) const {
+    Watched const* const watched = find(group);
+    return watched != nullptr && watched->worst.fault != StorageFault::none;
+}
+
 bool StorageHealth::may_recover(std::string const& group) const {
     Watched const* const watched = find(group);
     return watched != nullptr && watched->worst.fault == StorageFault::stalled && !watched->has_lasted;

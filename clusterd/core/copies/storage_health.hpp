@@ -24,6 +24,7 @@ public:
     bool holds(Command const& command, Effects& out);
     std::vector<Command> release_commands(Effects& out);
 
+    [[nodiscard]] bool is_ill(std::string const& group) const;
     // The storage is stalled, but not yet for the group's timeout.
     [[nodiscard]] bool may_recover(std::string const& group) const;
     // The fault has lasted, and the peer's copy is to take over as it is.

@@ -114,7 +114,10 @@ void StepDown::step_down_if_store_is_unwritable(bool leaving, Effects& out) {
     bool const could_help = !leaving && overdue && node_.channel.connected() && peer_could_take_over();
     GroupSpec const* const offline_group = could_help ? group_kept_offline(node_) : nullptr;
     if (!offline_group) return peer_store_.reset();
-    if (!peer_store_.confirms(node_.now, decision_timeout(), out) || !ensure_decision_on_quorum_disk()) return;
+    // With ill storage, no restart is worth waiting for, and the peer's lease of a copied directory is running out.
+    bool const is_urgent = node_.copies.storage().is_ill(offline_group->name);
+    Duration const patience = is_urgent ? 2 * PeerStoreCheck::ask_interval : decision_timeout();
+    if (!peer_store_.confirms(node_.now, patience, out) || !ensure_decision_on_quorum_disk()) return;
     step_down(Trigger::store_unwritable, ReasonCode::released_for_state_directory, out);
     Reason const reason = reasons::steps_down_for_state_directory(offline_group->name, node_.self_name(), node_.peer_name());
     out.push_back(record_of(Severity::critical, EventKind::gives_up, reason));

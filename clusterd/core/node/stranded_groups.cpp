@@ -20,9 +20,6 @@ GroupService service_on(NodeView const& node, NodeIndex where, GroupSpec const& 
     Report const* const report = node.known_reports()[at(where)];
     // A joined peer has not reported yet. Any other peer has no quorum, and runs nothing.
     if (!report) return node.joined() ? GroupService::changing : GroupService::absent;
-    // A start or stop on such storage may never end.
-    if (where == node.self() && node.copies.storage().is_abandoned(group.name) && leaves_for_obstacle(*report, group))
-        return GroupService::absent;
     bool all_online = true;
     bool any_possible = false;
     for (ResourceSpec const& resource : group.resources) {
@@ -46,6 +43,16 @@ bool stays_offline_anyway(NodeView const& node, GroupSpec const& group, std::set
     if (theirs && theirs->failed_groups.contains(group.name)) return true;
     Report const& own = node.reconciler.report();
     return own.failed_groups.contains(group.name) && !may_fail_over(group, *node.decided(group), own, node.now.wall_ms);
+}
+
+// The group may look online, but its writes wait for a decision: the move away from this node, or the mark on this node's copy.
+// A brief freeze must not cost a standby the groups that it owns.
+bool waits_for_ill_storage(NodeView const& node, GroupSpec const& group) {
+    StorageHealth const& storage = node.copies.storage();
+    if (node.decided(group)->owner == node.self())
+        return storage.is_abandoned(group.name) && node.reconciler.report().failed_groups.contains(group.name);
+    bool const may_mark = node.joined() && possible_now(group, *node.replication.acting(), node.peer());
+    return may_mark && storage.is_ill(group.name) && (!storage.may_recover(group.name) || node.reconciler.groups_online() == 0);
 }
 
 bool any_resource_is(ResourceState state, GroupSpec const& group, Report const& report) {
@@ -82,12 +89,17 @@ GroupSpec const* group_kept_offline(NodeView const& node) {
     for (GroupSpec const& group : node.spec().groups) {
         GroupDecision const* const decision = node.decided(group);
         if (!is_wanted_and_managed(decision)) continue;
+        if (waits_for_ill_storage(node, group)) {
+            kept = &group;
+            continue;
+        }
         std::set<std::string> const held = with_dependents(group, decision->held_offline);
         GroupService const here = service_on(node, node.self(), group, held);
         GroupService const there = service_on(node, node.peer(), group, held);
         if (here == GroupService::changing || there == GroupService::changing) return nullptr;
         bool const possible_there = possible_now(group, *node.replication.acting(), node.peer());
         if (here == GroupService::serving && !possible_there) return nullptr;
+        if (decision->owner == node.self() && node.copies.storage().may_recover(group.name)) continue;
         bool const offline = here == GroupService::absent && there == GroupService::absent;
         if (!kept && possible_there && offline && !stays_offline_anyway(node, group, held)) kept = &group;
     }

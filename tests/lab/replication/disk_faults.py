@@ -47,6 +47,7 @@ class DiskFaults:
         self._await(f"{healthy.name} to serve while the fault lasts", self._serves_from_now(healthy))
         self.pair.run.step(f"  after {time.monotonic() - began:.0f} s, {healthy.name} serves")
         self.victim.data_disk.repair()
+        self.pair.wait("status to drop the fault", lambda: not storage_findings(healthy, self.victim))
 
     def _await(self, what: str, condition: Callable[[], Any]) -> Any:
         def look() -> Any:

@@ -101,3 +101,35 @@ def postgres_and_state_on_a_hung_disk(run):
     """The primary's node can neither stop its server nor store a decision. After the default timeout, it releases its permit."""
     with Pair(run, PostgresOnOneDisk()) as pair:
         play(pair, database_faults.Fault, ["hanging_disk"])
+
+
+def share_disk_with_state(node):
+    commands = [f"test -d {DATA}/state || cp -a /run/lab/state {DATA}", f"mount --bind {DATA}/state /run/lab/state"]
+    node.run(["sh", "-ec", "\n".join(commands)])
+    node.data_disk.boot_commands += commands
+
+
+class StoresBesideState(StoresPair):
+    def prepare(self, node):
+        super().prepare(node)
+        share_disk_with_state(node)
+
+
+class MariadbBesideState(MariadbAdapter):
+    def prepare(self, node):
+        super().prepare(node)
+        share_disk_with_state(node)
+
+
+@scenario(daemons=False, fresh=True)
+def copies_and_state_on_an_ill_disk(run):
+    """The ill node cannot store the decision that moves the group or marks its copy, so it releases its permit."""
+    with StoresBesideState(run) as pair:
+        play(pair, copy_faults.Fault, ["failing_disk", "lasting_full_disk"], ["failing_disk"])
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_and_state_on_an_ill_disk(run):
+    """Commits do not keep waiting for a replica whose node cannot store its own mark."""
+    with Pair(run, MariadbBesideState()) as pair:
+        play(pair, database_faults.Fault, ["failing_disk"], ["failing_disk", "hanging_disk"])

@@ -90,6 +90,17 @@ TEST(IllStorage, AStopThatNeverEndsCostsThePermit) {
     EXPECT_TRUE(pair.run_until([&] { return !pair.cluster.permitted(alpha); }, 80 * second));
 }
 
+TEST(IllStorage, TheStateDirectoryMayBeOnTheSameDisk) {
+    for (NodeIndex const ill : {alpha, beta}) {
+        WatchedPair pair;
+        pair.fall_ill(ill, StorageFault::failed);
+        pair.cluster.conditions.store[at(ill)].failing = true;
+        pair.run(second);
+        std::size_t const before = pair.service.acknowledged.length;
+        EXPECT_TRUE(pair.run_until([&] { return pair.serves(other(ill)) && pair.service.acknowledged.length > before; }));
+    }
+}
+
 TEST(IllStorage, AnIllStandbyIsMarkedAndGetsNoGroup) {
     WatchedPair pair;
     pair.cluster.set_storage(beta, StorageFault::stalled);

@@ -12,6 +12,7 @@ namespace clusterd {
 struct DiskCounters {
     std::uint64_t reads = 0, writes = 0;
     std::uint64_t pending_reads = 0, pending_writes = 0;
+    std::uint64_t complaints = 0;  // The errors and warnings of an ext4 filesystem.
 };
 
 class StallMeter {

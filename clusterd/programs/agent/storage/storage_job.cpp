@@ -18,6 +18,9 @@ namespace {
 
 constexpr Duration storage_glance_interval = std::chrono::seconds(1);
 constexpr Duration storage_test_interval = std::chrono::seconds(30);
+// One more write does not disturb a disk that has this many in a second.
+constexpr std::uint64_t busy_disk_writes = 25;
+constexpr Duration busy_test_interval = std::chrono::seconds(5);
 
 // It lives until the process exits.
 class PlaceWatch {
@@ -36,8 +39,11 @@ public:
 
     void sample(Instant now) {
         std::lock_guard const lock(mutex_);
-        meter_.sample(now, read_disk_counters(location_.disk), probe_began_);
-        if (meter_.waiting_since() <= now - storage_glance_interval) test_due_ = long_ago;
+        DiskCounters const before = std::exchange(counters_, read_disk_counters(location_.disk));
+        meter_.sample(now, counters_, probe_began_);
+        if (counters_.writes >= before.writes + busy_disk_writes) test_due_ = std::min(test_due_, now + busy_test_interval);
+        if (meter_.waiting_since() <= now - storage_glance_interval || counters_.complaints != before.complaints)
+            test_due_ = long_ago;
     }
 
     StorageState const& state() {
@@ -95,6 +101,7 @@ private:
     std::mutex mutex_;  // It guards the members below.
     std::condition_variable wake_;
     StorageLocation location_{place_.directory};
+    DiskCounters counters_;
     StallMeter meter_;
     Instant test_due_ = long_ago, probe_began_ = forever, tested_ = long_ago;
     int error_ = 0;

@@ -16,6 +16,7 @@
 #include <unistd.h>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <fstream>
 
 namespace clusterd {
@@ -68,10 +69,14 @@ StorageLocation locate_storage(StoragePlace const& place, StorageLocation known)
 DiskCounters read_disk_counters(dev_t disk) {
     DiskCounters counters;
     if (disk == 0) return counters;
-    std::string const folder = fmt::format("/sys/dev/block/{}:{}/", major(disk), minor(disk));
+    std::string const folder = fmt::format("/sys/dev/block/{}:{}", major(disk), minor(disk));
     std::uint64_t skipped = 0;
-    std::ifstream(folder + "stat") >> counters.reads >> skipped >> skipped >> skipped >> counters.writes;
-    std::ifstream(folder + "inflight") >> counters.pending_reads >> counters.pending_writes;
+    std::ifstream(folder + "/stat") >> counters.reads >> skipped >> skipped >> skipped >> counters.writes;
+    std::ifstream(folder + "/inflight") >> counters.pending_reads >> counters.pending_writes;
+    std::error_code ignored;
+    std::filesystem::path const ext4 = "/sys/fs/ext4" / std::filesystem::read_symlink(folder, ignored).filename();
+    for (char const* const name : {"errors_count", "warning_count"})
+        if (std::uint64_t count = 0; std::ifstream(ext4 / name) >> count) counters.complaints += count;
     return counters;
 }
 

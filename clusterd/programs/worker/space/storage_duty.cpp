@@ -151,9 +151,11 @@ private:
         Finding finding{.cause = Cause::storage_failed,
                         .message = fmt::format("On {}, the disk of {} {}.", node, state.path, storage_fault_text(state)),
                         .next = fmt::format("See 'dmesg' on {}, repair the disk, and reboot that node.", node),
-                        .group = group.name,
-                        .hinders = context_.self,
-                        .definite = true};
+                        .group = group.name};
+        DecisionPtr const decision = context_.node.decision();
+        finding.definite =
+            decision && decision->groups.contains(group.name) && decision->groups.at(group.name).owner != context_.self;
+        if (finding.definite) finding.hinders = context_.self;
         if (state.fault == StorageFault::full) finding.next = fmt::format("Free some space on {}.", node);
         if (state.fault == StorageFault::stalled && now() - Instant{state.since_ns} < group.storage_timeout) {
             finding.cause = Cause::storage_stalled;
