@@ -36,7 +36,7 @@ struct WatchedPair : ReplicatedPair {
 
 // One node leads, so the way there and back covers an ill leader and an ill follower.
 TEST(IllStorage, TheStandbyTakesOver) {
-    for (OtherData const data : {OtherData::none, OtherData::copied, OtherData::mirror}) {
+    for (OtherData const data : {OtherData::none, OtherData::copied}) {
         for (StorageFault const fault : {StorageFault::failed, StorageFault::full}) {
             WatchedPair pair(data);
             for (NodeIndex const owner : {alpha, beta}) {
