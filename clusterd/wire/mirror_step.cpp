@@ -1,4 +1,4 @@
-// See mirror_step.hpp.
+// See mirror_step.hpp and mirror_position.hpp.
 #include "clusterd/wire/mirror_step.hpp"
 
 #include "clusterd/wire/actions/codec.hpp"
@@ -13,13 +13,19 @@ namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove, inspect_room, reserve, enlarge, resize)
 BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
+BOOST_DESCRIBE_STRUCT(MirrorPosition, (), (offset, number))
+BOOST_DESCRIBE_STRUCT(MirrorMemory, (), (mirror, own, peer, alone_from, alone_to))
+BOOST_DESCRIBE_STRUCT(MirrorMemories, (), (mirrors))
+BOOST_DESCRIBE_STRUCT(PositionProbe, (), (mirror, blocks, mount, device, after, number_before, is_mirrored, error))
 BOOST_DESCRIBE_STRUCT(MirrorLink, (), (own, peer))
 BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount, node_id, file_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
 BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
-                      (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings, file_bytes))
+                      (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings, file_bytes,
+                       required, recheck))
 BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem_bytes, mirror_id, fingerprint))
-BOOST_DESCRIBE_STRUCT(MirrorReply, (), (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports, has_file))
+BOOST_DESCRIBE_STRUCT(MirrorReply, (),
+                      (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports, has_file, went_backwards))
 
 namespace {
 
@@ -88,6 +94,31 @@ std::string mirror_json(MirrorRequest const& request) {
 
 std::string mirror_json(MirrorReply const& reply) {
     return json_fields::write(json_fields::object_of(reply));
+}
+
+MirrorPosition required_position(MirrorMemory const& own, MirrorMemory const& peer) {
+    // The peer went on from less than it is known to have had. DRBD would merge the halves, so this one is kept from it.
+    if (own.peer.offset != 0 && peer.alone_from < own.peer.number && own.peer.number < peer.alone_to)
+        return unreachable_position(peer.alone_to);
+    return own.own.number >= peer.peer.number ? own.own : peer.peer;
+}
+
+std::string mirror_json(MirrorMemories const& memories) {
+    return json_fields::write(json_fields::object_of(memories));
+}
+
+std::string mirror_json(PositionProbe const& probe) {
+    return json_fields::write(json_fields::object_of(probe));
+}
+
+Result<MirrorMemories> parse_mirror_memories(std::string_view text) {
+    return parse_mirror_message<MirrorMemories>(text, "the mirrors' positions");
+}
+
+Result<PositionProbe> parse_position_probe(std::string_view text) {
+    auto probe = parse_mirror_message<PositionProbe>(text, "the mirror's positions");
+    if (probe && !is_plain_mirror_word(probe->mirror)) return Error{"the mirror has an invalid name"};
+    return probe;
 }
 
 Result<MirrorRecord> parse_mirror_record(std::string_view text) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/wire/mirror_position.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -79,6 +80,9 @@ struct MirrorRequest {
     bool reconnect = false;  // `start` also attaches and connects a mirror that DRBD already runs.
     MirrorSurroundings surroundings = {};
     std::optional<std::int64_t> file_bytes = {};
+    // The duty sets these. A half that lacks the position is not attached. With `recheck`, `start` only detaches such a half.
+    std::optional<MirrorPosition> required = {};
+    std::optional<bool> recheck = {};
 };
 
 struct MirrorDisk {
@@ -99,7 +103,8 @@ struct MirrorReply {
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};
     std::vector<std::int64_t> used_ports = {};
-    std::optional<bool> has_file = {};  // After `look`. Version 0.3.0, which knows no files, does not send it.
+    std::optional<bool> has_file = {};        // After `look`. Version 0.3.0, which knows no files, does not send it.
+    std::optional<bool> went_backwards = {};  // The half lacks the required position.
 
     bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
 };

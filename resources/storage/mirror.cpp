@@ -20,6 +20,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration look_takes = std::chrono::seconds(30), peer_steps_down = std::chrono::seconds(30), marks_every = std::chrono::seconds(10);
+constexpr Duration peer_connects = std::chrono::seconds(5);
 
 // Beside this program, or where the package has it.
 std::string clusterctl() {
@@ -55,6 +56,10 @@ public:
         auto state = look(shot, until);
         // A node that lost its permit lets go of it only after all else.
         for (Instant const patience = std::min(until, boot_now() + peer_steps_down); state && state->peer_primary && boot_now() < patience; state = look(shot, until)) std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        // After a boot, DRBD knows which copy is newer only once it has connected.
+        Instant const connected_by = std::min(until, boot_now() + peer_connects);
+        for (; state && state->disk == "Consistent" && state->written_kib == 0 && boot_now() < connected_by; state = look(shot, until))
+            std::this_thread::sleep_for(std::chrono::milliseconds(200));
         if (!state) return {ResourceState::failed, say(state.error()), false};
         if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
         auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
@@ -62,6 +67,11 @@ public:
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().message + ": " + lacks.front().next), false};
         if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so the copy is missing data that the other node has", state->disk)), false};
         if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
+        // A former owner whose disk hangs cannot step down. Without the connection, DRBD suspends its writes.
+        if (state->peer_primary && peer_counts_as_old(shot, until)) {
+            must_reconnect_ = true;
+            [[maybe_unused]] auto const cut = run(shot, "start", {"drbdadm", "disconnect", "--force", drbd_}, until);
+        }
         if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
@@ -117,22 +127,38 @@ private:
 
     DriverOutcome watched() {
         told_.clear();
+        peer_is_marked_ = false;
         behind_ = {};
         watch_.begin({{attributes_.duration("check-every", std::chrono::seconds(5)), [this](OneShot& shot) { return look_again(shot); }}, {marks_every, [this](OneShot& shot) { return tell_caught_up(shot); }}});
         return {ResourceState::online, {}, true};
     }
     DriverOutcome look_again(OneShot& shot) {
-        auto const state = look(shot, boot_now() + look_takes);
+        auto state = look(shot, boot_now() + look_takes);
         if (!state) return {ResourceState::unknown, say(state.error()), true};
         if (!state->primary) return {ResourceState::failed, say("this node is no longer the DRBD primary; the DRBD role was changed outside the cluster"), true};
+        mark_diskless_peer(shot, *state);
+        reconnect(shot, *state);
         Instant const now = boot_now();
         double const seconds = std::chrono::duration<double>(now - behind_.at).count();
         double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;
         behind_ = {now, state->behind_kib};
         std::string const trouble = mirror_trouble(*state, drbd_, speed);
-        if (trouble != told_) context_.changed({ResourceState::online, trouble.empty() ? trouble : say(trouble), true});
+        if (trouble != told_) context_.changed({ResourceState::online, trouble.empty() ? trouble : say(trouble), true, mirror_obstacle(*state, drbd_)});
         told_ = trouble;
         return {ResourceState::online, {}, true};
+    }
+
+    // DRBD calls no handler when the peer only loses its disk, and that disk may work again after a boot.
+    void mark_diskless_peer(OneShot& shot, MirrorState const& state) {
+        bool const lacks_disk = state.disk == "UpToDate" && (state.peer_disk == "Diskless" || state.peer_disk == "Failed");
+        peer_is_marked_ = lacks_disk && (peer_is_marked_ || peer_counts_as_old(shot, boot_now() + look_takes));
+    }
+
+    // DRBD gives up each time that it meets the former owner as a primary.
+    void reconnect(OneShot& shot, MirrorState& state) {
+        if (state.mirrored()) must_reconnect_ = false;
+        if (!must_reconnect_ || state.connection != "StandAlone") return;
+        if (run(shot, "status", {"drbdadm", "connect", drbd_}, boot_now() + look_takes)) state.connection = "Connecting";
     }
 
     // First by which mark the peer's copy counts as old, and then whether it does still: a mark that is set in between is another one, and stays.
@@ -152,6 +178,7 @@ private:
     std::string const drbd_;
     CommandSettings settings_;
     std::string told_;  // what isn't well, last time; the watch's
+    bool peer_is_marked_ = false, must_reconnect_ = false;
     struct {
         Instant at = long_ago;
         std::uint64_t kib = 0;

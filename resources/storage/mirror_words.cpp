@@ -78,6 +78,7 @@ MirrorState read_mirror_state(std::string_view events) {
         } else if (line.starts_with("exists device ")) {
             worst(s.disk, field(line, "disk"));
             s.size_kib += kib_field(line, "size");
+            s.written_kib += kib_field(line, "written");
         } else if (line.starts_with("exists peer-device ")) {
             worst(s.peer_disk, field(line, "peer-disk"));
             s.behind_kib += kib_field(line, "out-of-sync");
@@ -100,6 +101,8 @@ std::vector<Finding> what_mirror_lacks(std::string_view dump) {
 
 std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
     if (!s.there) return fmt::format("DRBD resource {0} is not up on this node; if you configured DRBD by hand, run: systemctl enable --now drbd, or drbdadm up {0}", name);
+    if (s.primary && (s.disk == "Diskless" || s.disk == "Failed") && s.peer_disk == "UpToDate")
+        return fmt::format("this node has lost its disk of {}, so DRBD is using the other node's disk; see dmesg", name);
     if (s.primary || s.disk == "UpToDate" || s.disk == "Consistent") return {};
     return fmt::format("this node's copy of {0} is {1}, and DRBD has to attach or synchronize the copy first; see drbdadm status {0}", name, s.disk.empty() ? "not attached" : s.disk);
 }

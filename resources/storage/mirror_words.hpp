@@ -18,6 +18,7 @@ struct MirrorState {
     std::string disk, peer_disk;  // UpToDate, Inconsistent, Outdated, ...; of several volumes one that isn't UpToDate
     std::uint64_t behind_kib = 0;  // what the two copies differ in
     std::uint64_t size_kib = 0;
+    std::uint64_t written_kib = 0;  // since the disk was attached
     bool mirrored() const { return connection == "Connected" && disk == "UpToDate" && peer_disk == "UpToDate"; }
 };
 
@@ -29,6 +30,7 @@ MirrorState read_mirror_state(std::string_view events);
 std::vector<Finding> what_mirror_lacks(std::string_view dump);
 
 // What keeps this node from becoming primary until DRBD has done its own work, as after a boot. Empty if nothing does.
+// A primary that has only the peer's disk left has an obstacle too, so that its group moves.
 std::string mirror_obstacle(MirrorState const& state, std::string const& name);
 
 // Why it isn't mirrored at this moment, as its primary sees it; empty: it is. `kib_per_second`: how fast the peer catches up; 0: not known.

@@ -45,7 +45,7 @@ class Half:
             ours.sendall(json.dumps(request).encode() + b"\n")
             self.run(self.agent, "job", "mirror", stdin=theirs)
             reply = json.loads(ours.recv(1 << 20, socket.MSG_DONTWAIT))
-        if reply["error"]:
+        if reply["error"] and not reply.get("went_backwards"):
             raise LabError(f"the step {step} failed on {self.name}: {reply['error']}")
         return reply
 

@@ -33,6 +33,13 @@ def mirror_opens_at_any_address(half, recorded):
         expect_started(half, recorded["node_ids"])
 
 
+def later_position_refuses_it(half, record):
+    """The release's disk comes back as a backup after the upgrade."""
+    reply = half.step("start", record, required={"offset": 1 << 20, "number": 7})
+    if not reply.get("went_backwards") or "attach" in half.calls():
+        raise LabError(f"{half.name} lacks the position, but DRBD was told:\n{half.calls()}")
+
+
 def new_disk_gets_the_same_ids(half, record, node_ids):
     half.prepare_new_disk(record)
     expect_started(half, node_ids)
@@ -61,6 +68,7 @@ def test():
         for name, recorded in report.items():
             half = halves[name]
             mirror_opens_at_any_address(half, recorded)
+            later_position_refuses_it(half, recorded["record"])
             if node_ids := recorded["node_ids"]:
                 new_disk_gets_the_same_ids(half, recorded["record"], node_ids)
                 metadata_decides(half, recorded["record"], node_ids[::-1])

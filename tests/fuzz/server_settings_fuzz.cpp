@@ -28,6 +28,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::mirrors::note_used_by_drbd(text, used);
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
         std::abort();
+    if (auto const probe = clusterd::parse_position_probe(text); probe && probe->mirror.find('/') != std::string::npos)
+        std::abort();
+    static_cast<void>(clusterd::parse_mirror_memories(text));
     if (auto const assignment = clusterd::unit_assignment(text); assignment && assignment->first.empty()) std::abort();
     if (clusterd::os::most_telling_line(text).find_first_of("\n\033") != std::string::npos) std::abort();
     if (clusterd::os::remark_on_denial(text).find_first_of("\n\033") != std::string::npos) std::abort();

@@ -22,6 +22,15 @@ TEST(MirrorWords, Mirrored) {
     EXPECT_FALSE(read_mirror_state("exists -\n").there);
 }
 
+TEST(MirrorWords, APrimaryWithoutADiskLeavesOnlyForACurrentPeer) {
+    auto const obstacle = [](std::string const& disk, std::string const& peer) {
+        return mirror_obstacle(read_mirror_state(events("role:Primary suspended:no", "connection:Connected", disk, "peer-disk:" + peer)), "r0");
+    };
+    EXPECT_THAT(obstacle("Diskless", "UpToDate"), HasSubstr("has lost its disk"));
+    EXPECT_EQ(obstacle("Diskless", "Inconsistent"), "");
+    EXPECT_EQ(obstacle("UpToDate", "Diskless"), "");
+}
+
 TEST(MirrorWords, TroubleIsTold) {
     auto const told = [](std::string const& resource, std::string const& connection, std::string const& peer, double speed = 0) {
         MirrorState const s = read_mirror_state(events(resource, connection, "UpToDate", peer));

@@ -15,6 +15,7 @@
 #include "clusterd/programs/agent/jobs/reload_job.hpp"
 #include "clusterd/programs/agent/jobs/space_job.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
+#include "clusterd/programs/agent/mirrors/position_job.hpp"
 #include "clusterd/programs/agent/operations/operation_job.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "clusterd/programs/agent/state/state_jobs.hpp"
@@ -34,6 +35,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"nfs-grace", run_nfs_grace_job});
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
+    all.push_back({"mirror-position", mirrors::run_position_job});
     all.push_back({"procedure", procedures::run_procedure_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});

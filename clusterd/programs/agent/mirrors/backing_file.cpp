@@ -150,6 +150,12 @@ void delete_backing_file(std::string const& path) {
     if (auto const synced = os::sync_directory_of(path); !synced) throw std::runtime_error(synced.error());
 }
 
+std::int64_t offset_on_disk(UniqueFd const& file, std::string const& path, std::int64_t offset) {
+    auto const extents = extents_from(file, path, offset);
+    if (extents.empty() || static_cast<std::int64_t>(extents.front().fe_logical) > offset) return -1;
+    return static_cast<std::int64_t>(extents.front().fe_physical - extents.front().fe_logical) + offset;
+}
+
 void fill_holes(std::string const& path) {
     UniqueFd const file = open_backing_file(path);
     std::int64_t const size = size_of_file(file);

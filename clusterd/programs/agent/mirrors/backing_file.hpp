@@ -32,6 +32,9 @@ void check_place_of_file(std::string const& path, std::int64_t bytes);
 void create_backing_file(std::string const& path, std::int64_t bytes);
 void delete_backing_file(std::string const& path);
 
+// Where a byte of any file is on the disk of its filesystem. It is -1 for a hole.
+std::int64_t offset_on_disk(UniqueFd const& file, std::string const& path, std::int64_t offset);
+
 // The following functions work while the file is in use.
 
 // Some kernels turn a request to write zeros into a hole even without discards. This allocates holes again, and changes no data.

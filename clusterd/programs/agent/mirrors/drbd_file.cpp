@@ -39,7 +39,7 @@ std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const&
     auto const node_id = [&machine](int id) { return machine.version_9 ? fmt::format(" node-id {};", id) : ""; };
     MirrorLink const link = link_in_use(record, surroundings);
     // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds. It sends its ping
-    // after a second of silence.
+    // after a second of silence. Without socket-check-timeout, each new connection would also wait that long.
     std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100 - 10, 10, 200);
     char const* const fencing = with_fencing ? " fencing resource-and-stonith;" : " fencing dont-care;";
     // By default, DRBD copies only 250 KiB a second while the disk is in use.
@@ -55,6 +55,7 @@ resource "{name}" {{
     protocol C;{net_fencing}
     ping-int 1;
     ping-timeout {ping};
+    socket-check-timeout 5;
     cram-hmac-alg sha256;
     shared-secret "{secret}";
   }}{options}

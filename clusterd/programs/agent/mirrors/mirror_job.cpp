@@ -6,6 +6,7 @@
 #include "clusterd/programs/agent/mirrors/backing_disk.hpp"
 #include "clusterd/programs/agent/mirrors/backing_file.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
+#include "clusterd/programs/agent/mirrors/position_job.hpp"
 #include "clusterd/programs/agent/mirrors/preconditions.hpp"
 #include "clusterd/programs/agent/mirrors/storage_tools.hpp"
 #include "config/text/values.hpp"
@@ -65,6 +66,10 @@ std::int64_t number_in_file(std::string const& path) {
     return number ? *number : 0;
 }
 
+struct WentBackwards : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
 // This node's half of one mirror.
 class Half {
 public:
@@ -94,6 +99,7 @@ public:
                 make_source();
                 break;
             case MirrorStep::start:
+                if (request_.recheck) return recheck();
                 start(request_.reconnect);
                 return {.record = stored_};
             case MirrorStep::remove:
@@ -285,6 +291,35 @@ private:
         return device_of(*stored_);
     }
 
+    bool lacks_position(std::string const& disk) const {
+        MirrorPosition const required = request_.required.value_or(MirrorPosition{});
+        return required.offset != 0 && position_number_on(disk, required.offset) < required.number;
+    }
+
+    // DRBD's generations change only when it loses its peer, so it would take a restored disk for current.
+    std::string find_current_disk() {
+        std::string disk = stored_->file_bytes ? attach_file() : find_disk(*stored_);
+        if (lacks_position(disk)) throw WentBackwards(why_not_current());
+        return disk;
+    }
+
+    std::string why_not_current() const {
+        if (request_.required == unreachable_position(request_.required->number))
+            return stored_->disk + " may have data that exists nowhere else, because the other node went on from a backup";
+        return stored_->disk + " is older than it was, as after a restore from a backup";
+    }
+
+    // A primary cannot give up the only disk that it has.
+    MirrorReply recheck() const {
+        if (!stored_ || !lacks_position(link_)) return {};
+        MirrorState const now = state();
+        if (!has_disk(now)) return {};
+        if (now.primary && !now.mirrored()) return {.disk_state = now.disk, .went_backwards = true};
+        run_with_retries({"drbdadm", "detach", name_});
+        std::filesystem::remove(link_);
+        return {.error = why_not_current(), .went_backwards = true};
+    }
+
     void start(bool reconnect) {
         if (!stored_) return;
         load_drbd();
@@ -294,7 +329,7 @@ private:
         if (now.there && std::filesystem::is_symlink(link_) && !changed && !reconnect) return;
         if (!has_disk(now)) {
             std::filesystem::remove(link_);
-            point_link_at(stored_->file_bytes ? attach_file() : find_disk(*stored_));
+            point_link_at(find_current_disk());
             adopt_node_id_of_disk();
             write_drbd_file();
         }
@@ -337,6 +372,9 @@ private:
         if (!stored_ || !stored_->file_bytes) return;
         if (!request_.file_bytes && has_disk(state())) fill_holes(stored_->disk);
         if (!has_file()) return;
+        if (!request_.file_bytes &&
+            read_inspected_file(sysfs_of(link_) / "loop/backing_file").value_or("").ends_with("(deleted)\n"))
+            throw std::runtime_error(stored_->disk + " was replaced, and the file that DRBD still uses ends with the next reboot");
         if (request_.file_bytes) reserve_room(stored_->disk, *request_.file_bytes);
         if (file_size() > *stored_->file_bytes && has_disk(state())) {
             stored_->file_bytes = end_of_metadata(link_, *stored_).value_or(*stored_->file_bytes);
@@ -415,6 +453,8 @@ void clusterd::run_mirror_job(JobChannel& channel) {
     try {
         MirrorRequest const request = mirrors::value_or_throw(parse_mirror_request(channel.receive()));
         reply = mirrors::Half(request).perform();
+    } catch (mirrors::WentBackwards const& error) {
+        reply = {.error = error.what(), .went_backwards = true};
     } catch (std::runtime_error const& error) {
         reply.error = error.what();
     }

@@ -69,7 +69,7 @@ int mark(Options const& options, std::string const& mirror) {
 }
 
 int accept_loss(Options const& options, std::string const& mirror) {
-    return accept_storage_loss(options, mirror, "");
+    return accept_restored_half(options, mirror) ? exit_done : accept_storage_loss(options, mirror, "");
 }
 
 }  // namespace

@@ -10,4 +10,7 @@ void add_mirror_restore(Syntax const& mirror, Options const& options, Chosen& ch
 void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror release
 void add_grow(Syntax const& app, Options const& options, Chosen& chosen);
 
+// The part of `mirror accept-loss` for a half of this node that went backwards. It returns false if there is no such half.
+bool accept_restored_half(Options const& options, std::string const& mirror);
+
 }  // namespace clusterd::tool

@@ -7,6 +7,7 @@
 #include "clusterd/operations/record.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/wire/mirror_step.hpp"
 #include "clusterd/wire/trial.hpp"
 #include "config/attributes.hpp"
 
@@ -57,9 +58,12 @@ void EvidenceChecks::run(View const& view, std::vector<Arrival> arrivals, bool f
         if (TrialOrder const order = order_to_test_on_owner(view, arrival); !order.resources.empty())
             ask(check, arrival.node, {"moves", "test", trial_order_json(order)});
     for (Arrival const& arrival : check.arrivals)
-        for (std::string const& group : arrival.groups)
-            if (has_automatic_trials(find_group(view.spec, group)))
-                ask(check, arrival.node, {"trials", "settle", trial_order_json({.node = arrival.node, .group = group})});
+        for (std::string const& name : arrival.groups) {
+            GroupSpec const* const group = find_group(view.spec, name);
+            if (has_automatic_trials(group))
+                ask(check, arrival.node, {"trials", "settle", trial_order_json({.node = arrival.node, .group = name})});
+            prove_data(check, view, group, arrival.node);
+        }
     std::set<std::string> tried;
     for (Finding const& failure : known.failures) {
         if (failure.cause == Cause::trial_failed && tried.insert(failure.node).second)
@@ -88,6 +92,28 @@ void EvidenceChecks::ask(Check& check, std::string const& node, DutyRequest requ
                                           .node = node});
     };
     post_.ask(find_node(context_.node.spec(), node).value_or(context_.self), std::move(request), longest_repeated_test, take);
+}
+
+// Something that the owner writes now must reach the target. Without an answer, the other evidence decides.
+void EvidenceChecks::prove_data(Check& check, View const& view, GroupSpec const* group, std::string const& target) {
+    auto const has_data = [](ResourceSpec const& each) { return each.traits.copied || each.traits.mirrored; };
+    if (group == nullptr || !post_.has_peer() || std::ranges::none_of(group->resources, has_data)) return;
+    std::string const owner = view.owner_of(group->name);
+    if (owner.empty() || owner == target) return;
+    if (std::ranges::any_of(group->resources, [](ResourceSpec const& each) { return each.traits.copied; }))
+        ask(check, owner, {"copies", "prove", fmt::format(R"({{"group":"{}"}})", group->name)});
+    auto const take = [&check, target](Result<std::string> const& answer) {
+        --check.awaited_answers;
+        if (auto const reply = parse_mirror_reply(answer ? *answer : ""); reply && reply->went_backwards)
+            check.on_owner.push_back({.message = reply->error, .node = target});
+    };
+    for (ResourceSpec const& resource : group->resources) {
+        if (!resource.traits.mirrored) continue;
+        ++check.awaited_answers;
+        post_.ask(find_node(view.spec, owner).value_or(context_.self),
+                  {"mirror", "prove", mirror_json(MirrorRequest{.record = {resource.attributes.at("drbd")}})},
+                  longest_repeated_test, take);
+    }
 }
 
 void EvidenceChecks::finish_checks() {

@@ -29,6 +29,7 @@ private:
         std::vector<Finding> on_owner = {};
     };
     void ask(Check& check, std::string const& node, DutyRequest request);
+    void prove_data(Check& check, View const& view, GroupSpec const* group, std::string const& target);
     void finish_checks();
 
     DutyContext const& context_;
