@@ -26,20 +26,20 @@ KERNEL = ["unshare", "--pid", "--fork", "--kill-child", "setsid", "--fork", "--w
 OBEY_UNIT = "[Service]\nExecStart=/usr/bin/python3 -BIS /host/obey.py\n"
 
 
-def isolate():
+def isolate(emulator="linux.uml"):
     """Runs this program again in its own namespaces, so that no process, mount or interface outlives it."""
     if os.getpid() == 1:
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
         return
     if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
         raise Skip("root and /dev/net/tun are needed")
-    if missing := [name for name in ("linux.uml", "drbdadm", "insmod", "mkfs.ext4") if not shutil.which(name, path=PATH)]:
+    if missing := [name for name in (emulator, "drbdadm", "insmod", "mkfs.ext4") if not shutil.which(name, path=PATH)]:
         raise Skip(f"not installed: {', '.join(missing)} (run 'sudo packaging/install-deps')")
     os.execvp("unshare", ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, "-B", *sys.argv])
 
 
 @contextlib.contextmanager
-def new_room(bin_dir, in_memory=True):
+def new_room(bin_dir, in_memory=True, kind=None):
     """The folder of the machines, and their switches. Its folder "shared" is /host in each machine."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)  # One for each cached file.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
@@ -50,10 +50,7 @@ def new_room(bin_dir, in_memory=True):
             run(["mount", "-t", "tmpfs", "none", folder])
             mounts.callback(run, ["umount", "--lazy", folder])
         (room / "memory").mkdir(exist_ok=True)
-        tried = run(["timeout", "--signal=KILL", 120, *KERNEL, "mem=64M", f"uml_dir={room}", "init=/bin/echo", "has-booted"],
-                    check=False, timeout=180, env={"TMPDIR": str(room / "memory")})
-        if "has-booted" not in tried.stdout.partition("Run /bin/echo")[2]:
-            raise Skip(f"User-Mode Linux does not run on this processor or kernel: {(tried.stdout + tried.stderr)[-400:]}")
+        (kind or Machine).try_kernel(room)
         (room / "shared/bin").mkdir(parents=True)
         for program in PROGRAMS:
             run(["strip", "-o", room / "shared/bin" / program, pathlib.Path(bin_dir, program)])
@@ -70,6 +67,7 @@ def new_room(bin_dir, in_memory=True):
 
 class Machine:
     """`disks` are further images, which become /dev/ubdb and so on. Several machines may share one."""
+    program = "linux.uml"
 
     def __init__(self, room, name, number, *, disks=(), memory="384M", systemd=False, system_disk="1G"):
         self.room, self.name, self.number, self.disks, self.memory, self.systemd = room, name, number, disks, memory, systemd
@@ -117,19 +115,30 @@ class Machine:
             (root / path.relative_to("/")).parent.mkdir(parents=True, exist_ok=True)
             os.mknod(root / path.relative_to("/"), 0o020000)
 
+    @staticmethod
+    def try_kernel(room):
+        tried = run(["timeout", "--signal=KILL", 120, *KERNEL, "mem=64M", f"uml_dir={room}", "init=/bin/echo", "has-booted"],
+                    check=False, timeout=180, env={"TMPDIR": str(room / "memory")})
+        if "has-booted" not in tried.stdout.partition("Run /bin/echo")[2]:
+            raise Skip(f"User-Mode Linux does not run on this processor or kernel: {(tried.stdout + tried.stderr)[-400:]}")
+
+    def command(self, cards, variables):
+        devices = [f"eth{index}=tuntap,{tap},{mac}" for index, (tap, mac) in enumerate(cards)]
+        devices += [f"ubd{index}c={image}" for index, image in enumerate((self.image, *self.disks))]
+        return [*KERNEL, f"mem={self.memory}", f"uml_dir={self.room}", f"init={self.room}/shared/init", *devices, *variables,
+                f"SHARED={self.room}/shared"]
+
     def power_on(self):
         cards = []
         for index, switch in enumerate(("switch", "control")):
             tap = f"{self.name}{index}"
             run(["ip", "link", "delete", tap], check=False)
             run(["ip", "-batch", "-"], input=f"tuntap add {tap} mode tap\nlink set {tap} master {switch} up\n")
-            cards.append(f"eth{index}=tuntap,{tap},02:00:00:00:0{index}:0{self.number}")
-        disks = [f"ubd{index}c={image}" for index, image in enumerate((self.image, *self.disks))]
+            cards.append((tap, f"02:00:00:00:0{index}:0{self.number}"))
+        variables = [f"NAME={self.name}", f"NUMBER={self.number}", f"SYSTEMD={'yes' if self.systemd else 'no'}"]
         with self.console.open("ab") as console:
             self.kernel = subprocess.Popen(
-                [*KERNEL, f"mem={self.memory}", f"uml_dir={self.room}", f"init={self.room}/shared/init", *cards, *disks,
-                 f"NAME={self.name}", f"NUMBER={self.number}", f"SHARED={self.room}/shared",
-                 f"SYSTEMD={'yes' if self.systemd else 'no'}"],
+                self.command(cards, variables),
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, env={"PATH": PATH, "TMPDIR": str(self.room / "memory")})
 
     def await_boot(self):

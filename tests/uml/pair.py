@@ -43,16 +43,20 @@ def new_image(path, size):
 
 
 class Pair:
-    """With `spare_disk` bytes, each node has its own /dev/ubdc. `shared_disk` is one disk for both, and comes next."""
+    """With `spare_disk` bytes, each node has its own /dev/ubdc. `shared_disk` is one disk for both, and comes next.
 
-    def __init__(self, room, *, resources=WRITER, order="depends", permit_s=8, spare_disk=0, shared_disk=0, **machine):
-        self.room, self.shared, self.permit_s = room, room / "shared", permit_s
+    Without systemd, the script `at_boot` runs before each start of the daemon."""
+    machine_class = Machine
+
+    def __init__(self, room, *, resources=WRITER, order="depends", permit_s=8, spare_disk=0, shared_disk=0, at_boot="",
+                 **machine):
+        self.room, self.shared, self.permit_s, self.at_boot = room, room / "shared", permit_s, at_boot
         common = [new_image(room / "common.img", shared_disk)] if shared_disk else []
         self.nodes = []
         for number, name in enumerate(("alpha", "beta"), 1):
             spare = [new_image(room / f"{name}-spare.img", spare_disk)] if spare_disk else []
             disks = [new_image(room / "quorum.img", 16 << 20), *spare, *common]
-            self.nodes.append(Machine(room, name, number, disks=disks, **machine))
+            self.nodes.append(self.machine_class(room, name, number, disks=disks, **machine))
         self.alpha, self.beta = self.nodes
         permit = permit_s * 1000
         (self.shared / "cluster.xml").write_text(CONFIGURATION.format(
@@ -69,6 +73,7 @@ class Pair:
             node.run("install -m 600 /host/key /host/cluster.xml /etc/clusterd; sync")
             if node.systemd:
                 node.run("systemctl enable clusterd; sync; systemctl start --no-block clusterd")
+            node.run(self.at_boot)
             self.start_daemon(node)
         wait_for("the daemon", lambda: self.status(self.alpha), 60, 1)
         self.await_owner(self.alpha)
@@ -78,11 +83,14 @@ class Pair:
         if not node.systemd:
             node.run(f"mkdir -p /run/clusterd; clusterd --node {node.name} --log-format text &>>/host/{node.name}.journal &")
 
-    def power_on(self, *nodes):
+    def power_on(self, *nodes, before=None):
+        """`before` has further scripts by node, which run before the daemons start."""
         for node in nodes:
             node.power_on()
         for node in nodes:
             node.await_boot()
+            node.run(self.at_boot + "\n" + (before or {}).get(node, ""))
+        for node in nodes:
             self.start_daemon(node)
 
     def other(self, node):
@@ -149,7 +157,7 @@ class Pair:
 
 @contextlib.contextmanager
 def new_pair(bin_dir, in_memory=True, **options):
-    with new_room(bin_dir, in_memory) as room:
+    with new_room(bin_dir, in_memory, Pair.machine_class) as room:
         pair = Pair(room, **options)
         try:
             yield pair
