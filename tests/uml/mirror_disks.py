@@ -104,7 +104,7 @@ def running_standby_is_restored(pair, owner, standby):
     back_up(pair, standby)
     pair.ctl("offline writer")
     owner.run(f"sync -f {VOLUME}")
-    wait_for("an idle mirror to get no positions", lambda: owner.succeeds(f"cp {MEMORY} /run/m; sleep 15; cmp {MEMORY} /run/m"), 120)
+    wait_for("the positions to pause", lambda: owner.succeeds(f"cp {MEMORY} /run/m; sleep 15; cmp {MEMORY} /run/m"), 120)
     standby.run(RESTORE)
     pair.refuses(f"move app {standby.name}", "lacks data that was written", owner)
     await_status(owner, "is older than it was")

@@ -23,6 +23,7 @@ class QemuMachine(Machine):
         shutil.rmtree(folder, ignore_errors=True)
         options = [f"-virtfs local,path={self.room}/shared,mount_tag=host,security_model=none"]
         options += [f"-nic tap,ifname={tap},script=no,downscript=no,model=virtio-net-pci,mac={mac}" for tap, mac in cards]
-        options += [f"-drive file={image},format=raw,if=virtio,cache=unsafe,file.locking=off" for image in (self.image, *self.disks)]
+        options += [f"-drive file={image},format=raw,if=virtio,cache=unsafe,file.locking=off"
+                    for image in (self.image, *self.disks)]
         return ["unshare", "--pid", "--fork", "--kill-child", "env", f"VM_DIR={folder}", "VM_CLOCK=host",
                 f"VM_QEMU={' '.join(options)}", RUN, "env", "QEMU=yes", *variables, f"{self.room}/shared/init"]
