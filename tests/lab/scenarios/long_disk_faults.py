@@ -9,11 +9,11 @@ from replication.adapter import DATA
 from replication.disk_faults import storage_findings
 from replication.mariadb_adapter import MariadbAdapter
 from replication.pair import Pair
-from replication.postgres_adapter import PostgresAdapter
+from replication.postgres_adapter import DebianPostgresAdapter, PostgresAdapter
 from replication.redis_adapter import RedisAdapter
 from runner import scenario
 
-BACKUP_FREEZE_S = 25  # It outlasts the servers' hang-timeout, and the kill that would follow.
+BACKUP_FREEZE_S = 45  # It outlasts a copy's max-loss, and a server's hang-timeout with the kill that would follow.
 
 
 def play(pair, new_fault, of_owner=(), of_standby=()):
@@ -35,12 +35,14 @@ def shorten_timeout(pair):
 
 def freeze_for_a_backup(pair):
     owner = pair.settle()
+    started = [each["since"] for each in pair.group(owner)["resources"]]
     owner.data_disk.hang()
     thaw_at = time.monotonic() + BACKUP_FREEZE_S
     pair.wait("status to name the disk", lambda: storage_findings(pair.other(owner), owner))
     time.sleep(max(0, thaw_at - time.monotonic()))
     owner.data_disk.repair()
     pair.run.expect(pair.settle() is owner, "a brief freeze has moved the group")
+    pair.run.expect([each["since"] for each in pair.group(owner)["resources"]] == started, "a brief freeze has caused a restart")
     pair.wait("the warning to end", lambda: not storage_findings(owner, owner))
     pair.check()
 
@@ -72,7 +74,7 @@ def mariadb_leaves_an_ill_disk(run):
 @scenario(daemons=False, fresh=True)
 def postgres_leaves_an_ill_disk(run):
     """The replica takes over from a full, failed or hung disk with every commit, but not during a backup's freeze."""
-    play_on_database(run, PostgresAdapter())
+    play_on_database(run, DebianPostgresAdapter())
 
 
 @scenario(daemons=False, fresh=True)

@@ -63,6 +63,8 @@ TEST(IllStorage, AMoveFromWorkingStorageStillNeedsItsLastCopy) {
     ASSERT_TRUE(pair.run_until([&] { return !files.has_every_write(beta); }));
     files.cut_until = never;
     EXPECT_EQ(pair.order(alpha, Verb::move, "db"), Outcome::failed);
+    EXPECT_FALSE(pair.is_usable(beta));
+    EXPECT_TRUE(pair.comes_to_serve(alpha, 20 * second));
 }
 
 TEST(IllStorage, AHangMovesTheGroupOnlyAfterTheTimeout) {

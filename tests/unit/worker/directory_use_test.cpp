@@ -91,6 +91,15 @@ TEST_F(CopiedDirectoryUse, AStopOnAbandonedStorageTriesTheLastCopyButNeedsNoMark
     EXPECT_EQ(marks, 0);
 }
 
+TEST_F(CopiedDirectoryUse, AStallExtendsOnlyALeaseWhoseMarkWasNotDue) {
+    start(true);
+    facts.stalled_since = facts.now + seconds(3);
+    pass(seconds(45));
+    EXPECT_EQ(use.renew(facts, {}).lease_ms, to_ms(limit / 3));
+    facts.stalled_since = facts.now - seconds(3);
+    EXPECT_EQ(use.renew(facts, {}).lease_ms, 0);
+}
+
 TEST_F(CopiedDirectoryUse, ASlowLastCopyLeavesTimeForTheMark) {
     start(true);
     stop();

@@ -65,6 +65,12 @@ public:
         timer_ = context_.loop.at(now(), [this] { follow(); });
     }
 
+    void see(Event const& event) override {
+        auto const* const storage = std::get_if<event::StorageObserved>(&event);
+        if (storage != nullptr && directories_.contains(storage->resource))
+            stalled_since_ = storage->fault == StorageFault::stalled ? storage->since : forever;
+    }
+
     void peer_connected() override {
         ++session_;
         if (config_ != context_.node.config()) configure();
@@ -254,6 +260,7 @@ private:
         facts.is_arriving = group.draining_to == context_.self;
         facts.is_leaving = group.draining_to == peer();
         facts.storage_is_abandoned = context_.node.abandons_storage(names.group);
+        facts.stalled_since = stalled_since_;
         if (OldCopy const* const mark = mark_of(names.resource); mark != nullptr && mark->node == peer())
             facts.peer_mark = mark->mark;
         return facts;
@@ -328,7 +335,7 @@ private:
     JobOrders orders_;
     std::unique_ptr<Job> job_;
     std::string job_failure_;
-    Instant last_end_ = long_ago;
+    Instant last_end_ = long_ago, stalled_since_ = forever;
     Loop::HandlePtr timer_, restart_;
 };
 

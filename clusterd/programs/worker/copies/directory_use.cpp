@@ -32,7 +32,9 @@ LeaseAnswer DirectoryUse::renew(CopyFacts const& facts, Duration remaining) {
         is_equal_ = false;
         if (remaining > Duration{}) bound_.inherit_lease(facts.now + remaining);
     }
-    return {.lease_ms = std::max<std::int64_t>(0, to_ms(bound_.lease_end(facts.now, mark_in(facts)) - facts.now))};
+    Instant end = bound_.lease_end(facts.now, mark_in(facts));
+    if (!facts.storage_is_abandoned) end = std::max(end, bound_.lease_end_in_stall(facts.now, facts.stalled_since));
+    return {.lease_ms = std::max<std::int64_t>(0, to_ms(end - facts.now))};
 }
 
 void DirectoryUse::finish(CopyFacts const& facts, std::int64_t serial, LeaseRequest const& request, Reply reply) {

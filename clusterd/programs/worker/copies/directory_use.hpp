@@ -20,6 +20,7 @@ struct CopyFacts {
     bool is_leaving = false;
     std::optional<std::string> peer_mark = {};
     bool storage_is_abandoned = false;  // This node's storage is ill, so the peer's copy takes over as it is.
+    Instant stalled_since = forever;    // Since then, the storage of the copies has completed no write.
 };
 
 class DirectoryUse {

@@ -26,6 +26,8 @@ public:
     Instant lease_end(Instant now, std::string const* mark) const;
     // It leaves a third of the limit for the mark's decision.
     Instant mark_due() const { return stored_ + max_loss_ * 2 / 3; }
+    // Nothing reaches a stalled disk, so that time does not count, and the last third of the limit is still left afterwards.
+    Instant lease_end_in_stall(Instant now, Instant since) const { return since <= mark_due() ? now + max_loss_ / 3 : long_ago; }
     bool is_covered_by(std::string const* mark) const { return mark != nullptr && own_marks_.contains(*mark); }
     void mark_requested(std::string mark) { own_marks_.insert(std::move(mark)); }
 
