@@ -99,6 +99,9 @@ void GroupKeeper::choose(CopyOrder const& order) {
     std::string error;
     try {
         receiver_.close();
+        for (auto const& [home, directory] : directories_)
+            if (homes_.root_inode(home) == 0)
+                throw Failure(fmt::format("{} has no copy of {}; choose the other node", node_, directory.path));
         for (auto const& [home, directory] : directories_) history_.choose(home);
     } catch (Failure const& failure) {
         error = failure.what();
@@ -145,6 +148,8 @@ void GroupKeeper::follow(CopySituation next) {
     bool const awaits_peer = situation_.of_peer && situation_.of_peer->is_awaited;
     for (CopiedDirectory const& directory : group_.directories) {
         if (!lists(situation_, directory)) prepared_.erase(directory.resource);
+        if (lists(previous, directory) && !is_in_use(directory) && situation_.part == CopyPart::none)
+            history_.note_stop(data_home_name(directory.path));
         if (lists(situation_, directory) && situation_.serial != previous.serial && !awaits_peer) prepare(directory);
     }
     rounds_.hurry();
@@ -180,7 +185,7 @@ void GroupKeeper::prepare(CopiedDirectory const& directory) {
             if (std::ranges::any_of(directories_, [this](auto const& each) { return history_.is_behind(each.first); }))
                 throw WentBackwards();
             update_owners(home);
-            if (prepared_.insert(directory.resource).second) history_.set_unbroken(home, state.origin != CopyOrigin::written);
+            if (prepared_.insert(directory.resource).second) history_.note_start(home);
         }
         if (state.origin != CopyOrigin::written) homes_.set_state(home, {CopyOrigin::written});
         tell({.news = CopyNews::prepared,

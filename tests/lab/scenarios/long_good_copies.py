@@ -38,6 +38,23 @@ def store_restored_under_a_running_owner(run):
         assert pair.file(run.beta, "ledger").read_text() == "newer"
 
 
+@scenario(daemons=False)
+def clean_stops_preserve_nothing(run):
+    """Both machines are shut down, the standby first, and boot again."""
+    with FilesPair(run) as pair:
+        pair.write(run.alpha, "ledger", "old")
+        run.beta.terminate()
+        pair.file(run.alpha, "ledger").write_text("newer")
+        run.alpha.terminate()
+        for node in pair.nodes:
+            node.run(["sync", "--file-system", HOME])
+            node.power_cut()
+        for node in pair.nodes:
+            node.power_on()
+        pair.settle(run.alpha)
+        assert (pair.stored(run.beta, "ledger").read_text(), pair.kept(run.beta)) == ("newer", {})
+
+
 def add_user(node, name, uid):
     pathlib.Path(node.directory, "passwd").write_text(pathlib.Path("/etc/passwd").read_text() + f"{name}:x:{uid}:0::/:/bin/false\n")
     node.run(["mount", "--bind", "/run/lab/passwd", "/etc/passwd"])
@@ -45,7 +62,7 @@ def add_user(node, name, uid):
 
 @scenario(daemons=False)
 def every_legal_file_is_copied(run):
-    """A reserved name, a huge sparse file, and a file whose owner the standby lacks move there and back."""
+    """A reserved name, a huge sparse file, append-only files, and a file whose owner the standby lacks move there and back."""
     with FilesPair(run) as pair:
         add_user(run.alpha, "visitor", 4321)
         with open(pair.file(run.alpha, "sparse"), "wb") as file:
@@ -53,12 +70,14 @@ def every_legal_file_is_copied(run):
         pair.file(run.alpha, "letter").touch()
         os.chown(pair.file(run.alpha, "letter"), 4321, 0)
         pair.write(run.alpha, ".clusterd-tmp-1", "saved")
+        run.alpha.run(["chattr", "+a", f"{DIRECTORY}/letter", f"{DIRECTORY}/.clusterd-tmp-1"])
         pair.await_finding(run.alpha, "accounts-note", "user visitor")
         pair.move(run.beta)
         assert pair.file(run.beta, ".clusterd-tmp-1").read_text() == "saved"
         assert run.beta.run(["tail", "-c3", f"{DIRECTORY}/sparse"]).stdout == "end"
         assert run.beta.run(["stat", "-c%U", f"{DIRECTORY}/letter"]).stdout == "UNKNOWN\n"
         pair.file(run.beta, "letter").write_text("changed")
+        pair.file(run.beta, ".clusterd-tmp-1").unlink()
         pair.move(run.alpha)
         assert pair.file(run.alpha, "letter").stat().st_uid == 4321
         add_user(run.beta, "visitor", 5432)

@@ -103,7 +103,9 @@ TEST_F(GoodCopy, AfterAnUncleanStopTheStandbyKeepsWhatDiffersAndWhatOpensIt) {
                          {"level/CURRENT", "1"}, {"level/1.ldb", "table"}, {"level/2.log", "log"}};
     for (auto const& [name, content] : wanted) put(name, content);
     put("other.db", "equal");
+    put("messages", "one");
     expect_equal_after_a_moment();
+    put("messages", "one two");
     for (char const* const name : {"upload", "app.db-wal", "level/2.log"}) put(name, "");
     owner_history.set_unbroken("app", false);
     connect();
@@ -144,6 +146,36 @@ TEST_F(GoodCopy, SilentDamageOnTheOwnerDoesNotDestroyTheStandbysFile) {
     connect();
     expect_equal_after_a_moment();
     EXPECT_EQ(only_kept(), (Picture{{"file", "data"}}));
+}
+
+TEST_F(GoodCopy, AChangeAfterTheHandoverIsNoOrdinaryWrite) {
+    put("file", "newer");
+    ASSERT_TRUE(send({"app"}));
+    owner.set_state("app", {CopyOrigin::handed_over});
+    put("file", "old");
+    ASSERT_TRUE(send({"app"}));
+    EXPECT_EQ(only_kept(), (Picture{{"file", "newer"}}));
+}
+
+TEST_F(GoodCopy, ACleanStopCountsForOneStart) {
+    expect_equal_after_a_moment();
+    owner_history.note_stop("app");
+    for (bool const was_clean : {true, false}) {
+        fs::remove_all(base / "unbroken");
+        owner_history.note_start("app");
+        EXPECT_EQ(owner_history.is_unbroken("app"), was_clean);
+    }
+}
+
+TEST_F(GoodCopy, AChangedModeOnTheStandbyIsRepairedWithoutDisqualifyingIt) {
+    put("file", "data");
+    expect_equal_after_a_moment();
+    fs::permissions(copy / "file", fs::perms::all);
+    EXPECT_THROW(send({"app"}), Interrupted);
+    EXPECT_FALSE(standby_history.is_behind("app"));
+    connect();
+    expect_equal_after_a_moment();
+    EXPECT_THAT(preserved, testing::IsEmpty());
 }
 
 struct MassDeletion : GoodCopy, testing::WithParamInterface<int> {};

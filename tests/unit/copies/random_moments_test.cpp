@@ -37,7 +37,7 @@ public:
     }
 
 private:
-    // Only files of the earlier moment are kept, and each content that it had still exists.
+    // Only files of the earlier moment are kept, and each content that it had still exists, perhaps with more after it.
     void expect_kept(Picture const& earlier) const {
         std::set<std::string> existing;
         for (auto const& [path, content] : contents_of(copy)) existing.insert(content);
@@ -49,7 +49,10 @@ private:
             }
             fs::remove_all(copy.parent_path() / name);
         }
-        for (auto const& [path, content] : earlier) EXPECT_TRUE(existing.contains(content)) << path;
+        for (auto const& [path, content] : earlier) {
+            auto const longer = existing.lower_bound(content);
+            EXPECT_TRUE(longer != existing.end() && longer->starts_with(content)) << path;
+        }
     }
 
     unsigned below(unsigned limit) { return static_cast<unsigned>(random_() % limit); }

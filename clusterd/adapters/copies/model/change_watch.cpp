@@ -48,7 +48,12 @@ void ChangeWatch::note(int watch, std::uint32_t mask, char const* name, Changes&
     }
     bool const changes_names = (mask & (IN_CREATE | IN_DELETE | IN_MOVE)) != 0;
     if (changes_names) changes.paths.try_emplace(directory->second, Depth::path);
-    Depth& depth = changes.paths[files::joined(directory->second, name)];
+    std::string const path = files::joined(directory->second, name);
+    if ((mask & IN_ATTRIB) == 0 || (mask & IN_MODIFY) != 0)
+        changes.only_attributes.erase(path);
+    else if (!changes.paths.contains(path))
+        changes.only_attributes.insert(path);
+    Depth& depth = changes.paths[path];
     depth = std::max(depth, changes_names ? Depth::tree : Depth::path);
 }
 

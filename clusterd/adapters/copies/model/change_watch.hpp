@@ -14,8 +14,9 @@ public:
     void watch(int directory, std::string const& path);
 
     struct Changes {
-        std::map<std::string, Depth> paths = {};  // A directory comes before its contents.
-        bool is_complete = true;                  // Otherwise, events were lost, and everything must be examined.
+        std::map<std::string, Depth> paths = {};     // A directory comes before its contents.
+        std::set<std::string> only_attributes = {};  // These of the paths have had no other event.
+        bool is_complete = true;                     // Otherwise, events were lost, and everything must be examined.
     };
     // The changes since the last call.
     Changes take();

@@ -97,7 +97,6 @@ void CopyHistory::reach(std::string const& home, CopyPosition const& reached) {
 }
 
 void CopyHistory::choose(std::string const& home) {
-    if (homes_.root_inode(home) == 0) throw Failure(homes_.path_of(root_of_home(home)) + " is missing");
     homes_.set_state(home, {CopyOrigin::written});
     set_unbroken(home, false);
     flush_filesystem(homes_.directory());
@@ -109,12 +108,31 @@ void CopyHistory::distrust(std::string const& home) const {
 }
 
 bool CopyHistory::is_unbroken(std::string const& home) const {
-    return ::access((run_directory_ + "/unbroken/" + home).c_str(), F_OK) == 0;
+    return ::access((run_directory_ + "/unbroken/" + home).c_str(), F_OK) == 0 || ::access(stop_file(home).c_str(), F_OK) == 0;
+}
+
+std::string CopyHistory::stop_file(std::string const& home) const {
+    return homes_.path_of(home) + "/stopped-cleanly";
+}
+
+void CopyHistory::note_stop(std::string const& home) const {
+    try {
+        if (!is_unbroken(home)) return;
+        flush_filesystem(homes_.directory());
+        files::open_in(AT_FDCWD, stop_file(home), O_WRONLY | O_CREAT);
+    } catch (Failure const&) {
+        set_unbroken(home, false);
+    }
+}
+
+void CopyHistory::note_start(std::string const& home) const {
+    set_unbroken(home, homes_.state_of(home).origin != CopyOrigin::written || ::access(stop_file(home).c_str(), F_OK) == 0);
 }
 
 // Without the mark, the standby only keeps more files.
 void CopyHistory::set_unbroken(std::string const& home, bool is_unbroken) const {
     std::string const folder = run_directory_ + "/unbroken", mark = files::joined(folder, home);
+    if (::unlink(stop_file(home).c_str()) == 0) (void)os::sync_directory_of(stop_file(home));
     ::mkdir(folder.c_str(), 0700);
     if (is_unbroken)
         ::mknod(mark.c_str(), S_IFREG | 0600, 0);

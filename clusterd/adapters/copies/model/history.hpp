@@ -29,11 +29,15 @@ public:
     // Another program has changed the standby's files, so they are behind until the next moment.
     void distrust(std::string const& home) const;
 
-    // Whether the files have lost no write since the last moment. A reboot ends that knowledge.
+    // Whether the files have lost no write since the last moment. A reboot ends that knowledge, unless the stop was noted.
     bool is_unbroken(std::string const& home) const;
     void set_unbroken(std::string const& home, bool is_unbroken) const;
+    // The services have stopped without a last copy.
+    void note_stop(std::string const& home) const;
+    void note_start(std::string const& home) const;
 
 private:
+    std::string stop_file(std::string const& home) const;
     std::string position_file(std::string const& home) const;
 
     Homes homes_;

@@ -33,6 +33,15 @@ std::map<std::string, std::string> stand_ins_in(std::string const& folder) {
     return accounts;
 }
 
+// Files may be moved from one directory to another with their IDs.
+bool stands_for_another(std::string const& folder, std::string const& key, std::string const& account) {
+    Homes const homes(files::parent_of(files::parent_of(folder)));
+    return std::ranges::any_of(names_in_folder(homes.directory()), [&](std::string const& home) {
+        std::string const other = account_behind(owners_folder(homes, home), key);
+        return !other.empty() && other != account;
+    });
+}
+
 std::uint32_t stand_in_for(std::string const& folder, bool is_group, std::string const& account) {
     for (auto const& [key, name] : stand_ins_in(folder))
         if (name == account && key.starts_with('g') == is_group)
@@ -40,7 +49,9 @@ std::uint32_t stand_in_for(std::string const& folder, bool is_group, std::string
     make_private_directories(folder);
     files::Metadata accounts;
     for (std::uint32_t id = first_stand_in;; id = id == last_small_stand_in ? first_large_stand_in : id + 1) {
-        if (!accounts.account_name(is_group, id).starts_with('#')) continue;
+        if (!accounts.account_name(is_group, id).starts_with('#') ||
+            stands_for_another(folder, stand_in_key(is_group, id), account))
+            continue;
         if (::symlink(account.c_str(), files::joined(folder, stand_in_key(is_group, id)).c_str()) == 0) return id;
         if (errno != EEXIST) files::fail_to("create a link in", folder);
     }

@@ -42,6 +42,8 @@ void DeletedFiles::collect(IncomingMoment const& moment) {
         });
     changed_.insert(changes.cleared.begin(), changes.cleared.end());
     changed_.insert(changes.rewritten.begin(), changes.rewritten.end());
+    for (auto const& [path, description] : changes.described)
+        if (!description.is_directory) changed_.insert(path);
 }
 
 std::optional<std::string> DeletedFiles::keep_as_previous(IncomingMoment const& moment) {

@@ -14,6 +14,15 @@ std::string folder_of_moments(Homes const& homes) {
     return homes.path_of("%incoming");
 }
 
+bool only_appends(int directory, Record const& record) {
+    UniqueFd const file = files::open_in(directory, std::to_string(record.file), O_RDONLY);
+    if (record.kind == RecordKind::resize) return file && ::lseek(file.get(), 0, SEEK_END) <= static_cast<off_t>(record.size);
+    std::string present(block_size, '\0');
+    ssize_t const count = ::pread(file.get(), present.data(), present.size(), static_cast<off_t>(record.offset));
+    return count >= 0 && count < std::ssize(present) &&
+           record.bytes.starts_with(present.substr(0, static_cast<std::size_t>(count)));
+}
+
 // A draft shares files with the tree, so it must not appear before the moment is certain to remove them there.
 void publish_drafts(Homes const& homes, std::string const& drafts) {
     auto const names_in = [](std::string const& path) {
@@ -86,7 +95,8 @@ void IncomingMoment::add_content(Record const& record) {
         if (record.kind == RecordKind::resize && ::lseek(open_numbered_file(directory_.get(), record.file, folder_).get(),
                                                          static_cast<off_t>(record.size), SEEK_SET) < 0)
             files::fail_to("enlarge", homes_.path_of(former_path));
-        changes_[home_of_path(former_path)].rewritten.insert(former_path);
+        std::set<std::string>& rewritten = changes_[home_of_path(former_path)].rewritten;
+        if (!rewritten.contains(former_path) && !only_appends(directory_.get(), record)) rewritten.insert(former_path);
         append_record(unwritten_, record);
         needed_bytes_ += record.bytes.size();
     }

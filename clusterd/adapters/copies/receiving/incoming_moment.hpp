@@ -19,7 +19,7 @@ struct MomentChanges {
         std::size_t attributes = 0;
     };
     std::set<std::string> cleared;                 // What is at these paths or below them is removed or replaced.
-    std::set<std::string> rewritten;               // The files at these paths get another content.
+    std::set<std::string> rewritten;               // The files at these paths lose some of their content.
     std::map<std::string, Description> described;  // The directories, and the files that stay at their paths.
 };
 using ChangesByHome = std::map<std::string, MomentChanges>;

@@ -78,12 +78,19 @@ void MomentReceiver::open(OpenCall const& call, PeerVersion version) {
     make_private_directories(homes_.directory());
     tidy();
     watch_.emplace();
-    listing_.emplace(homes_, call.seed,
-                     TreeIndex::Outputs{{}, [this](int fd, std::string const& path) { watch_->watch(fd, path); }, outputs_.proceed},
-                     version);
+    locked_ = {};
+    first_commit_.reset();
+    auto const enter = [this](int directory, std::string const& path) {
+        watch_->watch(directory, path);
+        locked_.search(directory, path);
+    };
+    listing_.emplace(homes_, call.seed, TreeIndex::Outputs{{}, enter, outputs_.proceed}, version);
     for (std::string const& home : call.homes) {
         open_[home] = {homes_.root_inode(home), history_.position(home)};
-        if (open_[home].root == 0) continue;
+        if (open_[home].root == 0) {
+            if (version == PeerVersion::current) history_.remember(home, {});
+            continue;
+        }
         replace_stand_ins(homes_, home);
         listing_->refresh(root_of_home(home), Depth::tree);
         if (history_.is_behind(home) || homes_.state_of(home).origin == CopyOrigin::written) diverged_.insert(home);
@@ -111,7 +118,10 @@ void MomentReceiver::add(RecordsCall const& call) {
         incoming_.emplace(homes_, group_, std::move(open_homes));
     }
     std::string_view records = call.records;
-    take_records(records, [this](Record const& record) { incoming_->add(record); });
+    take_records(records, [this](Record const& record) {
+        locked_.unlock_for(homes_, record);
+        incoming_->add(record);
+    });
     if (!records.empty()) throw Failure("a record of a copy is incomplete");
 }
 
@@ -136,6 +146,10 @@ MomentCall::Answer MomentReceiver::commit(MomentCall const& call) {
     Instant const taken = boot_now() - age;
     std::int64_t const taken_wall_ms = wall_clock_ms() - to_ms(age);
     require_undisturbed();
+    if (watch_->has_touched_files() && first_commit_ &&
+        (!call.commit.closed.empty() || taken - *first_commit_ > std::chrono::minutes(1)))
+        throw Interrupted("the standby compares its files again");
+    if (!first_commit_) first_commit_ = taken;
     std::erase_if(shrinking_, [&](auto const& each) { return !call.shrinking.contains(each.first); });
     std::set<std::string> changed;
     for (auto const& [home, state] : open_) {
@@ -150,7 +164,7 @@ MomentCall::Answer MomentReceiver::commit(MomentCall const& call) {
         bool const is_closed = call.commit.closed.contains(home);
         CopyOrigin const origin = is_closed ? CopyOrigin::handed_over : CopyOrigin::received;
         if (changed.contains(home) || homes_.state_of(home).origin != origin) homes_.set_state(home, {origin, taken_wall_ms});
-        state.position = position_in(call.positions, home);
+        state.position = call.positions.contains(home) ? call.positions.at(home) : history_.known(home);
         history_.reach(home, state.position);
         diverged_.erase(home);
         outputs_.stored(home, boot_now() - taken, is_closed);

@@ -4,6 +4,7 @@
 #include "clusterd/adapters/copies/model/history.hpp"
 #include "clusterd/adapters/copies/model/tree_index.hpp"
 #include "clusterd/adapters/copies/receiving/deleted_files.hpp"
+#include "clusterd/adapters/copies/receiving/locked_files.hpp"
 #include "clusterd/adapters/copies/receiving/store_watch.hpp"
 
 namespace clusterd::copying {
@@ -55,6 +56,8 @@ private:
     std::optional<TreeIndex> listing_;
     ListCall::Answer unlisted_;
     std::optional<StoreWatch> watch_;
+    LockedFiles locked_;
+    std::optional<Instant> first_commit_;  // Of this series.
     std::optional<IncomingMoment> incoming_;
 };
 

@@ -14,11 +14,20 @@ bool explains_event(MomentChanges const& own, std::string const& path) {
 
 }  // namespace
 
-void StoreWatch::excuse(Homes const& homes, ChangesByHome const& own) {
-    for (auto const& [path, depth] : watch_.take().paths) {
+void StoreWatch::take_events(ChangesByHome const& own) {
+    ChangeWatch::Changes const events = watch_.take();
+    for (auto const& [path, depth] : events.paths) {
         std::string const home = path.substr(0, path.find('/'));
-        if (!own.contains(home) || !explains_event(own.at(home), path)) disturbed_[home] = path;
+        if (own.contains(home) && explains_event(own.at(home), path)) continue;
+        if (events.only_attributes.contains(path))
+            has_touched_files_ = true;
+        else
+            disturbed_[home] = path;
     }
+}
+
+void StoreWatch::excuse(Homes const& homes, ChangesByHome const& own) {
+    take_events(own);
     for (auto const& [home, changes] : own)
         for (auto const& [path, description] : changes.described)
             if (description.is_directory)
@@ -28,7 +37,7 @@ void StoreWatch::excuse(Homes const& homes, ChangesByHome const& own) {
 }
 
 std::map<std::string, std::string> StoreWatch::take_disturbed() {
-    for (auto const& [path, depth] : watch_.take().paths) disturbed_[path.substr(0, path.find('/'))] = path;
+    take_events({});
     return std::exchange(disturbed_, {});
 }
 

@@ -13,8 +13,13 @@ public:
     void excuse(Homes const& homes, ChangesByHome const& own);
     // A changed path of each home that another program has changed since the last call.
     std::map<std::string, std::string> take_disturbed();
+    // Another program has set an owner, a mode or a time. Some backup programs do so, and it loses no data.
+    bool has_touched_files() const { return has_touched_files_; }
 
 private:
+    void take_events(ChangesByHome const& own);
+
+    bool has_touched_files_ = false;
     ChangeWatch watch_{ChangeWatch::Closing::ignored};
     std::map<std::string, std::string> disturbed_;
 };

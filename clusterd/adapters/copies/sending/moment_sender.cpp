@@ -89,8 +89,7 @@ void MomentSender::note_difference(std::string const& path) {
 }
 
 void MomentSender::prove_next_moment() {
-    proved_ = long_ago;
-    examined_all_ = long_ago;
+    proved_ = examined_all_ = long_ago;
 }
 
 MomentSender::Round MomentSender::send_moment(std::set<std::string> const& closed, bool may_pause) {
@@ -209,6 +208,9 @@ MomentCall MomentSender::describe_moment(std::set<std::string> const& closed) {
         auto const verdict = shrinkage.take(boot_now(), has_changed ? index_.regular_files_in(home) : shrinkage.files());
         if (verdict != Shrinkage::Verdict::none) call.shrinking.insert(home);
         if (verdict == Shrinkage::Verdict::emptied) call.commit.emptied.insert(home);
+        // No application has made a change after the handover, so it may be the first part of a restore.
+        if (has_changed && closed.contains(home) && means_.homes.state_of(home).origin == CopyOrigin::handed_over)
+            history.set_unbroken(home, false);
         if (!history.is_unbroken(home)) call.broken.insert(home);
         if (peer_ == PeerVersion::current)
             call.positions[home] = has_changed || is_proof ? history.advance(home) : history.known(home);

@@ -56,7 +56,10 @@ public:
             order("choose", node);
         else
             hand_over(node);
-        if (group_.wanted_online) give_silently({.verb = Verb::online, .target = group_.name});
+        if (!group_.wanted_online)
+            return say(fmt::format("Group {0} will use the copy on {1}, but is offline. Start it with 'clusterctl online {0}'.",
+                                   group_.name, name(node)));
+        give_silently({.verb = Verb::online, .target = group_.name});
         return say(fmt::format("Group {} uses the copy on {}.", group_.name, name(node)));
     }
 
