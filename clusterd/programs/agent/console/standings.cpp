@@ -45,7 +45,8 @@ bool is_closed(accounts::LocalUser const& user) {
 class Standings {
 public:
     explicit Standings(std::string const& state_directory)
-        : path_(state_directory + "/console-users.json"), lock_(::open("/etc/clusterd", O_RDONLY | O_CLOEXEC)) {
+        : path_(state_directory + "/console-users.json"),
+          lock_(::open("/run/clusterd/console-users.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600)) {
         ::flock(lock_.get(), LOCK_EX);
         if (!std::filesystem::exists(path_)) return;
         text_ = required(os::read_file(path_, largest_standings_file));

@@ -14,7 +14,7 @@ namespace clusterd {
 StandingsKeeper::StandingsKeeper(DutyContext context, DutyPost& post)
     : context_(std::move(context)),
       post_(post),
-      task_(context_.scheduler, {.interval = std::chrono::minutes(15), .is_check = true}, [this] { look(); }),
+      task_(context_.scheduler, {.interval = std::chrono::minutes(15)}, [this] { look(); }),
       changes_(context_.standby.changes(), {}, [this] { task_.run_within(Duration{0}); }) {
     task_.run_within(Duration{0});
 }
