@@ -74,6 +74,22 @@ def added_data_keeps_its_parents_and_mount_flags(run):
     await_findings(run, "access-differs", "/srv/hr may admit more users on alpha")
 
 
+@scenario(daemons=False, shared=True)
+def data_on_a_shared_disk_keeps_its_parents_and_mount_flags(run):
+    """Beta needs an ID-mapped mount. An odd name, a file without an account and a sparse one also survive the hand-back."""
+    start(run, IDLE + '<filesystem name="disk" device="/run/shared-fs" mount="/run/data" type="ext4" protection="permit"/>',
+          on_alpha="install -d -m 750 -g lab-hr /srv/hr /srv/hr/pay; cd /srv/hr/pay\n"
+                   "touch .clusterd-tmp-1; truncate -s 29G sparse; chown 7777 sparse")
+    listing = "cd /srv/hr/pay; stat -c '%n %u %G %s' .clusterd-tmp-1 sparse; stat -c '%a %G' . .."
+    before = shell(run.alpha, listing)
+    run.alpha.ctl("add", "data", "/srv/hr/pay", "--storage", "disk", "--yes", check=True, timeout=LIMIT_S)
+    move(run.beta)
+    options = shell(run.beta, "findmnt -no VFS-OPTIONS /srv/hr/pay")
+    run.expect(all(each in options for each in ("nosuid", "noexec", "idmapped")), f"the mount has {options}")
+    run.beta.ctl("remove", "pay-data", "--hand-back", "--yes", check=True, timeout=LIMIT_S)
+    run.expect(shell(run.beta, listing) == before, f"beta has {shell(run.beta, listing)}")
+
+
 @scenario(daemons=False)
 def written_elements_keep_their_parents(run):
     """The configuration is written by hand, so the lost mount flags are only reported."""
