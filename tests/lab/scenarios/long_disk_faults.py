@@ -71,10 +71,16 @@ def mariadb_leaves_an_ill_disk(run):
     play_on_database(run, MariadbAdapter())
 
 
+class ManualDebianCluster(DebianPostgresAdapter):
+    def prepare(self, node):
+        super().prepare(node)
+        self.leave_to_clusterd(node)
+
+
 @scenario(daemons=False, fresh=True)
 def postgres_leaves_an_ill_disk(run):
     """The replica takes over from a full, failed or hung disk with every commit, but not during a backup's freeze."""
-    play_on_database(run, DebianPostgresAdapter())
+    play_on_database(run, ManualDebianCluster())
 
 
 @scenario(daemons=False, fresh=True)
