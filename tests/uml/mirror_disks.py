@@ -28,12 +28,16 @@ def await_mark(pair, node):
              lambda: [each["node"] for each in pair.status(pair.other(node)).get("old_copies", [])] == [node.name], 180, 2)
 
 
+def await_further_writes(pair):
+    enough = pair.checker.acknowledged() + 30
+    wait_for("further writes", lambda: pair.await_writes() and pair.checker.acknowledged() > enough, 300, 1)
+
+
 def back_up(pair, *nodes):
     """It returns when the backups are out of date."""
     for node in nodes:
         node.run(f"dd if={FILE} of=/host/{node.name}.backup bs=1M iflag=direct; cp {MEMORY} /host/{node.name}.memory || true")
-    enough = pair.checker.acknowledged() + 30
-    wait_for("further writes", lambda: pair.await_writes() and pair.checker.acknowledged() > enough, 300, 1)
+    await_further_writes(pair)
     for node in pair.nodes:
         if node.succeeds(f"test -e {MEMORY}"):
             for _ in range(2):
@@ -161,6 +165,7 @@ def standbys_disk_fails(pair, owner, standby):
     expect_blamed(pair, standby)
     cut_both(pair)
     pair.power_on(standby)
+    await_status(standby, "permit from the quorum disk")
     await_status(standby, "accept-loss")
     expect(not standby.succeeds(f"mountpoint {VOLUME}"), "the outdated half is mounted")
     pair.power_on(owner)
@@ -183,7 +188,7 @@ def owners_disk_hangs(pair, owner, _):
     owner.run(SUSPEND)
     expect_blamed(pair, owner)
     owner.run(f"{DMSETUP} resume data")
-    back_up(pair)
+    await_further_writes(pair)
     say(owner.attempt("cat /proc/drbd; clusterctl status")[1])
     reboot(pair, owner)
 
