@@ -2,6 +2,7 @@
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/net/sealed_port.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/redis/checkup.hpp"
 #include "resources/replication/redis/copy_comparison.hpp"
