@@ -59,6 +59,10 @@ mutant("loss-without-bound", "An asynchronous primary admits clients regardless 
        (SYNCHRONY, "if («!has_bounded_loss(resource)» || (peer_is_outdated && !strict)) return forever;", "true"))
 mutant("unknown-copy-passed-over", "A copy is promoted although the other copy has data that clusterd did not write.",
        (QUESTIONS, "(state.foreign_server || («unknown» && record.kept != node))", "false"))
+mutant("rolled-back-primary-passed-over", "The replica is promoted without a question beside a primary that went back in time.",
+       (QUESTIONS, "contains(copy_untouched_key) && «record.last_primary != node»", "true"))
+mutant("move-without-proof", "A planned move does not wait until the replica has shown a new write.",
+       ("node_copies.cpp", "s.move_can_wait = «s.moves_away» &&", "false"))
 mutant("unknown-copy-overwritten", "A rebuild that was ordered before a restore overwrites the restored data.",
        ("replacement.cpp", "if («state.foreign && state.has_data && !order.covers(state)») return", "false"))
 mutant("order-covers-any-copy", "An order to replace a copy also covers data that appeared later.",

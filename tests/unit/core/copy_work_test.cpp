@@ -2,6 +2,7 @@
 #include "clusterd/core/copies/copy_control.hpp"
 #include "clusterd/core/copies/replica_steps.hpp"
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
@@ -123,6 +124,21 @@ TEST(CopyWork, ClientsAreServedWhileAMoveIsPreparedButNotForever) {
         EXPECT_TRUE(pair.acknowledges_within(second) && pair.cluster.active(alpha, "db-ip"));
         if (finishes) pair.server(alpha).attributes.clear();
         EXPECT_TRUE(pair.becomes_primary(beta, (finishes ? 1 : 21) * second));
+    }
+}
+
+TEST(CopyWork, AMoveWaitsForItsProofButAFailoverDoesNot) {
+    for (bool const is_proven : {false, true}) {
+        SyncedPair pair;
+        pair.server(alpha).attributes[copy_unproven_key] = "1";
+        pair.run(second);
+        pair.give(beta, Verb::move, "db");
+        EXPECT_FALSE(pair.becomes_primary(beta, 10 * second));
+        if (is_proven)
+            pair.server(alpha).attributes.clear();
+        else
+            pair.cluster.power_cut(alpha);
+        EXPECT_TRUE(pair.becomes_primary(beta, 5 * second));
     }
 }
 

@@ -1,5 +1,6 @@
 // Data that clusterd did not write, and `clusterctl copy use|rebuild|verify`, in the simulator.
 #include "clusterd/core/model/copy_comparison.hpp"
+#include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
@@ -36,6 +37,19 @@ TEST(ForeignData, ARestoredBackupIsNeitherOverwrittenNorPassedOver) {
         EXPECT_EQ(pair.order(beta, Verb::discard, "store", node == alpha ? "beta" : "alpha"), Outcome::done);
         EXPECT_TRUE(pair.becomes_synced());
         EXPECT_TRUE(backup.is_in(pair.server(other(node)).log));
+    }
+}
+
+TEST(ForeignData, OnlyARolledBackPrimaryNeedsAChoice) {
+    for (NodeIndex const node : {alpha, beta}) {
+        SyncedPair pair;
+        take_offline(pair);
+        pair.server(node).attributes[copy_untouched_key] = "1";
+        pair.service.restore(node);
+        pair.run(2 * second);
+        pair.give(alpha, Verb::online, "db");
+        EXPECT_EQ(any_is_promoted(pair), node == beta);
+        EXPECT_FALSE(pair.becomes_synced());
     }
 }
 
