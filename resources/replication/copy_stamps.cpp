@@ -112,6 +112,8 @@ std::string CopyStamps::look(Instant now, CopyView const& cluster, CopyProgress 
 
     CopyStamp const found =
         raising_.valid() || is_rebuilt_ ? CopyStamp{} : read_stamp_record(open_copy_stamp(progress, O_RDONLY)).own;
+    was_replaced_ = state.role == CopyRole::stopped && last_found_ && *last_found_ != found;
+    if (!progress.directory.empty()) last_found_ = found;
     // For a primary, the peer's word comes too late. The peer then preserves its own copy.
     bool const went_back = found.is_before(known_.own) || (!is_primary && found.is_before(peers.peer));
     bool const both_know_stamps = !peers_text.empty() || known_.own.series != 0;

@@ -42,6 +42,8 @@ public:
 
     // Raises the stamp if that is due, and adds the attribute. Returns why the copy must be preserved, or an empty string.
     std::string look(Instant now, CopyView const& cluster, CopyProgress const& progress, CopyState& state);
+    // The last look() has found another stamp than the one before it, and no server was running.
+    bool was_replaced_while_stopped() const { return was_replaced_; }
     // The copy has become foreign, so the reason that look() gave is dealt with.
     Result<Done> settle(CopyProgress const& progress);
     // Until the copy replicates again, its stamp may be any that the peer's directory had.
@@ -62,6 +64,8 @@ private:
     std::future<bool> storing_;
     std::optional<std::uint64_t> stamped_changes_;  // It is absent until the first stamp of the running server.
     Instant next_stamp_ = long_ago;
+    std::optional<CopyStamp> last_found_;
+    bool was_replaced_ = false;
     bool is_rebuilt_ = false;
     bool peer_went_back_ = false;
 };

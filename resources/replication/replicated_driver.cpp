@@ -218,7 +218,8 @@ private:
         if (!dispute_.empty() && armed_) {
             state.warning += (state.warning.empty() ? "" : " ") + dispute_ + " Take the group offline, and choose a copy.";
         } else if (!dispute_.empty()) {
-            if (last_dispute_.empty()) is_untouched_ = !state.foreign;
+            // The stamp can show a restore before the engine has noticed it.
+            if (last_dispute_.empty()) is_untouched_ = !state.foreign && !stamps_.was_replaced_while_stopped();
             state.id = 0;
             state.foreign = true;
             last_dispute_ = dispute_;

@@ -52,8 +52,18 @@ TEST_F(StampedCopy, AnEarlierStampIsDisputedUntilItIsSettled) {
     EXPECT_FALSE(is_disputed(CopyRole::stopped));
     std::ofstream(file()) << earlier.text();
     EXPECT_TRUE(is_disputed(CopyRole::stopped));
+    EXPECT_TRUE(stamps.was_replaced_while_stopped());
     ASSERT_TRUE(stamps.settle(progress));
     EXPECT_FALSE(is_disputed(CopyRole::stopped));
+}
+
+TEST_F(StampedCopy, AStampThatWasOldFromTheStartShowsNobodysWork) {
+    CopyStamp const own = change_data().own;
+    show_peer(CopyRole::replica, {.peer = {own.series, own.count + 1}});
+    CopyStamps after_boot{"alpha", ""};
+    state.role = CopyRole::stopped;
+    EXPECT_NE(after_boot.look(now, cluster, progress, state), "");
+    EXPECT_FALSE(after_boot.was_replaced_while_stopped());
 }
 
 TEST_F(StampedCopy, AMissingStampOrThePeersProvesNothing) {
