@@ -87,6 +87,7 @@ CopyPosition CopyHistory::advance(std::string const& home) {
         write_position(position_file(home), next);
         return next;
     } catch (Failure const&) {
+        if (homes_.has_space(0)) set_unbroken(home, false);  // A disk that fails may also show wrong files.
         return known(home);
     }
 }

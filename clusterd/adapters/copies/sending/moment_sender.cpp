@@ -211,9 +211,9 @@ MomentCall MomentSender::describe_moment(std::set<std::string> const& closed) {
         // No application has made a change after the handover, so it may be the first part of a restore.
         if (has_changed && closed.contains(home) && means_.homes.state_of(home).origin == CopyOrigin::handed_over)
             history.set_unbroken(home, false);
-        if (!history.is_unbroken(home)) call.broken.insert(home);
         if (peer_ == PeerVersion::current)
             call.positions[home] = has_changed || is_proof ? history.advance(home) : history.known(home);
+        if (!history.is_unbroken(home)) call.broken.insert(home);
     }
     return call;
 }
