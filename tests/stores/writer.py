@@ -14,6 +14,7 @@ import mmap
 import os
 import signal
 import struct
+import tempfile
 import time
 
 from stores.ldap_store import LdapStore
@@ -29,6 +30,16 @@ ROOM_BYTES = 2 << 20
 def has_room(root):
     disks = (os.statvfs(root / name) for name in STORES)
     return all(disk.f_bavail * disk.f_frsize >= ROOM_BYTES for disk in disks)
+
+
+def disk_works(root):
+    try:
+        with tempfile.TemporaryFile(dir=root / STORES[0], buffering=0) as file:
+            file.write(b"test")
+            os.fsync(file.fileno())
+    except OSError:
+        return False
+    return True
 
 
 def mapped_counter(root):
@@ -69,7 +80,7 @@ class Writer:
                 damage.append(f"{name}: {type(error).__name__}: {error}")
         if damage:
             time.sleep(1)  # An emergency stop ends the disk and the other processes first. That is no damage.
-            if self.stopping or not has_room(self.root):
+            if self.stopping or not has_room(self.root) or not disk_works(self.root):
                 return None
         self._record(host=os.uname().nodename, found=found, damage=damage, counter=COUNTER.unpack(counter))
         return None if damage else counter
