@@ -25,6 +25,8 @@ CONFIGURATION = """<cluster name="mirrored">
 </cluster>
 """
 STARTED = time.monotonic()
+BLOCKED_TASKS = """grep . /sys/block/*/inflight
+for each in $(grep -l '^State:.D' /proc/*/task/*/status); do head -n 14 "${each%/*}/comm" "${each%/*}/stack"; done"""
 
 
 def say(text):
@@ -151,7 +153,7 @@ class Pair:
             journal = self.shared / f"{node.name}.journal"
             print(journal.read_text(errors="replace")[-6000:] if journal.exists() else "")
             with contextlib.suppress(LabError):
-                more = "journalctl -u clusterd -n 40 --no-pager" if node.systemd else ""
+                more = "journalctl -u clusterd -n 40 --no-pager" if node.systemd else BLOCKED_TASKS
                 print(node.attempt(f"set +e; cat /proc/drbd; clusterctl status; {more}", 30)[1] if node.is_on() else "It is off.")
 
 
