@@ -144,7 +144,7 @@ def verify_compares_directories(run):
 
 BURSTS = {
     "appends": "for i in $(seq 150); do echo line; sleep 0.2; done >> log",
-    "sessions": "mkdir site; cd site; seq 20000 | split -l1 -a4",
+    "sessions": "mkdir site; cd site; seq 48000 | split -l1 -a4",
     "release": "cp -al site next; sleep 5; mv site old; mv next site; rm -r old",
 }
 
