@@ -8,6 +8,7 @@
 #include "clusterd/programs/worker/clients/inquirer.hpp"
 #include "clusterd/programs/worker/clients/survey_job.hpp"
 #include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/programs/worker/duties/background_pause.hpp"
 #include "clusterd/programs/worker/duties/scheduler.hpp"
 
 #include <algorithm>
@@ -227,8 +228,8 @@ private:
     }
 
     void end_round(Duration pause) {
-        pause_ = pause;
-        due_ = now() + pause;
+        pause_ = background_pause(pause);
+        due_ = now() + pause_;
         task_.set_interval(pause);
         task_.finish();
         end_idle_job();

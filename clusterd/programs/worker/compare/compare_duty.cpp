@@ -4,6 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/machine_differences.hpp"
+#include "clusterd/programs/worker/duties/background_pause.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 #include "clusterd/wire/trial.hpp"
@@ -61,7 +62,8 @@ public:
     void follow() override {
         if (!post_.has_peer()) peer_.reset();
         if (own_ && surveyed_ != configuration()) survey_if_connected();
-        if (post_.has_peer() && (!own_ || surveyed_ != configuration())) surveying_.run_within(first_survey_delay);
+        if (post_.has_peer() && (!own_ || surveyed_ != configuration()))
+            surveying_.run_within(background_pause(first_survey_delay));
         judge_after(std::chrono::milliseconds(500));
     }
 
@@ -231,7 +233,8 @@ private:
         Instant next = forever;
         for (machine::Difference const& each : differences) {
             if (!needs_attention(each)) continue;
-            Instant const due = without_delay ? now() : earlier.emplace(each.id, now() + difference_delay).first->second;
+            Instant const due =
+                without_delay ? now() : earlier.emplace(each.id, now() + background_pause(difference_delay)).first->second;
             due_[each.id] = due;
             if (due > now())
                 next = std::min(next, due);

@@ -1,6 +1,8 @@
 // See scheduler.hpp.
 #include "clusterd/programs/worker/duties/scheduler.hpp"
 
+#include "clusterd/programs/worker/duties/background_pause.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -37,8 +39,9 @@ ScheduledTask::~ScheduledTask() {
 
 Instant ScheduledTask::next_regular_run() const {
     if (options_.interval == Duration{0}) return forever;
-    Instant const latest = scheduler_.now() + options_.interval;
-    return latest - Duration{latest.ns} % grain_of(options_.interval);
+    Duration const interval = background_pause(options_.interval);
+    Instant const latest = scheduler_.now() + interval;
+    return latest - Duration{latest.ns} % grain_of(interval);
 }
 
 void ScheduledTask::run_within(Duration delay) {
