@@ -217,6 +217,7 @@ class Node:
             except LabError as error:
                 if NO_CONNECTION_TO_LEADER not in " ".join(str(error).split()) or boot_ms() > end:
                     raise
+            print(f"    {self.name} has no connection to the leader yet, so this is repeated: clusterctl", *arguments, flush=True)
             time.sleep(0.1)
 
     def status(self):

@@ -7,7 +7,10 @@ import subprocess
 import time
 import traceback
 
+from spent import spending
+
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+longest_wait = None  # The option --patience of tests/system/run sets it.
 
 
 class LabError(Exception):
@@ -49,6 +52,11 @@ def is_absence(error):
 def wait_for(what, condition, limit=30.0, every=0.02):
     """Until condition() is true; its value. A condition that raises LabError counts as false, and its text is told at the end.
     The same holds for a condition that reads something which is not there yet. Any other exception ends the wait at once."""
+    with spending(f"waiting for {what}"):
+        return _wait_for(what, condition, min(limit, longest_wait or limit), every)
+
+
+def _wait_for(what, condition, limit, every):
     end = time.monotonic() + limit
     last = ""
     while True:

@@ -1,4 +1,4 @@
-"""The machinery of the system tests: machines, worlds, clients and shared steps. It imports no scenario.
+"""The machinery of the system tests: the pair, its machines, clients and shared steps. It imports no scenario.
 
 Importing this package also makes the modules of tests/lab available."""
 import os

@@ -33,6 +33,13 @@ def digest(words):
     return hashlib.sha256(" ".join(sorted(words)).encode()).hexdigest()[:12]
 
 
+@contextlib.contextmanager
+def locked(path):
+    with open(path, "w", encoding="ascii") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
 class BareRoot:
     """`path` is the root, which must not be changed. `pool` is a flat repository with everything that was downloaded."""
 
@@ -43,13 +50,10 @@ class BareRoot:
         self.libraries = set(VERSIONED_LIBRARIES.findall(run(["ldd", *programs]).stdout))
         self.path = self.folder / ("root-" + digest([*PACKAGES, *self.libraries]))
 
-    @contextlib.contextmanager
     def _locked(self):
         for name in ("apt/lists/partial", "apt/cache", "apt/pool/partial", "downloaded"):
             (self.folder / name).mkdir(parents=True, exist_ok=True)
-        with open(self.folder / "lock", "w", encoding="ascii") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            yield
+        return locked(self.folder / "lock")
 
     def _run(self, root, *command):
         run([TOOL, "run", "--bind", f"{self.folder}/apt:/mnt", root, "env", "DEBIAN_FRONTEND=noninteractive", *command],

@@ -7,7 +7,8 @@ import shlex
 import subprocess
 
 from harness.machine import BRIDGE, Machine
-from harness.package_world import QUORUM, ROUTER
+from harness.network import ROUTER
+from harness.votes import QUORUM
 from tools import LabError, children, dies_with_us, environment, identity, run, wait_for
 
 PACKAGES = ("drbd-utils", "e2fsprogs", "kmod")

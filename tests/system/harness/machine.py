@@ -1,28 +1,25 @@
-"""A machine with systemd: a container (systemd-nspawn) over an overlay of this machine's own files. Made by containers.py, which runs in
-a mount and a network namespace of its own, so that overlays, bridge and cables are gone when it is, however it ends."""
+"""A machine with systemd: a container (systemd-nspawn). Made by pair.py, which runs in a mount and a network namespace of its own, so that
+disks, bridge and cables are gone when it is, however it ends."""
+import contextlib
 import fcntl
 import json
 import os
+import pathlib
+import shutil
 import signal
 import subprocess
+import tempfile
 import uuid
 
-from tools import LabError, alive, children, dies_with_us, end_process, environment, identity, remove_cgroup, run, wait_for
+from harness.commands import Commands
+from harness.incidents import JOURNAL_QUERY, events_in_journal
+from harness.isolation import cgroup_mounts, remove_cgroups
+from harness.network import BRIDGE, ROUTER, ip
+from harness.page_cache import open_disk_filesystems, shut_down
+from spent import spending
+from tools import LabError, alive, cgroup2_mount, children, dies_with_us, end_process, environment, identity, run, wait_for
 
-BRIDGE = "br0"
 LOOP_CLR_FD = 0x4C01
-
-
-def cgroup_mounts():
-    """Where a container gets cgroups of its own: cgroup2, and systemd's own hierarchy on machines that have cgroup v1, too."""
-    found = []
-    with open("/proc/self/mountinfo") as file:
-        for line in file:
-            left, right = line.split(" - ")
-            kind, _, options = right.split()[:3]
-            if kind == "cgroup2" or (kind == "cgroup" and "name=systemd" in options.split(",")):
-                found.append(left.split()[4])
-    return found
 
 
 class Loop:
@@ -39,99 +36,132 @@ class Loop:
         os.close(self.fd)
 
 
-class Machine:
-    def __init__(self, base, run_name, name, number, quorum):
-        self.name, self.number, self.quorum = name, number, quorum
-        self.directory = os.path.join(base, name)
+class Machine(Commands):
+    packages = ()  # what this kind of machine needs on a bare Debian
+    timing = os.environ.get("CLUSTERD_SETUP_TIMING", "3s")  # keeps the pair stable on a busy machine; the benchmarks set "default"
+    usual_warnings = ("quorum-slow", "cpu-starved")  # the machine of the test causes these, so they count as "all well"
+
+    def __init__(self, pair, name, number, system):
+        self.pair, self.name, self.number, self.system = pair, name, number, system
+        self.directory = tempfile.mkdtemp(prefix=name + "-", dir=pair.base)
         self.root = os.path.join(self.directory, "root")
         self.console = os.path.join(self.directory, "console.log")
-        self.machine = f"{run_name}-{name}"
+        self.machine = f"{pair.run_name}-{name}"
         self.mac = f"02:79:00:00:00:{number:02x}"
-        self.address = f"10.79.0.{number}"
-        self.cgroups = [os.path.join(mount, self.machine) for mount in cgroup_mounts()]
-        self.nspawn = self.init = None
-        self.system_calls = ["open_by_handle_at"]  # nspawn forbids them by default; nfs-ganesha opens files with this one
-        self.devices = {"/dev/quorum": quorum}  # what it sees: this machine's device
+        self.address = f"10.0.0.{10 + number}"
+        self.port = name + "0"  # the switch's end of eth0
+        self.switches = [BRIDGE]  # of eth0, eth1 and so on
+        self.cgroups = [os.path.join(mount, pair.run_name, name) for mount in cgroup_mounts()]
+        self.nspawn = self.init = self.disk = None
+        # nspawn forbids them by default; nfs-ganesha opens files with the first
+        self.system_calls = ["open_by_handle_at", "bpf", "@keyring", *["fanotify_init", "fanotify_mark"] * pair.options.fanotify]
+        self.devices = {}  # what it sees: this machine's device or directory
+        self.absence = contextlib.ExitStack()  # from a power cut to the end of the next boot
 
     # ---- its disk
 
-    def make_disk(self, lower="/"):
-        """The overlay: all of this machine's files, without what its services are and where it mounts what."""
-        for each in ("up", "work", "root"):
-            os.makedirs(os.path.join(self.directory, each))
-        run(["mount", "-t", "overlay", "overlay", "-o", f"lowerdir={lower},upperdir={self.directory}/up,workdir={self.directory}/work",
-             "-o", "redirect_dir=on", self.root])  # The rebuild of a database renames directories.
+    def make_disk(self, packages, is_different):
+        """With a name, an address, ssh to the other machines, and the package in /root."""
+        self.disk = self.system.new_disk(self, self.pair.options.disk_size, packages, is_different)
         self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
         self.write("/etc/fstab", "")
         self.write("/etc/hostname", self.name + "\n")
-        system = os.path.join(self.root, "etc/systemd/system")
-        for directory in os.listdir(system):
-            if directory.endswith((".wants", ".requires")):
-                self._empty(os.path.join(system, directory))
-        for level in range(7):
-            self._empty(os.path.join(self.root, f"etc/rc{level}.d"))
         # Nothing but clusterd has an address on the service net; the cable is the container's own.
-        self.write("/etc/systemd/network/10-host0.network", f"[Match]\nName=host0\n\n[Link]\nMACAddress={self.mac}\nRequiredForOnline=yes\n\n"
-                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
-        run(["systemctl", "--root", self.root, "enable", "systemd-networkd.service"])
-
-    def make_disk_from(self, installed):
-        """The overlay over a prepared root, with nothing from the machine that runs the test."""
-        for name in ("up", "work", "root"):
-            os.makedirs(os.path.join(self.directory, name))
-        layers = f"lowerdir={installed},upperdir={self.directory}/up,workdir={self.directory}/work"
-        run(["mount", "-t", "overlay", "overlay", "-o", layers, self.root])
-        self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
-        self.write("/etc/hostname", self.name + "\n")
-        self.write("/etc/systemd/network/10-host0.network",
-                   f"[Match]\nName=host0\n\n[Link]\nMACAddress={self.mac}\n\n"
-                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
-
-    @staticmethod
-    def _empty(directory):
-        for name in os.listdir(directory) if os.path.isdir(directory) else []:
-            path = os.path.join(directory, name)
-            if os.path.islink(path):
-                os.unlink(path)
+        self.write("/etc/systemd/network/10-eth0.network", f"[Match]\nName=eth0\n\n[Link]\nMACAddress={self.mac}\nRequiredForOnline=yes\n\n"
+                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\nGateway={ROUTER}\n")
+        # The router forwards nothing, so every lookup must fail at once. Fence agents look up the machine's own name.
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/resolv.conf", "")
+        for name, key in (("id_ed25519", "id"), ("authorized_keys", "id.pub")):
+            self.write("/root/.ssh/" + name, pathlib.Path(self.pair.base, key).read_text(), 0o600)
+        self.write("/root/.ssh/config", "StrictHostKeyChecking accept-new\n", 0o600)
+        os.chmod(self.root + "/root", 0o700)
+        os.makedirs(self.root + "/var/log/journal", exist_ok=True)
+        if self.pair.options.short_timers:
+            self.write("/etc/systemd/system.conf.d/timers.conf", "[Manager]\nDefaultEnvironment=CLUSTERD_SHORT_TIMERS=1\n")
+        has_ssh = os.path.exists(self.root + "/usr/sbin/sshd")
+        if has_ssh:
+            run(["ssh-keygen", "-A", "-f", self.root])
+        run(["systemctl", "--root", self.root, "enable", "systemd-networkd.service", *["ssh.service"] * has_ssh])
+        shutil.copy(self.pair.package, self.root + "/root/clusterd.deb")
 
     def write(self, path, text, mode=0o644):
+        """As an editor does, it flushes the file."""
         path = self.root + path
         os.makedirs(os.path.dirname(path), exist_ok=True)
+        if os.path.islink(path):  # it would lead out of the machine
+            os.unlink(path)
         with open(path, "w", opener=lambda name, flags: os.open(name, flags, mode)) as file:
             file.write(text)
+            file.flush()
+            os.fsync(file.fileno())
+
+    def flush(self):
+        self.disk.flush()
+
+    def mounted_shared_disks(self):
+        """Those that it can write to."""
+        numbers = {"7:" + self.devices.get(path, "").removeprefix("/dev/loop"): path for path in list(self.pair.disks)[1:]}
+        with contextlib.suppress(OSError):
+            mounts = pathlib.Path(f"/proc/{self.init[0]}/mountinfo").read_text().splitlines() if numbers and self.on() else []
+            return {numbers[words[2]] for words in map(str.split, mounts) if words[2] in numbers and words[-1].startswith("rw")}
+        return set()
 
     # ---- on and off
 
-    def boot(self):
-        def before():
-            dies_with_us()
-            for each in self.cgroups:
-                with open(os.path.join(each, "cgroup.procs"), "w") as file:
-                    file.write("0")
+    def first_process(self):
+        return ["--boot"]
+
+    def ports(self):
+        return [f"{self.name}{index}" for index in range(len(self.switches))]
+
+    def unplug(self):
+        run(["ip", "-force", "-batch", "-"], input="".join(f"link delete {port}\n" for port in self.ports()), check=False)
+
+    def enter_cgroups(self):
+        dies_with_us()
         for each in self.cgroups:
             os.makedirs(each, exist_ok=True)
+            with open(os.path.join(each, "cgroup.procs"), "w") as file:
+                file.write("0")
+
+    def power_on(self):
+        self.down()
+        self.unplug()
+        self.flush()
         with open(self.console, "a") as log:
             self.nspawn = subprocess.Popen(
                 # In a pid namespace of nspawn's own: a container outlives an nspawn that is killed, and isn't to outlive us.
                 ["unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc",
-                 "systemd-nspawn", "-q", "-b", "-D", self.root, f"--machine={self.machine}", f"--hostname={self.name}",
-                 "--register=no", "--keep-unit", f"--network-bridge={BRIDGE}", "--console=pipe", "--link-journal=no",
+                 "systemd-nspawn", "-q", "-D", self.root, f"--machine={self.machine}", f"--hostname={self.name}",
+                 "--register=no", "--keep-unit", "--console=pipe", "--link-journal=no",
+                 *(f"--network-veth-extra={port}:eth{index}" for index, port in enumerate(self.ports())),
                  "--resolv-conf=off", "--timezone=off", "--capability=all",
                  "--system-call-filter=" + " ".join(self.system_calls),
-                 *(f"--bind={there}:{here}" for here, there in self.devices.items())],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=before, start_new_session=True,
-                env=environment({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"}))
-        self.init = identity(wait_for(f"{self.name}'s systemd", self._find_init))
-        wait_for(f"{self.name} to have booted", lambda: self.run(["systemctl", "is-active", "multi-user.target"], check=False).stdout == "active\n", limit=60,
+                 *(f"--bind={there}:{here}" for here, there in self.devices.items()), *self.first_process()],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.enter_cgroups, start_new_session=True,
+                env=environment({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network", "SYSTEMD_NSPAWN_LOCK": "0"}))
+        self.init = identity(wait_for(f"{self.name}'s first process", self._find_init))
+        ip(*(f"link set {port} master {switch} up" for port, switch in zip(self.ports(), self.switches)))
+
+    def await_boot(self):
+        wait_for(f"{self.name} to have booted", lambda: self.run(["systemctl", "is-active", "multi-user.target"], check=False).stdout == "active\n", limit=120,
                  every=0.1)
+
+    def boot(self):
+        with spending("booting"):
+            if not self.on():
+                self.power_on()
+            self.await_boot()
+        self.absence.close()
 
     def _find_init(self):
         if self.nspawn.poll() is not None:
             raise LabError(f"systemd-nspawn ended ({self.nspawn.returncode}): {self.console_tail()}")
         for pid in (init for each in children(self.nspawn.pid) for init in children(each)):
             try:
-                with open(f"/proc/{pid}/cmdline") as file, open(f"/proc/{pid}/status") as status:
-                    if "systemd" in file.read().split("\0")[0] and [each for each in status if each.startswith("NSpid:")][0].split()[-1] == "1":
+                with open(f"/proc/{pid}/status") as status:
+                    if "nspawn" not in os.readlink(f"/proc/{pid}/exe") and [each for each in status if each.startswith("NSpid:")][0].split()[-1] == "1":
                         return pid
             except OSError:
                 pass
@@ -144,10 +174,33 @@ class Machine:
     def on(self):
         return alive(self.init)
 
+    def payload(self):
+        """The cgroup of all its processes."""
+        return os.path.join(cgroup2_mount(), self.pair.run_name, self.name, "payload")
+
     def power_cut(self):
-        """Every process dies in the same instant, and the network with them."""
-        end_process(self.init)
-        self.nspawn.wait(timeout=30)
+        """Until it has booted again, the other node may take over."""
+        if self.name in self.pair.nodes:
+            self.absence.enter_context(self.pair.expecting("takeover"))
+        with spending("power cuts"):
+            self.lose_power()
+
+    def lose_power(self):
+        """Every process stops in the same instant, and the network with them. What was not flushed to a disk is lost."""
+        if not self.on():
+            return
+        pathlib.Path(self.payload(), "cgroup.freeze").write_text("1")
+        self.unplug()
+        own_disk = os.stat(self.disk.filesystem).st_dev
+        for directory in open_disk_filesystems(self.init[0]):
+            (os.close if os.fstat(directory).st_dev == own_disk else shut_down)(directory)
+        with open(self.console, "a") as log:  # the journal's end is about to be lost
+            log.write("".join(self.whole_log().splitlines(True)[-200:]))
+        self.collect_events()
+        self.disk.stop()
+        self.down()
+        self.disk.release()
+        self.disk.mount()
 
     def power_off(self):
         """As the machine's button does: every unit is stopped first."""
@@ -155,19 +208,11 @@ class Machine:
         self.nspawn.wait(timeout=120)
 
     def down(self):
-        """Off, in whatever state it is, and its cgroups gone. True: nothing is left."""
+        """Off, in whatever state it is, and its cgroups gone."""
+        def is_gone():
+            return remove_cgroups(f"{self.pair.run_name}/{self.name}") and (not self.nspawn or self.nspawn.poll() is not None) and not self.on()
         end_process(self.init)
-        if self.nspawn:
-            try:
-                self.nspawn.wait(timeout=10)  # ends with the container
-            except subprocess.TimeoutExpired:
-                self.nspawn.kill()
-                self.nspawn.wait(timeout=30)
-        try:
-            wait_for(f"{self.name}'s cgroups to be empty", lambda: all([remove_cgroup(each) for each in self.cgroups]), limit=15)
-            return True
-        except LabError:
-            return False
+        wait_for(f"{self.name}'s cgroups to be empty", is_gone, limit=60)
 
     # ---- in it
 
@@ -214,7 +259,7 @@ class Machine:
                                      "while read p; do echo $p $(cat /proc/$p/comm); done"]).stdout.splitlines()
 
     def has_address(self, address):
-        listed = json.loads(self.run(["ip", "-j", "address", "show", "dev", "host0"]).stdout)
+        listed = json.loads(self.run(["ip", "-j", "address", "show", "dev", "eth0"]).stdout)
         return any(each.get("local") == address for item in listed for each in item.get("addr_info", []))
 
     def signal(self, pid, number):
@@ -229,3 +274,17 @@ class Machine:
 
     def journal_objects(self):
         return [json.loads(line) for line in self.journal("-o", "json").splitlines()]
+
+    def whole_log(self):
+        return self.read_journal("-o", "short-precise")
+
+    def read_journal(self, *arguments):
+        """Also while it is off or frozen."""
+        return run(["journalctl", "--directory", self.root + "/var/log/journal", *arguments], check=False).stdout
+
+    def events(self):
+        return list(events_in_journal(self.read_journal(*JOURNAL_QUERY)))
+
+    def collect_events(self):
+        for event in self.events():
+            self.pair.incidents.add(event, self.name)

@@ -11,13 +11,10 @@ def write_command(path, node):
     path.chmod(0o755)
 
 
-def keep_open(world, folder, minutes):
+def keep_open(pair, folder, minutes):
     folder = pathlib.Path(folder)
     folder.mkdir(parents=True, exist_ok=True)
-    if not world.workstation.on():
-        world.workstation.boot()
-    others = [machine for machine in (world.kernel_client, world.domain_controller) if machine.on()]
-    machines = {node: folder / node.name for node in (*world.nodes.values(), world.workstation, *others)}
+    machines = {node: folder / node.name for node in pair.machines.values() if node.on()}
     for node, command in machines.items():
         write_command(command, node)
     (folder / "open").touch()
@@ -34,7 +31,6 @@ def keep_open(world, folder, minutes):
                 command.unlink()
                 node.power_cut()
             elif is_wanted and not node.on():
-                node.down()
                 node.boot()
                 write_command(command, node)
         return time.monotonic() > end or not (folder / "open").exists()

@@ -27,13 +27,7 @@ def open_disk_filesystems(pid):
     return found.values()
 
 
-@contextlib.contextmanager
-def lost_afterwards(pid):
-    """The open directories keep the filesystems from being unmounted, and so flushed, while the container is killed."""
-    directories = open_disk_filesystems(pid)
-    try:
-        yield
-    finally:
-        for directory in directories:
-            fcntl.ioctl(directory, SHUTDOWN, NO_LOG_FLUSH)
-            os.close(directory)
+def shut_down(directory):
+    """Stops the filesystem of an open directory without a flush, and closes the directory."""
+    fcntl.ioctl(directory, SHUTDOWN, NO_LOG_FLUSH)
+    os.close(directory)

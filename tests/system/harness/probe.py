@@ -1,4 +1,4 @@
-"""The client of the two containers, who is what the service is for, and what it must have seen. Used by containers.py."""
+"""The client of the two containers, who is what the service is for, and what it must have seen."""
 import json
 import os
 import signal

@@ -1,0 +1,45 @@
+"""A machine's own disk: a real ext4 in an image, so that a power cut can lose what was not flushed."""
+import os
+import pathlib
+
+from harness.page_cache import shut_down
+from tools import run
+
+
+def format_image(path, size, *options):
+    run(["mkfs.ext4", "-qF", "-b", "4096", "-m", "0", "-J", "size=32", "-E", "lazy_journal_init=1", *options, path, size],
+        timeout=600)
+
+
+class SystemDisk:
+    """`root` is the machine's root directory. With `lower`, it is an overlay of that directory, and the image has the changes."""
+
+    def __init__(self, directory, lower=None):
+        self.image, self.root, self.lower = f"{directory}/disk.img", f"{directory}/root", lower
+        self.filesystem = f"{directory}/changes" if lower else self.root
+        for each in (self.root, self.filesystem):
+            os.makedirs(each, exist_ok=True)
+
+    def mount(self):
+        run(["mount", "-t", "ext4", "-o", "loop,noinit_itable", self.image, self.filesystem])
+        if self.lower:
+            for name in ("up", "work"):
+                pathlib.Path(self.filesystem, name).mkdir(exist_ok=True)
+            layers = f"lowerdir={self.lower},upperdir={self.filesystem}/up,workdir={self.filesystem}/work"
+            # The rebuild of a database renames directories.
+            run(["mount", "-t", "overlay", "-o", layers + ",redirect_dir=on", "overlay", self.root])
+
+    def flush(self):
+        run(["sync", "--file-system", self.filesystem], timeout=300)
+
+    def stop(self):
+        """Nothing more reaches the image."""
+        shut_down(os.open(self.filesystem, os.O_RDONLY | os.O_DIRECTORY))
+
+    def release(self):
+        """It follows `stop`. Other mount namespaces still hold the stopped filesystem, so a copy takes the image's place."""
+        for each in dict.fromkeys((self.root, self.filesystem)):
+            run(["umount", "--lazy", each])
+        run(["cp", "--sparse=always", self.image, self.image + ".new"], timeout=600)
+        os.truncate(self.image, 0)
+        os.rename(self.image + ".new", self.image)
