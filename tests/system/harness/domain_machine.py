@@ -16,9 +16,7 @@ UNIT = "[Service]\nRuntimeDirectory=samba\nExecStart=/usr/sbin/samba --foregroun
 
 
 class DomainController(Machine):
-    def __init__(self, base, run_name):
-        super().__init__(base, run_name, "dc", 15, None)
-        self.address, self.devices = "10.0.0.15", {}
+    is_provisioned = False
 
     def boot(self):
         """It returns when the controller serves, and does nothing if it is on."""
@@ -26,16 +24,15 @@ class DomainController(Machine):
             return
         if not os.path.isdir("/usr/share/samba/setup/ad-schema"):
             raise LabError("not installed: samba-ad-provision (run 'sudo packaging/install-deps --system')")
-        is_new = not os.path.exists(self.root)
-        if is_new:
-            self.make_disk()
+        if not self.is_provisioned:
             self.write("/etc/hosts", f"127.0.0.1 localhost\n{self.address} dc.{DOMAIN} dc\n")
             self.write("/etc/systemd/system/controller.service", UNIT)
             self.serve(self)
         super().boot()
-        if is_new:
+        if not self.is_provisioned:
             self._provision()
             self.run(["sed", "-i", "/^.global.$/a old password allowed period = 0", "/etc/samba/smb.conf"])  # It is an hour.
+            self.is_provisioned = True
         self.systemctl("start", "controller")
         wait_for("the domain controller", self._listens, limit=180, every=0.5)
 
@@ -73,3 +70,12 @@ class DomainController(Machine):
 
     def register(self, name, address):
         self.tool("dns", "add", self.address, DOMAIN, name, "A", address, "-U", ADMINISTRATOR)
+
+
+def start_domain(pair):
+    """Boots pair["dc"] at 10.0.0.15, and makes it the name server of both nodes."""
+    controller = pair.add_machine("dc", 5, release="host", kind=DomainController)
+    controller.boot()
+    for node in pair.both:
+        controller.serve(node)
+    return controller

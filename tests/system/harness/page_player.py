@@ -4,9 +4,9 @@ import re
 import time
 
 from harness import TOP
-from harness.package_world import Block
-from harness.protect_steps import announce
-from harness.setup_world import Terminal
+from harness.manual import Block
+from harness.output import typed
+from harness.terminal import Terminal
 from tools import LabError
 
 OMISSION = "..."
@@ -86,14 +86,14 @@ def type_block(node, block, answers):
     return terminal.screen
 
 
-def play(world, block, answers):
+def play(pair, block, answers):
     """Returns how the page differs from the real screen, or None. A command that only looks is repeated while the pair settles."""
     found = None
     for place in block.places:
-        announce(f"{place}# " + block.commands.strip().replace("\n", "\n   > "))
-        for attempt in range(12 if block.looks else 1):
-            time.sleep(5 if attempt else 0)
-            screen = type_block(world[place], block, answers)
+        typed(place, block.commands)
+        for attempt in range(60 if block.looks else 1):
+            time.sleep(2 if attempt else 0)
+            screen = type_block(pair[place], block, answers)
             found = block.shown and difference(block.shown, screen)
             if not found:
                 break

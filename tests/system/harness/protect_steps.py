@@ -1,24 +1,12 @@
 """Steps that the scenarios on bare machines share: they install, protect, move and audit an application."""
 import http.client
 import imaplib
-import time
 
-from harness.application import shell
+from harness.output import announce
 from harness.probe import expect
-from harness.setup_world import show
 from tools import LabError, wait_for
 
-INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
 CLIENT_ERRORS = (OSError, imaplib.IMAP4.error, http.client.HTTPException)
-STARTED = time.monotonic()
-
-
-def clock():
-    return "{:2}:{:02}".format(*divmod(round(time.monotonic() - STARTED), 60))
-
-
-def announce(title):
-    print(f"== {clock()} {title}", flush=True)
 
 
 def patiently(what, attempt):
@@ -30,16 +18,8 @@ def patiently(what, attempt):
     return wait_for(what, once, limit=120, every=1)
 
 
-def clusterctl(node, *arguments, code=0):
-    print(f"   {clock()} {node.name}# clusterctl {' '.join(arguments)}", flush=True)
-    done = node.run(["clusterctl", *arguments], check=False, timeout=1200)
-    show(done.stdout + done.stderr)
-    expect(done.returncode == code, f"exit code {code}", done.returncode)
-    return done.stdout if "--json" in arguments else done.stdout + done.stderr
-
-
 def protect(app, *options, code=0):
-    return clusterctl(app.alpha, "protect", *app.units, "--address", app.service_address, *app.options, *options, code=code)
+    return app.alpha.clusterctl("protect", *app.units, "--address", app.service_address, *app.options, *options, code=code)
 
 
 def audit(app):
@@ -61,11 +41,11 @@ def settle(node):
     def is_ready():
         node.run(["clusterctl", "check-standby"], timeout=120)
         return all(group["state"] == "online" for group in node.status()["groups"])
-    wait_for("the standby to be ready", is_ready, limit=240, every=2)
+    wait_for("the standby to be ready", is_ready, limit=240, every=1)
 
 
-def complaints(node, usual):
-    status = node.status()
+def complaints(node):
+    status, usual = node.status(), node.usual_warnings
     if not status:
         return {f"{node.name} gives no status"}
     diagnosis = status["diagnosis"]
@@ -74,27 +54,34 @@ def complaints(node, usual):
     return found or (set() if diagnosis["code"] in ("ok", *usual) else {diagnosis["code"]})
 
 
+def await_all_well(pair):
+    def is_calm():
+        found = complaints(pair.alpha) | complaints(pair.beta)
+        expect(not found, "no warning", found)
+        return True
+    wait_for("all to be well", is_calm, limit=180, every=1)
+
+
+def findings(node, code):
+    return [each for each in node.status()["diagnosis"]["findings"] if each["code"] == code]
+
+
 def install(app):
-    if app.words:
-        return
+    """apt runs only for the packages that the pair's options have not brought."""
     announce(f"{app.group}: installation")
-    app.alpha.run(["debconf-set-selections"], input=getattr(app, "answers", ""))
-    if app.clients and not app.workstation.on():
-        app.workstation.boot()
-        shell(app.workstation, "apt-get update")
-    for node, packages in ((app.alpha, app.packages), (app.workstation, app.clients)):
-        if packages:
-            shell(node, INSTALL + " ".join(packages))
+    options = app.pair.options
+    if app.answers:
+        app.alpha.run(["debconf-set-selections"], input=app.answers)
+    if set(app.packages) - {*options.installed, *options.on_alpha}:
+        app.alpha.apt_install(*app.packages)
+    if set(app.clients) - set(options.on_workstation):
+        app.workstation.apt_install(*app.clients)
     app.configure()
     store(app, "before-the-cluster")
+    app.pair.flush()
 
 
 def move(app, node):
-    """The cluster notices the end of an obstacle only at its next look, and refuses until then."""
-    def is_accepted():
-        done = app.alpha.run(["clusterctl", "move", app.group, node.name], check=False, timeout=600)
-        show(done.stdout + done.stderr)
-        return done if done.returncode != 5 else None
-    print(f"   {clock()} alpha# clusterctl move {app.group} {node.name}", flush=True)
-    code = wait_for("the move to be accepted", is_accepted, limit=60, every=3).returncode
-    expect(code == 0, "exit code 0", code)
+    """A move must be accepted once `check-standby` has passed."""
+    settle(app.alpha)
+    app.alpha.clusterctl("move", app.group, node.name)
