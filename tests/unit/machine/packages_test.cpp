@@ -1,4 +1,4 @@
-// The choice of the package manager, and what is read from its simulations. tests/system/protect_rpm runs rpm and dnf themselves.
+// The choice of the package manager, and what is read from its simulations. The suite protect-rpm runs rpm and dnf themselves.
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 
 #include <gmock/gmock.h>

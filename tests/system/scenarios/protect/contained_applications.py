@@ -1,6 +1,6 @@
 """Redis in podman and Docker, started in the usual ways. The image is built on alpha, and is in no registry."""
 import socket
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 from harness.protect_steps import audit, settle
 from tools import LabError, wait_for
@@ -56,17 +56,18 @@ class Contained(Application):
         # If Docker has to enable forwarding, Docker also makes the firewall drop the traffic to podman's published ports.
         for node in (self.alpha, self.beta):
             node.write("/etc/sysctl.d/forward.conf", "net.ipv4.ip_forward = 1\n")
-            shell(node, "sysctl -q net.ipv4.ip_forward=1; ! command -v iptables || iptables -P FORWARD ACCEPT")
+            node.sh("sysctl -q net.ipv4.ip_forward=1; ! command -v iptables || iptables -P FORWARD ACCEPT")
             node.write("/usr/local/sbin/fix-bridges", FIX_BRIDGES, 0o755)
             node.write("/etc/systemd/system/fix-bridges.service", BRIDGES_UNIT)
-            shell(node, "systemctl enable --now fix-bridges")
+            node.sh("systemctl enable --now fix-bridges")
         if self.engine == "podman":
             self.alpha.write("/etc/containers/containers.conf", PODMAN_SETTINGS)
-        shell(self.alpha, f"command -v {self.engine} || apt-get install -y --no-install-recommends docker-cli")  # Debian 13
-        shell(self.alpha, MAKE_ROOT)
+        elif self.pair.system.release != "bookworm":
+            self.alpha.apt_install("docker-cli")
+        self.alpha.sh(MAKE_ROOT)
         self.image = f"localhost/{self.units[0]}:1"
-        shell(self.alpha, f"{self.engine} import --change 'USER {USER}:{USER}' --change 'VOLUME /data' "
-              f"--change 'LABEL made-for={self.units[0]}' /root/image.tar {self.image}")
+        self.alpha.sh(f"{self.engine} import --change 'USER {USER}:{USER}' --change 'VOLUME /data' "
+                      f"--change 'LABEL made-for={self.units[0]}' /root/image.tar {self.image}")
         self.start()
 
     def start(self):
@@ -102,7 +103,7 @@ class Contained(Application):
 
     def enable(self, text):
         self.alpha.write(f"/etc/systemd/system/{self.units[0]}.service", text)
-        shell(self.alpha, f"systemctl daemon-reload; systemctl enable --now {self.units[0]}")
+        self.alpha.sh(f"systemctl daemon-reload; systemctl enable --now {self.units[0]}")
 
     def expect_no_start(self, command):
         """The engine notes the time of every start, however soon the container is killed."""
@@ -121,8 +122,9 @@ class Contained(Application):
             refusal = self.expect_no_start(f"{self.engine} start {self.container}")
             expect(refusal.returncode != 0 and "assert" in refusal.stderr, "systemd's refusal", refusal.stderr)
         crashed = self.inspect(self.alpha, ".State.Pid")
-        self.alpha.run(["kill", "-KILL", crashed])
-        wait_for("a restart", lambda: self.inspect(self.alpha, ".State.Pid") not in (crashed, "0", ""), limit=120, every=1)
+        with self.pair.expecting("restarted"):
+            self.alpha.run(["kill", "-KILL", crashed])
+            wait_for("a restart", lambda: self.inspect(self.alpha, ".State.Pid") not in (crashed, "0", ""), limit=120, every=1)
         audit(self)
         settle(self.alpha)
         self.alpha.run(["clusterctl", "reset", self.group], timeout=120)
@@ -142,8 +144,8 @@ class ComposeProject(InDocker):
     units, port = ("notes",), 7001
 
     def start(self):
-        shell(self.alpha, f"cd {self.write_project('words')}; docker-compose up -d")
-        self.container = shell(self.alpha, "docker ps --format '{{.Names}}' --filter name=notes.db").strip()
+        self.alpha.sh(f"cd {self.write_project('words')}; docker-compose up -d")
+        self.container = self.alpha.sh("docker ps --format '{{.Names}}' --filter name=notes.db").strip()
 
     def check_protected(self):
         super().check_protected()
@@ -152,11 +154,16 @@ class ComposeProject(InDocker):
         self.check_restart_policy()
         self.check_maintenance()
         self.check_stray_project()
-        self.check_killed_daemon()
+        with self.pair.expecting("crash", "takeover"):
+            self.check_killed_daemon()
+
+    def protect_again(self):
+        self.pair.await_online(self.group, on=self.alpha)
+        self.alpha.clusterctl("protect notes --yes --no-test")
 
     def check_pause(self):
         """A moment pauses also the container that has no file open."""
-        proxy = shell(self.alpha, "docker ps -q --no-trunc --filter name=notes.proxy").strip()
+        proxy = self.alpha.sh("docker ps -q --no-trunc --filter name=notes.proxy").strip()
         watch = f"until read it </sys/fs/cgroup/system.slice/docker-{proxy}.scope/cgroup.freeze && [ $it = 1 ]; do :; done"
         wait_for("a pause", lambda: self.write("filler") or self.alpha.run(["timeout", "5", "sh", "-c", watch]), limit=90)
 
@@ -169,13 +176,12 @@ class ComposeProject(InDocker):
 
     def check_maintenance(self):
         self.alpha.run(["clusterctl", "maintenance", "on", self.group], timeout=120)
-        wait_for("a start on the owner", lambda: self.alpha.run(["docker", "restart", "-t", "1", self.container], timeout=120))
-        shell(self.alpha, "cd /srv/notes; docker-compose up -d --force-recreate -t 1")
+        self.alpha.run(["docker", "restart", "-t", "1", self.container], timeout=120)
+        self.alpha.sh("cd /srv/notes; docker-compose up -d --force-recreate -t 1")
         self.expect_no_start(f"docker start {self.container}")
         self.alpha.run(["clusterctl", "maintenance", "off", self.group], timeout=120)
         audit(self)
-        wait_for("a further run", lambda: self.alpha.run(["clusterctl", "protect", "notes", "--yes", "--no-test"], timeout=600),
-                 limit=120, every=2)
+        self.protect_again()
         self.expect_no_start(f"docker start {self.container}")
 
     def check_stray_project(self):
@@ -183,24 +189,23 @@ class ComposeProject(InDocker):
         earlier = self.inspect(self.beta, ".ID")
         self.beta.run(["sh", "-c", "cd /srv/notes; docker-compose up -d --force-recreate"], check=False, timeout=300)
         expect(self.inspect(self.beta, ".ID") not in (earlier, ""), "a new container", "none")
-        wait_for("the standby to end them", lambda: not shell(self.beta, "docker ps -q --filter name=notes"), limit=60, every=1)
+        wait_for("the standby to end them", lambda: not self.beta.sh("docker ps -q --filter name=notes"), limit=60, every=1)
         expect(self.inspect(self.beta, ".HostConfig.RestartPolicy.Name") == "no", "no restart policy", "one")
-        wait_for("the group to run", lambda: self.alpha.run(["clusterctl", "protect", "notes", "--yes", "--no-test"], timeout=600),
-                 limit=120, every=2)
+        self.protect_again()
         origin = self.inspect(self.beta, 'index .Config.Labels "org.clusterd.origin"')
         expect(origin == self.inspect(self.alpha, ".Id"), "a copy", "none")
 
     def check_killed_daemon(self):
         doomed = self.inspect(self.alpha, ".State.Pid")
         drop_in = "/run/systemd/system/clusterd.service.d/stay-down.conf"
-        shell(self.alpha, f"mkdir -p $(dirname {drop_in}); printf '[Service]\\nRestart=no\\n' >{drop_in}\n"
-              f"systemctl daemon-reload; kill -KILL {self.alpha.main_pid()}")
+        self.alpha.sh(f"mkdir -p $(dirname {drop_in}); printf '[Service]\\nRestart=no\\n' >{drop_in}\n"
+                      f"systemctl daemon-reload; kill -KILL {self.alpha.main_pid()}")
         wait_for("beta to take over", lambda: self.runs_on(self.beta), limit=180, every=0.5)
         self.alpha.run(["test", "!", "-d", "/proc/" + doomed])
-        shell(self.alpha, f"rm {drop_in}; systemctl daemon-reload; systemctl start clusterd")
+        self.alpha.sh(f"rm {drop_in}; systemctl daemon-reload; systemctl start clusterd")
         for group in self.beta.status()["groups"]:
-            move = ["clusterctl", "move", group["name"], "alpha"]
-            wait_for("a move back", lambda move=move: self.beta.run(move, timeout=300), limit=240, every=3)
+            settle(self.beta)
+            self.beta.clusterctl("move", group["name"], "alpha")
 
 
 class ComposeUnit(InDocker):
@@ -209,10 +214,10 @@ class ComposeUnit(InDocker):
 
     def start(self):
         folder = self.write_project("./data")
-        shell(self.alpha, f"install -d -m 700 -o {USER} -g {USER} {folder}/data")
+        self.alpha.sh(f"install -d -m 700 -o {USER} -g {USER} {folder}/data")
         self.enable(UNIT.format(f"Type=oneshot\nRemainAfterExit=yes\nWorkingDirectory={folder}\n"
                                 "ExecStart=/usr/bin/docker-compose up -d\nExecStop=/usr/bin/docker-compose down"))
-        self.container = shell(self.alpha, "docker ps --format '{{.Names}}' --filter name=ledger.db").strip()
+        self.container = self.alpha.sh("docker ps --format '{{.Names}}' --filter name=ledger.db").strip()
 
     def check_protected(self):
         super().check_protected()
@@ -233,15 +238,15 @@ class DockerContainer(InDocker):
     units, port, container = ("counter",), 7004, "counter"
 
     def start(self):
-        shell(self.alpha, f"docker run -d --restart always --name counter --network host {self.image} {SERVER} --port {self.port}")
+        self.alpha.sh(f"docker run -d --restart always --name counter --network host {self.image} {SERVER} --port {self.port}")
 
 
 class PodmanUnit(InPodman):
     units, port, container = ("container-orders",), 7005, "orders"
 
     def start(self):
-        self.enable(shell(self.alpha, f"podman create --name orders -p {self.port}:6379 -v orders:/data {self.image} {SERVER} >&2\n"
-                          "podman generate systemd --new --name orders"))
+        self.enable(self.alpha.sh(f"podman create --name orders -p {self.port}:6379 -v orders:/data {self.image} {SERVER} >&2\n"
+                                  "podman generate systemd --new --name orders"))
 
 
 class PodmanContainer(InPodman):
@@ -249,19 +254,19 @@ class PodmanContainer(InPodman):
     units, port, container = ("votes",), 7006, "votes"
 
     def start(self):
-        shell(self.alpha, f"install -d -m 700 -o {USER} -g {USER} /srv/votes; cd /srv; systemctl enable podman-restart\n"
-              f"WORD=kept podman run -dp {self.port}:6379 --restart=always --name votes -e WORD -v ./votes:/data "
-              f"{self.image} {SERVER}")
+        self.alpha.sh(f"install -d -m 700 -o {USER} -g {USER} /srv/votes; cd /srv; systemctl enable podman-restart\n"
+                      f"WORD=kept podman run -dp {self.port}:6379 --restart=always --name votes -e WORD -v ./votes:/data "
+                      f"{self.image} {SERVER}")
 
     def check_protected(self):
         super().check_protected()
         expect("WORD=kept" in self.inspect(self.beta, ".Config.Env"), "the variable on beta", "none")
-        shell(self.alpha, f"podman pod create --name herd --share net --infra-image {self.image} "
-              "--infra-command '/bin/busybox sleep 999'\n"
-              f"podman run -d --pod herd --name sheep {self.image} /bin/busybox sleep 999")
+        self.alpha.sh(f"podman pod create --name herd --share net --infra-image {self.image} "
+                      "--infra-command '/bin/busybox sleep 999'\n"
+                      f"podman run -d --pod herd --name sheep {self.image} /bin/busybox sleep 999")
         refusal = self.alpha.run(["clusterctl", "protect", "sheep", "--address", "10.0.0.99", "--yes"], check=False)
         expect(refusal.returncode == 5 and "part of a pod" in refusal.stderr, "a refusal", refusal.stderr)
-        shell(self.alpha, "podman pod rm --force --time 0 herd")
+        self.alpha.sh("podman pod rm --force --time 0 herd")
 
 
 class PodmanProject(InPodman):
@@ -269,7 +274,7 @@ class PodmanProject(InPodman):
     packages = (*InPodman.packages, "podman-compose")
 
     def start(self):
-        shell(self.alpha, f"cd {self.write_project('words')}; podman-compose up -d")
+        self.alpha.sh(f"cd {self.write_project('words')}; podman-compose up -d")
 
     def check_protected(self):
         super().check_protected()
@@ -279,9 +284,9 @@ class PodmanProject(InPodman):
 
     def check_interrupted_start(self):
         """A new container on the standby is killed before its program runs. Its rules would swallow the test of the firewall."""
-        shell(self.beta, f"podman create --replace --name diary_proxy_1 -p {self.port}:6379 {self.image} /bin/busybox sleep 999\n"
-              "podman init diary_proxy_1")
-        wait_for("the port's rules to go", lambda: f"dport {self.port}" not in shell(self.beta, "nft list ruleset; iptables-save"),
+        self.beta.sh(f"podman create --replace --name diary_proxy_1 -p {self.port}:6379 {self.image} /bin/busybox sleep 999\n"
+                     "podman init diary_proxy_1")
+        wait_for("the port's rules to go", lambda: f"dport {self.port}" not in self.beta.sh("nft list ruleset; iptables-save"),
                  limit=60, every=1)
         self.alpha.run(["clusterctl", "protect", "diary", "--yes", "--no-test"], timeout=600)
 
@@ -295,16 +300,4 @@ class Quadlet(InPodman):
         self.alpha.write("/etc/containers/systemd/stock.container",
                          f"[Container]\nImage={self.image}\nExec={SERVER}\nVolume=stock.volume:/data\n"
                          f"PublishPort={self.port}:6379\n[Install]\nWantedBy=multi-user.target\n")
-        shell(self.alpha, "systemctl daemon-reload; systemctl start stock")
-
-
-APPLICATIONS = {
-    "compose": ComposeProject,
-    "compose-unit": ComposeUnit,
-    "docker-unit": DockerUnit,
-    "docker": DockerContainer,
-    "podman-unit": PodmanUnit,
-    "podman": PodmanContainer,
-    "podman-compose": PodmanProject,
-    "quadlet": Quadlet,
-}
+        self.alpha.sh("systemctl daemon-reload; systemctl start stock")

@@ -1,5 +1,5 @@
 """A DHCP server on machines that also are DHCP clients on another network."""
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 from tools import wait_for
 
@@ -23,15 +23,15 @@ class Dhcp(Application):
         self.leases = {}
         self.alpha.write("/etc/dhcp/dhcpd.conf", "authoritative;\ndefault-lease-time 86400;\nmax-lease-time 86400;\n"
                          "subnet 10.0.0.0 netmask 255.255.255.0 { range 10.0.0.200 10.0.0.240; }\n")
-        shell(self.alpha, "sed -i 's/^INTERFACESv4=.*/INTERFACESv4=eth0/' /etc/default/isc-dhcp-server\n"
-              "systemctl restart isc-dhcp-server")
-        shell(self.beta, "apt-get install -y --no-install-recommends isc-dhcp-client")
+        self.alpha.sh("sed -i 's/^INTERFACESv4=.*/INTERFACESv4=eth0/' /etc/default/isc-dhcp-server\n"
+                      "systemctl restart isc-dhcp-server")
+        self.beta.sh("apt-get install -y --no-install-recommends isc-dhcp-client")
         for node in (self.alpha, self.beta):
             node.write("/etc/systemd/system/uplink.service", UPLINK)
-            shell(node, f"echo '# {node.name}' >> /etc/dhcp/dhclient.conf; systemctl enable --now uplink")
+            node.sh(f"echo '# {node.name}' >> /etc/dhcp/dhclient.conf; systemctl enable --now uplink")
 
     def ask(self, number):
-        return shell(self.workstation, ASK.format(f"client{number}", f"02:79:00:00:01:{number:02x}")).strip()
+        return self.workstation.sh(ASK.format(f"client{number}", f"02:79:00:00:01:{number:02x}")).strip()
 
     def write(self, word):
         address = self.ask(len(self.words))
@@ -44,9 +44,11 @@ class Dhcp(Application):
 
     def check_protected(self):
         for node in (self.alpha, self.beta):
-            shell(node, f"systemctl is-active uplink; grep -x '# {node.name}' /etc/dhcp/dhclient.conf")
+            node.sh(f"systemctl is-active uplink; grep -x '# {node.name}' /etc/dhcp/dhclient.conf")
         owner = self.owner()
         before = owner.pids("dhcpd")
-        owner.run(["kill", "-KILL", *before])
-        wait_for("a new dhcpd", lambda: owner.pids("dhcpd") not in ([], before), limit=120, every=1)
-        wait_for("a reset", lambda: owner.run(["clusterctl", "reset", "isc-dhcp-server-server"]), limit=60, every=1)
+        with self.pair.expecting("restarted"):
+            owner.run(["kill", "-KILL", *before])
+            wait_for("a new dhcpd", lambda: owner.pids("dhcpd") not in ([], before), limit=120, every=1)
+            self.pair.await_online(self.group, on=owner)
+        owner.clusterctl("reset isc-dhcp-server-server")

@@ -1,5 +1,5 @@
 """Servers of accounts."""
-from harness.application import Application, shell
+from harness.application import Application
 
 
 class OpenLdap(Application):
@@ -26,9 +26,9 @@ class FreeRadius(Application):
     packages, clients, units = ("freeradius",), ("freeradius-utils",), ("freeradius",)
 
     def configure(self):
-        shell(self.alpha, "cd /etc/freeradius/3.0; sed -i '1i ann Cleartext-Password := \"secret\"' mods-config/files/authorize\n"
-              "printf 'client office {\\n ipaddr = 10.0.0.0/24\\n secret = shared\\n}\\n' >> clients.conf\n"
-              "systemctl enable freeradius; systemctl restart freeradius")
+        self.alpha.sh("cd /etc/freeradius/3.0; sed -i '1i ann Cleartext-Password := \"secret\"' mods-config/files/authorize\n"
+                      "printf 'client office {\\n ipaddr = 10.0.0.0/24\\n secret = shared\\n}\\n' >> clients.conf\n"
+                      "systemctl enable freeradius; systemctl restart freeradius")
 
     def write(self, word):
         self.workstation.run(["radclient", "-r", "1", self.address, "acct", "shared"],
@@ -36,4 +36,4 @@ class FreeRadius(Application):
 
     def read(self):
         self.workstation.run(["radtest", "ann", "secret", self.address, "0", "shared", "0", self.workstation.address])
-        return shell(self.owner(), "cat /var/log/freeradius/radacct/*/detail-*")
+        return self.owner().sh("cat /var/log/freeradius/radacct/*/detail-*")

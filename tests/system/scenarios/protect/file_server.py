@@ -1,5 +1,5 @@
 """Samba: a server that exists, a new share, and a pair with a server on each node."""
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 from tools import wait_for
 
@@ -14,8 +14,8 @@ class Samba(Application):
     flushes, sid = True, None
 
     def configure(self):
-        shell(self.alpha, f"{USERS}install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
-              "systemctl restart smbd nmbd")
+        self.alpha.sh(f"{USERS}install -d -g staff -m 2770 /srv/office; printf '{SHARE}' >> /etc/samba/smb.conf\n"
+                      "systemctl restart smbd nmbd")
 
     def client(self, user, password, command, **options):
         return self.workstation.run(["smbclient", f"//{self.address}/office", "-U", f"{user}%{password}", "-c", command],
@@ -26,12 +26,12 @@ class Samba(Application):
         self.owner().run(["smbpasswd", "-s", "-a", "bob"], input=f"{word}\n{word}\n")
 
     def read(self):
-        sid = shell(self.owner(), "net getlocalsid")
+        sid = self.owner().sh("net getlocalsid")
         self.sid = self.sid or sid
         expect(sid == self.sid, self.sid, sid)
         return self.client("bob", self.words[-1], "; ".join(f"get {word} -" for word in self.words))
 
     def check_protected(self):
-        account = shell(self.beta, "id -Gn bob; getent passwd bob; getent shadow bob")
+        account = self.beta.sh("id -Gn bob; getent passwd bob; getent shadow bob")
         expect(account.startswith("bob staff\n") and "nologin\nbob:!:" in account, "bob in staff, without a login", account)
         wait_for("nmbd", lambda: self.workstation.run(["nmblookup", "-A", self.address]))

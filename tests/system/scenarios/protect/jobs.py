@@ -2,7 +2,7 @@
 import ssl
 import urllib.request
 
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 from tools import wait_for
 
@@ -39,9 +39,9 @@ class SiteWithJobs(Application):
         self.alpha.write("/etc/letsencrypt/renewal/site.test.conf", RENEWAL)
         self.alpha.write(TABLE, "SHELL=/bin/bash\n* * * * * www-data [[ -d /srv/site ]] && touch /tmp/job-table\n")
         self.alpha.write("/etc/cron.daily/site", "#!/bin/sh\nls /srv/site > /tmp/job-daily\n", 0o755)
-        shell(self.alpha, f"{CERTIFICATE}\ninstall -d -o www-data /srv/site; rm /etc/nginx/sites-enabled/default\n"
-              "echo '* * * * * touch /tmp/job-account' | crontab -u www-data -; systemctl restart nginx")
-        self.trust = ssl.create_default_context(cadata=shell(self.alpha, f"cat {LIVE}/cert.pem"))
+        self.alpha.sh(f"{CERTIFICATE}\ninstall -d -o www-data /srv/site; rm /etc/nginx/sites-enabled/default\n"
+                      "echo '* * * * * touch /tmp/job-account' | crontab -u www-data -; systemctl restart nginx")
+        self.trust = ssl.create_default_context(cadata=self.alpha.sh(f"cat {LIVE}/cert.pem"))
         self.trust.check_hostname = False
 
     def request(self, path, **options):
@@ -56,12 +56,12 @@ class SiteWithJobs(Application):
         return self.request("")
 
     def check_jobs(self, owner, standby):
-        shell(owner, f"echo '* * * * * www-data touch /tmp/job-added; sleep 4321' >> {TABLE}")
-        wait_for("the copy of the new job", lambda: "job-added" in shell(standby, "cat " + TABLE), limit=60, every=1)
+        owner.sh(f"echo '* * * * * www-data touch /tmp/job-added; sleep 4321' >> {TABLE}")
+        wait_for("the copy of the new job", lambda: "job-added" in standby.sh("cat " + TABLE), limit=60, every=1)
         for node in (standby, owner):
-            shell(node, "rm -f /tmp/job-*; /etc/cron.daily/site")
-        wait_for("the jobs", lambda: len(shell(owner, "find /tmp -name 'job-*'").split()) == 4, limit=150, every=2)
-        expect(not shell(standby, "find /tmp -name 'job-*'"), "no job on the standby", "its file")
+            node.sh("rm -f /tmp/job-*; /etc/cron.daily/site")
+        wait_for("the jobs", lambda: len(owner.sh("find /tmp -name 'job-*'").split()) == 4, limit=150, every=2)
+        expect(not standby.sh("find /tmp -name 'job-*'"), "no job on the standby", "its file")
         owner.systemctl("restart", "nginx")
         expect(succeeds(owner, LONG_JOB), "a job that outlasts a restart of the server", "none")
         timers = [succeeds(node, ["systemctl", "is-active", "certbot.timer"]) for node in (owner, standby)]
@@ -72,10 +72,10 @@ class SiteWithJobs(Application):
         expect(not succeeds(self.beta, LONG_JOB), "the move to end the job", "it runs")
         self.check_lost_guard()
         for package, word in (("python3-certbot-nginx", "plugin nginx"), ("certbot", "certbot.timer")):
-            shell(self.beta, "dpkg --remove " + package)
+            self.beta.sh("dpkg --remove " + package)
             print(wait_for(word + " to be missed", lambda word=word: self.report(["check-standby"], word), limit=120, every=2))
-        shell(self.beta, "SYSTEMD_OFFLINE=1 apt-get install -y --no-install-recommends python3-certbot-nginx\n"
-              "systemctl daemon-reload; systemctl disable --now certbot.timer")
+        self.beta.sh("SYSTEMD_OFFLINE=1 apt-get install -y --no-install-recommends python3-certbot-nginx\n"
+                     "systemctl daemon-reload; systemctl disable --now certbot.timer")
 
     def report(self, command, word):
         text = self.alpha.run(["clusterctl", *command], check=False, timeout=120).stdout
@@ -84,7 +84,7 @@ class SiteWithJobs(Application):
     def check_lost_guard(self):
         self.alpha.write(TABLE, "@daily www-data ls /srv/site > /tmp/job-replaced\n")
         print(wait_for("status to name the job", lambda: self.report(["status"], "lost its guard"), limit=60, every=1))
-        expect("job-replaced" not in shell(self.beta, "cat " + TABLE), "the standby's previous file", "the new one")
+        expect("job-replaced" not in self.beta.sh("cat " + TABLE), "the standby's previous file", "the new one")
         self.alpha.run(["clusterctl", "protect", "nginx", "--address", self.address, "--yes", "--no-test"], timeout=600)
         wait_for("the guarded copy", lambda: succeeds(self.beta, ["grep", "-z", "cron-shell.*job-replaced", TABLE]),
                  limit=60, every=1)

@@ -1,7 +1,7 @@
-"""Applications that reach into the rest of the machine, for `tests/system/protect --from`."""
+"""Applications that reach into the rest of the machine."""
 import smtplib
 
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 from tools import run
 
@@ -18,13 +18,13 @@ class LogHost(Application):
 
     def configure(self):
         self.alpha.write("/etc/rsyslog.d/remote.conf", REMOTE)
-        shell(self.alpha, "mkdir /var/log/remote; systemctl restart rsyslog")
+        self.alpha.sh("mkdir /var/log/remote; systemctl restart rsyslog")
 
     def write(self, word):
         run(["logger", "--tcp", "--server", self.address, "--port", "514", "--tag", "shop", word])
 
     def read(self):
-        return shell(self.owner(), "cat /var/log/remote/*/shop.log")
+        return self.owner().sh("cat /var/log/remote/*/shop.log")
 
 
 class Mailman(Application):
@@ -33,7 +33,7 @@ class Mailman(Application):
     answers = "postfix postfix/main_mailer_type select Local only\npostfix postfix/mailname string site.test\n"
 
     def configure(self):
-        shell(self.alpha, """systemctl stop mailman3; cd /etc/mailman3; tables=hash:/var/lib/mailman3/data/postfix
+        self.alpha.sh("""systemctl stop mailman3; cd /etc/mailman3; tables=hash:/var/lib/mailman3/data/postfix
             sed -i 's/^hostname: localhost/hostname: 0.0.0.0/; s/^admin_pass:.*/admin_pass: secret/' mailman.cfg
             printf '\\n[runner.%s]\\nstart: no\\n' nntp archive bounces command digest retry task >> mailman.cfg
             systemctl enable --now mailman3
@@ -49,7 +49,7 @@ class Mailman(Application):
             self.ask("domains", "mail_host=lists.site.test")
         self.ask("lists", f"fqdn_listname={word}@lists.site.test")
         if not self.words:
-            shell(self.alpha, "systemctl restart postfix@-")
+            self.alpha.sh("systemctl restart postfix@-")
 
     def read(self):
         with smtplib.SMTP(self.address, 25, "desk.site.test", 10) as session:
@@ -57,6 +57,3 @@ class Mailman(Application):
             answer = session.rcpt(f"{self.words[-1]}@lists.site.test")
         expect(answer[0] == 250, "Postfix to know the list", answer)
         return self.ask("lists")
-
-
-APPLICATIONS = {"log-host": LogHost, "mailman": Mailman}

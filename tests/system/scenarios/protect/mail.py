@@ -2,7 +2,7 @@
 import imaplib
 import smtplib
 
-from harness.application import Application, shell
+from harness.application import Application
 
 DOVECOT = {
     "2.3": ("disable_plaintext_auth = no",
@@ -18,19 +18,19 @@ class Mail(Application):
 
     def configure(self):
         self.alpha.write("/etc/dovecot/users", "ann:{PLAIN}secret\n")
-        cleartext, accounts = DOVECOT[shell(self.alpha, "dovecot --version")[:3]]
+        cleartext, accounts = DOVECOT[self.alpha.sh("dovecot --version")[:3]]
         self.alpha.write("/etc/dovecot/conf.d/99-site.conf", cleartext + "\nlisten = *\n")
         self.alpha.write("/etc/dovecot/conf.d/auth-system.conf.ext", accounts)
-        shell(self.alpha, "useradd --home-dir /var/mail/homes/ann ann; install -d -o ann /var/mail/homes/ann\n"
-              "postconf mydestination=site.test myhostname=mail.site.test smtpd_peername_lookup=no inet_protocols=ipv4\n"
-              "cd /etc/dovecot/private; rm -f dovecot.*\n"
-              "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail -keyout dovecot.key -out dovecot.pem\n"
-              "systemctl restart postfix dovecot")
+        self.alpha.sh("useradd --home-dir /var/mail/homes/ann ann; install -d -o ann /var/mail/homes/ann\n"
+                      "postconf mydestination=site.test myhostname=mail.site.test smtpd_peername_lookup=no inet_protocols=ipv4\n"
+                      "cd /etc/dovecot/private; rm -f dovecot.*\n"
+                      "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail -keyout dovecot.key -out dovecot.pem\n"
+                      "systemctl restart postfix dovecot")
 
     def write(self, word):
         if self.address == self.service_address and not word.startswith("busy") and self.owner() is self.alpha:
             # After a restart, rsyslog has a socket in the protected queue directory.
-            shell(self.alpha, "systemctl reset-failed rsyslog; systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
+            self.alpha.sh("systemctl reset-failed rsyslog; systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
         with smtplib.SMTP(self.address, local_hostname="client.test", timeout=30) as server:
             server.sendmail("bob@client.test", "ann@site.test", f"Subject: {word}\n\nHello.\n")
 

@@ -1,13 +1,16 @@
-"""The two NFS servers, for `tests/system/protect --from`. They exclude each other, and need a shared disk or a mirror.
+"""The two NFS servers. They exclude each other, and need a shared disk or a mirror.
 
 The kernel's client holds locks from the protection until the hand-back, and every step checks that it still has them."""
+import functools
 import json
 import pathlib
 import shutil
 
-from harness.application import Application, shell
+from harness.application import Application
+from harness.kernel_client import KernelClient
+from harness.output import announce
 from harness.probe import expect
-from harness.protect_steps import INSTALL, announce, clusterctl, settle
+from harness.protect_steps import settle
 from tools import wait_for
 
 LOCKING_PROGRAM = pathlib.Path(__file__).parents[2] / "harness/locking_program.py"
@@ -55,6 +58,10 @@ class NfsServer(Application):
     flushes = True
     mounted_at, locks = None, ()
 
+    @functools.cached_property
+    def kernel_client(self):
+        return KernelClient(self.pair)
+
     def mount(self, export, options="vers=4.2"):
         path = "/mnt/" + pathlib.Path(export).name + options[5]
         self.kernel_client.mount("nfs", f"{self.address}:{export}", path, options)
@@ -75,19 +82,19 @@ class NfsServer(Application):
         return client
 
     def is_served(self):
-        """A container has no nfsd, and its overlay cannot be exported."""
-        return self.address == self.service_address or getattr(self.alpha, "has_kernel", False)
+        """In containers, only the shared disk is tested through NFS."""
+        return self.address == self.service_address or self.pair.options.storage == "mirror"
 
     def write(self, word):
         script = f"echo {word} >new; mv new word-{word}"
         if self.is_served():
             self.connect().shell(f"cd /mnt/projects4; {script}")
         else:
-            shell(self.alpha, f"cd /srv/projects; {script}")
+            self.alpha.sh(f"cd /srv/projects; {script}")
 
     def read(self):
         if not self.is_served():
-            return shell(self.owner(), "cat /srv/projects/word-*")
+            return self.owner().sh("cat /srv/projects/word-*")
         text = self.connect().shell("echo 3 >/proc/sys/vm/drop_caches; cat /mnt/projects4/word-*")
         if self.address != self.service_address:
             self.kernel_client.shell("umount /mnt/projects4")
@@ -99,42 +106,43 @@ class NfsServer(Application):
         for lock in self.locks:
             lock.check(self.owner())
 
-    def survives(self, title, action):
+    def survives(self, title, action, *incidents):
         """Returns the longest time for which the client could create no file."""
         announce(f"{self.group}: {title}")
         settle(self.alpha)
         since = len(self.locks[0].lines("created"))
-        action()
-        settle(self.alpha)
+        with self.pair.expecting(*incidents):
+            action()
+            settle(self.alpha)
         self.check_locks()
         waited = self.locks[0].longest_wait(since)
         announce(f"The locks are held. The client waited {waited} s for a new file.")
         return waited
 
     def downtimes_of_drill(self):
-        return [leg["client_ms"] for leg in json.loads(clusterctl(self.alpha, "drill", self.group, "--yes", "--json"))["legs"]]
+        return [leg["client_ms"] for leg in json.loads(self.alpha.clusterctl("drill", self.group, "--yes", "--json"))["legs"]]
 
     def drill(self):
         """The client doubles its pause after each refusal, so it may wait twice as long as the server refuses."""
         reported = []
         waited = self.survives("a drill", lambda: reported.extend(self.downtimes_of_drill()))
         expect(None not in reported and waited < 2 * sum(reported) / 1000 + 5, f"a downtime near {waited} s", reported)
-        ends = shell(self.alpha, self.grace_ends)
+        ends = self.alpha.sh(self.grace_ends)
         expect(ends, "a grace period that has ended early", ends)
 
     def move_there_and_back(self):
         for node in (self.beta, self.alpha):
-            clusterctl(self.alpha, "move", self.group, node.name)
+            self.alpha.clusterctl("move", self.group, node.name)
 
     def add_share(self):
-        shell(self.alpha, "mkdir /srv/added")
-        clusterctl(self.alpha, "add", "share", "/srv/added", "--protocol", "nfs", "--address", self.address,
-                   "--set", "squash=none", "--yes")
+        self.alpha.sh("mkdir /srv/added")
+        self.alpha.clusterctl("add", "share", "/srv/added", "--protocol", "nfs", "--address", self.address,
+                              "--set", "squash=none", "--yes")
         self.locks.append(Lock(self.kernel_client, "/srv/added", self.mount(self.added_export), "added"))
 
     def freeze_worker(self):
-        clusterctl(self.alpha, "drill", self.group, "--hard", "--yes")
-        journal = shell(self.alpha, "journalctl -b -u clusterd | grep 'emergency stop'")
+        self.alpha.clusterctl("drill", self.group, "--hard", "--yes")
+        journal = self.alpha.sh("journalctl -b -u clusterd | grep 'emergency stop'")
         expect("all resources were stopped" in journal and "could not be confirmed" not in journal, "a complete stop", journal)
 
     def restart(self):
@@ -147,11 +155,11 @@ class NfsServer(Application):
         self.check_nfs3()
         self.drill()
         self.survives("there and straight back", self.move_there_and_back)
-        self.survives("a reload and a restart", self.restart)
-        self.survives("a crash", lambda: shell(self.alpha, self.crash))
-        clusterctl(self.alpha, "reset", self.group)
-        self.survives("an emergency stop", self.freeze_worker)
-        clusterctl(self.alpha, "failovers")
+        self.survives("a reload and a restart", self.restart, "restarted")
+        self.survives("a crash", lambda: self.alpha.sh(self.crash), "restarted")
+        self.alpha.clusterctl("reset", self.group)
+        self.survives("an emergency stop", self.freeze_worker, "takeover", "permit-ended")
+        self.alpha.clusterctl("failovers")
 
 
 class Ganesha(NfsServer):
@@ -163,7 +171,7 @@ class Ganesha(NfsServer):
         self.alpha.write("/etc/ganesha/media.conf", GANESHA_MEDIA)
         self.alpha.run(["tee", "-a", "/etc/ganesha/ganesha.conf"],
                        input=GANESHA_CORE + GANESHA_EXPORTS + "NFSv4 { Graceless = true; }\n")
-        shell(self.alpha, "mkdir /srv/projects /srv/media; systemctl restart nfs-ganesha")
+        self.alpha.sh("mkdir /srv/projects /srv/media; systemctl restart nfs-ganesha")
 
     def check_nfs3(self):
         text = self.kernel_client.shell(f"cd {self.mount('/srv/projects', 'vers=3,nolock')}; echo three >three; cat three")
@@ -171,7 +179,7 @@ class Ganesha(NfsServer):
 
     def drill(self):
         super().drill()
-        shell(self.alpha, "grep -q ganesha-grace.so /proc/$(systemctl show -P MainPID nfs-ganesha)/maps")
+        self.alpha.sh("grep -q ganesha-grace.so /proc/$(systemctl show -P MainPID nfs-ganesha)/maps")
 
 
 class GaneshaOnBoth(Ganesha):
@@ -179,16 +187,16 @@ class GaneshaOnBoth(Ganesha):
 
     def adopt(self):
         disk, client = f"/mnt/{self.group}", self.kernel_client
-        shell(self.beta, INSTALL + " ".join(self.packages))
-        shell(self.alpha, f"mkdir -p {disk}/old {disk}/.ganesha/v4recov/node0 {disk}/.ganesha/v4old/node0")
+        self.beta.apt_install(*self.packages)
+        self.alpha.sh(f"mkdir -p {disk}/old {disk}/.ganesha/v4recov/node0 {disk}/.ganesha/v4old/node0")
         settings = (f'NFSv4 {{ RecoveryRoot = "{disk}/.ganesha"; Server_Scope = "files";\n'
                     "  Grace_Period = 12; Lease_Lifetime = 10; }\n" + GANESHA_CORE)
         for node in (self.alpha, self.beta):
             node.write("/etc/ganesha/ganesha.conf", settings)
             node.systemctl("restart", "nfs-ganesha")
-        clusterctl(self.alpha, "add", "address", self.service_address, "--group", self.group)
-        clusterctl(self.alpha, "add", "share", f"{disk}/old", "--protocol", "nfs", "--set", "grace=yes", "--set", "squash=none",
-                   "--no-files", "--yes")
+        self.alpha.clusterctl("add", "address", self.service_address, "--group", self.group)
+        self.alpha.clusterctl("add", "share", f"{disk}/old", "--protocol", "nfs", "--set", "grace=yes", "--set", "squash=none",
+                              "--no-files", "--yes")
         self.address = self.service_address
         client.boot()
         mount = self.mount("/old")
@@ -196,7 +204,7 @@ class GaneshaOnBoth(Ganesha):
         expect(min(reported) >= 12000, "the whole grace period as downtime", reported)
         lock = Lock(client, f"{disk}/old", mount, "old")
         self.alpha.write("/etc/ganesha/ganesha.conf", settings + GANESHA_EXPORTS)
-        expect("and back" in clusterctl(self.alpha, "protect", "nfs-ganesha", "--yes"), "a test", "none")
+        expect("and back" in self.alpha.clusterctl("protect", "nfs-ganesha", "--yes"), "a test", "none")
         self.locks, self.mounted_at = [lock], self.address
         self.mount("/srv/projects")
 
@@ -211,12 +219,9 @@ class KernelNfs(NfsServer):
 
     def configure(self):
         self.alpha.write("/etc/exports", KERNEL_EXPORTS)
-        shell(self.alpha, "mkdir /srv/projects /srv/media")
+        self.alpha.sh("mkdir /srv/projects /srv/media")
 
     def check_nfs3(self):
         self.kernel_client.shell("mkdir -p /run/rpcbind; mount -t tmpfs none /var/lib/nfs\n"
                                  "mkdir /var/lib/nfs/sm /var/lib/nfs/sm.bak; rpcbind; rpc.statd")
         self.locks.append(Lock(self.kernel_client, "/srv/projects", self.mount("/srv/projects", "vers=3"), "three"))
-
-
-APPLICATIONS = {"ganesha": Ganesha, "ganesha-on-both": GaneshaOnBoth, "kernel": KernelNfs}

@@ -1,5 +1,5 @@
 """An administrator's own unit in /opt, with SQLite and a timer."""
-from harness.application import Application, fetch, shell
+from harness.application import Application, fetch
 from harness.probe import expect
 from tools import wait_for
 
@@ -35,10 +35,10 @@ class OwnUnit(Application):
         self.alpha.write("/etc/systemd/system/shop.service", unit + "\n[Install]\nWantedBy=multi-user.target\n")
         self.alpha.write("/etc/systemd/system/report.service", unit + " report\nType=oneshot\n")
         self.alpha.write("/etc/systemd/system/report.timer",
-                         "[Timer]\nOnCalendar=*:*:0/15\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
-        shell(self.alpha, "useradd --system shop; systemctl daemon-reload; systemctl enable --now shop report.timer")
+                         "[Timer]\nOnCalendar=*:*:0/5\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n")
+        self.alpha.sh("useradd --system shop; systemctl daemon-reload; systemctl enable --now shop report.timer")
         for node in (self.alpha, self.beta):
-            shell(node, "useradd -s /usr/sbin/nologin clerk")  # It has another ID on each node, and no files yet.
+            node.sh("useradd -s /usr/sbin/nologin clerk")  # It has another ID on each node, and no files yet.
 
     def write(self, word):
         fetch(self.address + ":8080", "/" + word)
@@ -49,11 +49,11 @@ class OwnUnit(Application):
     def check_jobs(self, owner, standby):
         wait_for("the job", lambda: "job-on-" + owner.name in self.read(), limit=60, every=1)
         expect(standby.systemctl("is-active", "report.timer", check=False).returncode != 0, "no timer on the standby", "a timer")
-        shell(owner, "install -o clerk -g clerk /dev/null /var/lib/shop/clerk")
+        owner.sh("install -o clerk -g clerk /dev/null /var/lib/shop/clerk")
 
     def check_protected(self):
-        names = shell(self.alpha, "stat -c %U:%G /var/lib/shop/clerk")
+        names = self.alpha.sh("stat -c %U:%G /var/lib/shop/clerk")
         expect(names == "clerk:clerk\n", "the owner that the file had on beta", names)
-        shell(self.alpha, "sed -i '/^User=/a Environment=EDITED=yes' /etc/systemd/system/shop.service; systemctl daemon-reload")
+        self.alpha.sh("sed -i '/^User=/a Environment=EDITED=yes' /etc/systemd/system/shop.service; systemctl daemon-reload")
         wait_for("the standby's systemd to have the edited unit",
-                 lambda: "EDITED=yes" in shell(self.beta, "systemctl show --property=Environment shop"), limit=60, every=1)
+                 lambda: "EDITED=yes" in self.beta.sh("systemctl show --property=Environment shop"), limit=60, every=1)

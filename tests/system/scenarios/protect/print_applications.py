@@ -4,10 +4,12 @@ import socket
 import threading
 import time
 
-from harness.application import Application, shell
-from harness.package_world import ADDRESSES, CLIENT
+from harness.application import Application
+from harness.network import ADDRESSES, CLIENT
+from harness.output import announce
 from harness.probe import expect
-from harness.protect_steps import INSTALL, announce, clusterctl, move, patiently, protect, settle
+from harness.protect_steps import patiently, protect, settle
+from harness.roots import INSTALL
 from tools import run, wait_for
 
 SWITCHED_OFF = f"socket://{CLIENT}:9101"
@@ -31,7 +33,7 @@ class ExistingServer(Application):
     packages, units, flushes = ("cups",), ("cups",), True
 
     def configure(self):
-        shell(self.alpha, f"lpadmin -p laser -E -v {SWITCHED_OFF} -u deny:mallory")
+        self.alpha.sh(f"lpadmin -p laser -E -v {SWITCHED_OFF} -u deny:mallory")
 
     def client(self, *command, **options):
         if self.address == ADDRESSES["alpha"]:  # Debian's CUPS listens only on localhost.
@@ -48,7 +50,7 @@ class ExistingServer(Application):
     def timed_move(self, node):
         settle(self.alpha)
         began = time.monotonic()
-        move(self, node)
+        self.alpha.clusterctl("move", self.group, node.name)
         announce(f"The move with waiting jobs took {time.monotonic() - began:.1f} s")
 
     def expect_denial(self):
@@ -61,16 +63,16 @@ class ExistingServer(Application):
 
     def check_protected(self):
         printer, addition = Printer(), ("add", "printer", "labels", "--device", f"socket://{CLIENT}:9100")
-        clusterctl(self.beta, *addition, code=5)
-        clusterctl(self.alpha, *addition)
-        expect("already has" in clusterctl(self.alpha, *addition), "no change", "a change")
-        clusterctl(self.alpha, "add", "printer", "colour", "--device", f"ipp://{CLIENT}:9101/ipp/print", code=1)
-        shell(self.alpha, "! lpstat -v colour")
-        shell(self.beta, INSTALL + "--reinstall cups-daemon; ! pidof cupsd")
+        self.beta.clusterctl(*addition, code=5)
+        self.alpha.clusterctl(*addition)
+        expect("already has" in self.alpha.clusterctl(*addition), "no change", "a change")
+        self.alpha.clusterctl("add", "printer", "colour", "--device", f"ipp://{CLIENT}:9101/ipp/print", code=1)
+        self.alpha.sh("! lpstat -v colour")
+        self.beta.sh(INSTALL + "--reinstall cups-daemon; ! pidof cupsd")
         self.timed_move(self.beta)
         self.expect_denial()
         self.print_through("labels", printer, "after-the-move")
-        shell(self.beta, "logrotate --force /etc/logrotate.d/cups-daemon || systemctl restart cups")
+        self.beta.sh("logrotate --force /etc/logrotate.d/cups-daemon || systemctl restart cups")
         self.timed_move(self.alpha)
         self.print_through("labels", printer, "after-the-way-back")
 
@@ -78,13 +80,13 @@ class ExistingServer(Application):
 class NewPrinter(ExistingServer):
     def configure(self):
         super().configure()
-        shell(self.alpha, "systemctl stop cups.service; systemctl start cups.socket")
+        self.alpha.sh("systemctl stop cups.service; systemctl start cups.socket")
 
     def adopt(self):
         addition = ("add", "printer", "plotter", "--device", SWITCHED_OFF, "--address", self.service_address, *self.options)
-        clusterctl(self.alpha, *addition, "--dry-run")
-        shell(self.alpha, "! lpstat -v plotter")
-        clusterctl(self.alpha, *addition, "--yes")
+        self.alpha.clusterctl(*addition, "--dry-run")
+        self.alpha.sh("! lpstat -v plotter")
+        self.alpha.clusterctl(*addition, "--yes")
         run(["lp", "-h", self.service_address, "-d", "plotter", "-o", "raw"], input="plan\n")
 
     def check_protected(self):
@@ -95,19 +97,16 @@ class OldQueue(ExistingServer):
     """cupsd runs on both nodes, and only a <print-queue> moves."""
 
     def adopt(self):
-        shell(self.beta, INSTALL + "cups")
+        self.beta.apt_install("cups")
         for node in (self.alpha, self.beta):
-            shell(node, "cupsctl --remote-any --share-printers")
+            node.sh("cupsctl --remote-any --share-printers")
         group = (f'<group name="cups" preferred="alpha"><print-queue name="laser" device="{SWITCHED_OFF}" model="raw"/>'
                  f'<ip-address name="cups-ip" address="{self.service_address}/24" depends="laser"/></group>'
                  '<expected-difference in="state:cups.service"/>')
-        xml = shell(self.alpha, "clusterctl show config")
+        xml = self.alpha.sh("clusterctl show config")
         self.alpha.write("/root/cluster.xml", xml.replace("</cluster>", group + "</cluster>"))
-        clusterctl(self.alpha, "apply", "/root/cluster.xml", "--yes")
+        self.alpha.clusterctl("apply", "/root/cluster.xml", "--yes")
         for node in (self.beta, self.alpha):
             self.timed_move(node)
-        clusterctl(self.alpha, "compare", "--forget", "state:cups.service")
+        self.alpha.clusterctl("compare", "--forget", "state:cups.service")
         expect("and back" in protect(self, "--yes"), "a test", "none")
-
-
-APPLICATIONS = {"cups": ExistingServer, "printer": NewPrinter, "print-queue": OldQueue}

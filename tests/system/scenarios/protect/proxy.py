@@ -1,5 +1,5 @@
 """A caching proxy. Only its configuration follows the group."""
-from harness.application import Application, shell
+from harness.application import Application
 from harness.probe import expect
 
 
@@ -9,8 +9,8 @@ class Squid(Application):
 
     def configure(self):
         self.alpha.write("/etc/squid/conf.d/office.conf", "cache_dir ufs /var/spool/squid 100 2 2\nhttp_access allow localnet\n")
-        shell(self.alpha, "systemctl kill -s KILL squid; systemctl restart squid")
-        shell(self.workstation, "mkdir /srv/origin; systemd-run -q busybox httpd -f -p 8080 -h /srv/origin")
+        self.alpha.sh("systemctl kill -s KILL squid; systemctl restart squid")
+        self.workstation.sh("mkdir /srv/origin; systemd-run -q busybox httpd -f -p 8080 -h /srv/origin")
 
     def write(self, word):
         self.workstation.write("/srv/origin/" + word, word)

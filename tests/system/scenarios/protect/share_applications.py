@@ -1,39 +1,36 @@
-"""Further ways to one Samba server, for `tests/system/protect --storage shared-disk --from`. Each needs a pair of its own."""
+"""Further ways to one Samba server, on a shared disk. Each needs a pair of its own."""
 import json
 
-from harness.application import shell
 from harness.probe import expect
-from harness.protect_steps import INSTALL, clusterctl, store
+from harness.protect_steps import store
+from harness.roots import INSTALL
 from scenarios.protect.file_server import USERS, Samba
+from scenarios.protect.untidy import state_findings
 from tools import wait_for
-
-
-def findings(node):
-    return [each for each in node.status()["diagnosis"]["findings"] if each["code"] == "state-unprotected"]
 
 
 class NewShare(Samba):
     """Only alpha has Samba, and the pair has its address already."""
 
     def configure(self):
-        shell(self.beta, "userdel other1000; groupdel -f other1000 || true")  # On a shared disk, dora needs her own ID.
-        shell(self.alpha, f"{USERS}install -d -g staff -m 2770 /srv/office\n"
-              "printf '[office]\\n  path = /srv/office\\n  read only = no\\n' >> /etc/samba/smb.conf; systemctl restart smbd")
+        self.beta.sh("userdel other1000; groupdel -f other1000 || true")  # On a shared disk, dora needs her own ID.
+        self.alpha.sh(f"{USERS}install -d -g staff -m 2770 /srv/office\n"
+                      "printf '[office]\\n  path = /srv/office\\n  read only = no\\n' >> /etc/samba/smb.conf; systemctl restart smbd")
 
     def add(self, path, *options, code=0):
-        return clusterctl(self.alpha, "add", "share", path, "--protocol", "smb", "--address", self.service_address, *self.options,
-                          *options, code=code)
+        return self.alpha.clusterctl("add", "share", path, "--protocol", "smb", "--address", self.service_address, *self.options,
+                                     *options, code=code)
 
     def adopt(self):
         self.add("/srv/scans", "--dry-run")
         expect("needs --yes" in self.add("/srv/scans", code=5), "a refusal", "none")
-        shell(self.alpha, "test ! -e /srv/scans")
+        self.alpha.sh("test ! -e /srv/scans")
         self.add("/srv/scans", "--yes")
         expect("Nothing to do" in self.add("/srv/scans", "--yes"), "no change", "a change")
         expect("mount option sync" in self.add("/srv/scans/quick", "--no-sync", code=5), "a refusal", "none")
         expect(json.loads(self.add("/srv/scans/quick", "--yes", "--json")), "one JSON document", "none")
-        shell(self.alpha, "chown dora /srv/scans /srv/scans/quick")
-        clusterctl(self.alpha, "show", "config")
+        self.alpha.sh("chown dora /srv/scans /srv/scans/quick")
+        self.alpha.clusterctl("show", "config")
 
     def read(self):
         if self.address == self.service_address:
@@ -42,7 +39,7 @@ class NewShare(Samba):
         return super().read()
 
     def check_protected(self):
-        shell(self.owner(), "test -s /srv/scans/quick/file; findmnt --options sync /srv/scans")
+        self.owner().sh("test -s /srv/scans/quick/file; findmnt --options sync /srv/scans")
 
 
 class OldShare(NewShare):
@@ -50,23 +47,20 @@ class OldShare(NewShare):
 
     def adopt(self):
         # Files that are directly on a shared disk need equal IDs.
-        shell(self.beta, f"{INSTALL} samba; useradd -u 1000 dora")
+        self.beta.sh(f"{INSTALL} samba; useradd -u 1000 dora")
         for node in (self.alpha, self.beta):
-            shell(node, "printf '[global]\\n include = /run/samba/clusterd.conf\\n' >> /etc/samba/smb.conf; systemctl reload smbd")
-        clusterctl(self.alpha, "add", "address", self.service_address, "--group", self.group)
-        shell(self.alpha, f"install -d -o dora /mnt/{self.group}/scans /mnt/{self.group}/quick")
+            node.sh("printf '[global]\\n include = /run/samba/clusterd.conf\\n' >> /etc/samba/smb.conf; systemctl reload smbd")
+        self.alpha.clusterctl("add", "address", self.service_address, "--group", self.group)
+        self.alpha.sh(f"install -d -o dora /mnt/{self.group}/scans /mnt/{self.group}/quick")
         for share in ("scans", "quick"):
-            clusterctl(self.alpha, "add", "share", f"/mnt/{self.group}/{share}", "--protocol", "smb", "--no-files", "--yes")
-        finding = wait_for("the warning", lambda: findings(self.alpha), limit=60)[0]
+            self.alpha.clusterctl("add", "share", f"/mnt/{self.group}/{share}", "--protocol", "smb", "--no-files", "--yes")
+        finding = wait_for("the warning", lambda: state_findings(self.alpha), limit=60)[0]
         expect("clusterctl protect smbd" in json.dumps(finding), "the remedy", finding)
-        clusterctl(self.alpha, "status")
+        self.alpha.clusterctl("status")
         store(self, "before-the-conversion")
-        expect("and back" in clusterctl(self.alpha, "protect", "smbd", "--yes"), "a test", "none")
-        clusterctl(self.alpha, "show", "config")
+        expect("and back" in self.alpha.clusterctl("protect", "smbd", "--yes"), "a test", "none")
+        self.alpha.clusterctl("show", "config")
 
     def check_protected(self):
-        expect(not findings(self.alpha), "no warning", findings(self.alpha))
+        expect(not state_findings(self.alpha), "no warning", state_findings(self.alpha))
         expect(not self.beta.systemctl("is-active", "smbd", check=False).stdout.startswith("active"), "no smbd on beta", "one")
-
-
-APPLICATIONS = {"new-share": NewShare, "old-share": OldShare}

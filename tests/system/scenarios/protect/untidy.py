@@ -1,8 +1,12 @@
 """Applications whose parts only their behaviour shows, and services that status has to watch."""
 import shlex
 
-from harness.application import Application, fetch, shell
+import pytest
+
+from harness.application import Application, fetch, options_for
+from harness.network import SERVICE
 from harness.probe import expect
+from harness.protect_steps import audit, await_all_well, findings, install, move
 from tools import wait_for
 
 from .messaging import Mosquitto
@@ -29,7 +33,7 @@ bottle.run(host=settings["host"], port=settings["port"], quiet=True)
 
 
 def state_findings(node):
-    return [each for each in node.status()["diagnosis"]["findings"] if each["code"] == "state-unprotected"]
+    return findings(node, "state-unprotected")
 
 
 def await_state_finding(node, name):
@@ -54,10 +58,10 @@ class Notes(Application):
                          "[Install]\nWantedBy=multi-user.target\n")
         self.alpha.write("/etc/nginx/sites-available/default",
                          "server { listen 8090; location / { proxy_pass http://127.0.0.1:8091; } }\n")
-        shell(self.alpha, "useradd --home-dir /home/eve eve\n"
-              "mkdir -p /home/eve/.ssh /home/eve/letters /var/log/jotter/web /srv/jotter\n"
-              "chown -R eve: /home/eve /var/log/jotter /srv/jotter; systemctl daemon-reload; systemctl enable --now jotter\n"
-              "systemctl restart nginx")
+        self.alpha.sh("useradd --home-dir /home/eve eve\n"
+                      "mkdir -p /home/eve/.ssh /home/eve/letters /var/log/jotter/web /srv/jotter\n"
+                      "chown -R eve: /home/eve /var/log/jotter /srv/jotter; systemctl daemon-reload; systemctl enable --now jotter\n"
+                      "systemctl restart nginx")
 
     def write(self, word):
         fetch(self.address + ":8090", "/" + word)
@@ -67,16 +71,18 @@ class Notes(Application):
 
     def check_protected(self):
         """It begins to write in a new place. The command that status prints protects that."""
-        expect('"/home/eve"' not in shell(self.alpha, "clusterctl show config"), "only a part of the home", "all of it")
-        shell(self.alpha, "install -d -o eve /srv/attachments /var/cache/jotter")
+        expect('"/home/eve"' not in self.alpha.sh("clusterctl show config"), "only a part of the home", "all of it")
+        self.alpha.sh("install -d -o eve /srv/attachments /var/cache/jotter")
+        if self.pair.options.fanotify:  # Without it, only the directories that the account owns are searched.
+            self.alpha.sh("chown root:eve /srv/attachments; chmod 775 /srv/attachments")
         for place in ("var/cache/jotter/page", "var/log/jotter/more", "srv/attachments/photo"):
             self.write("save/" + place)
         finding = await_state_finding(self.beta, "/srv/attachments")
-        print(shell(self.alpha, "clusterctl status || true"))
+        print(self.alpha.sh("clusterctl status || true"))
         expect(len(state_findings(self.alpha)) == 1, "nothing about logs and caches", state_findings(self.alpha))
         print(self.alpha.run([*shlex.split(finding["next"].split("'")[1]), "--yes"], timeout=600).stdout)
         await_no_state_finding(self.alpha)
-        shell(self.alpha, "mountpoint /srv/attachments; grep saved /srv/attachments/photo")
+        self.alpha.sh("mountpoint /srv/attachments; grep saved /srv/attachments/photo")
 
 
 class DynamicUser(Application):
@@ -89,7 +95,7 @@ class DynamicUser(Application):
         self.alpha.write("/etc/systemd/system/guestbook.service",
                          "[Service]\nDynamicUser=yes\nStateDirectory=guestbook\nLogsDirectory=guestbook\n"
                          "ExecStart=/usr/local/bin/guestbook\n[Install]\nWantedBy=multi-user.target\n")
-        shell(self.alpha, "systemctl daemon-reload; systemctl enable --now guestbook")
+        self.alpha.sh("systemctl daemon-reload; systemctl enable --now guestbook")
 
     def write(self, word):
         fetch(self.address + ":8092", "/" + word)
@@ -103,14 +109,27 @@ class AddedMosquitto(Mosquitto):
 
     def configure(self):
         self.alpha.write("/etc/mosquitto/conf.d/site.conf", "listener 1883\nallow_anonymous true\n")
-        shell(self.alpha, "systemctl stop mosquitto; rm -f /var/lib/mosquitto/*; systemctl start mosquitto")
-        shell(self.beta, "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends mosquitto\n"
-              "systemctl disable --now mosquitto")
-        print(shell(self.alpha, f"clusterctl add service mosquitto --group mosquitto --address {self.service_address} --yes 2>&1"))
+        self.alpha.sh("systemctl stop mosquitto; rm -f /var/lib/mosquitto/*; systemctl start mosquitto")
+        self.beta.sh("DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends mosquitto\n"
+                     "systemctl disable --now mosquitto")
+        print(self.alpha.sh(f"clusterctl add service mosquitto --group mosquitto --address {self.service_address} --yes 2>&1"))
         finding = await_state_finding(self.alpha, "/var/lib/mosquitto")
         expect("'clusterctl protect mosquitto'" in finding["next"], "the command", finding)
-        shell(self.alpha, finding["next"].rpartition(": ")[2])
+        self.alpha.sh(finding["next"].rpartition(": ")[2])
         await_no_state_finding(self.alpha)
-        shell(self.alpha, "clusterctl compare --forget state:/var/lib/mosquitto")
+        self.alpha.sh("clusterctl compare --forget state:/var/lib/mosquitto")
         await_state_finding(self.beta, "/var/lib/mosquitto")
-        shell(self.alpha, "echo autosave_interval 1 >> /etc/mosquitto/conf.d/site.conf; systemctl reload mosquitto")
+        self.alpha.sh("echo autosave_interval 1 >> /etc/mosquitto/conf.d/site.conf; systemctl reload mosquitto")
+
+
+@pytest.mark.pair(**options_for(Notes), short_timers=True)
+def test_state_that_appears_after_setup(pair):
+    app = Notes(pair, SERVICE)
+    install(app)
+    pair.setup("--protect", "nginx", "--storage", "copy")
+    app.address = SERVICE
+    await_all_well(pair)
+    app.check_protected()
+    move(app, pair.beta)
+    audit(app)
+    assert pair.beta.sh("cat /srv/attachments/photo") == "saved"

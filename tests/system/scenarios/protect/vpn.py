@@ -1,7 +1,7 @@
 """OpenVPN over UDP, with the settings of Debian's sample."""
 from tools import wait_for
 
-from harness.application import Application, shell
+from harness.application import Application
 
 POOL = "/var/log/openvpn/ipp.txt"
 SERVER = f"""port 1194
@@ -34,23 +34,23 @@ class OpenVpn(Application):
 
     def configure(self):
         self.group, self.addresses = "openvpn-server", {}
-        shell(self.workstation, f"{NEW_KEY} -subj /CN=ca -keyout ca.key -out ca.crt")
+        self.workstation.sh(f"{NEW_KEY} -subj /CN=ca -keyout ca.key -out ca.crt")
         self.issue("server")
         for name in ("ca.crt", "server.crt", "server.key"):
-            self.alpha.write("/etc/openvpn/server/" + name, shell(self.workstation, "cat /root/pki/" + name), 0o600)
+            self.alpha.write("/etc/openvpn/server/" + name, self.workstation.sh("cat /root/pki/" + name), 0o600)
         self.alpha.write("/etc/openvpn/server/office.conf", SERVER)
         self.alpha.systemctl("enable", "--now", *self.units)
 
     def issue(self, name):
-        shell(self.workstation, f"{NEW_KEY} -subj /CN={name} -CA ca.crt -CAkey ca.key -keyout {name}.key -out {name}.crt")
+        self.workstation.sh(f"{NEW_KEY} -subj /CN={name} -CA ca.crt -CAkey ca.key -keyout {name}.key -out {name}.crt")
 
     def connect(self, word):
-        return shell(self.workstation, CONNECT.format(word, self.address)).split()[-1]
+        return self.workstation.sh(CONNECT.format(word, self.address)).split()[-1]
 
     def write(self, word):
         self.issue(word)
         self.addresses[word] = self.connect(word)
-        wait_for("OpenVPN to save its pool", lambda: word in shell(self.owner(), "cat " + POOL), limit=30, every=0.5)
+        wait_for("OpenVPN to save its pool", lambda: word in self.owner().sh("cat " + POOL), limit=30, every=0.5)
 
     def read(self):
         """A server without its pool would give the first client's address to the newest client."""

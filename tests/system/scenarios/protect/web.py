@@ -1,5 +1,5 @@
 """Web servers."""
-from harness.application import Application, fetch, shell
+from harness.application import Application, fetch
 from harness.probe import expect
 from tools import wait_for
 
@@ -27,9 +27,9 @@ class WordPress(Application):
         self.alpha.write("/etc/apache2/sites-available/blog.conf",
                          "ServerName blog\nAlias /tools /var/www/tools\nAlias /blog /usr/share/wordpress\n")
         self.alpha.write("/etc/cron.d/blog", "* * * * * www-data touch /var/lib/wordpress/wp-content/job-on-$(hostname)\n")
-        shell(self.alpha, "systemctl enable --now mariadb cron; a2ensite blog; systemctl restart apache2\n"
-              "chown www-data: /var/lib/wordpress/wp-content\n"
-              "mariadb -e \"create database wordpress; grant all on wordpress.* to wordpress@localhost identified by 'secret'\"")
+        self.alpha.sh("systemctl enable --now mariadb cron; a2ensite blog; systemctl restart apache2\n"
+                      "chown www-data: /var/lib/wordpress/wp-content\n"
+                      "mariadb -e \"create database wordpress; grant all on wordpress.* to wordpress@localhost identified by 'secret'\"")
         fetch(self.address, "/blog/wp-admin/install.php?step=2",
               {"weblog_title": "Blog", "user_name": "ann", "admin_password": "secret", "admin_password2": "secret", "pw_weak": "1",
                "admin_email": "ann@site.test"})
@@ -43,6 +43,6 @@ class WordPress(Application):
     def check_jobs(self, owner, standby):
         folder = "/var/lib/wordpress/wp-content"
         for node in (standby, owner):
-            shell(node, f"rm -f {folder}/job-on-*")
-        wait_for("the job", lambda: "job-on-" in shell(owner, "ls " + folder), limit=90, every=2)
-        expect("job-on-" not in shell(standby, "ls " + folder), "no job on the standby", "its file")
+            node.sh(f"rm -f {folder}/job-on-*")
+        wait_for("the job", lambda: "job-on-" in owner.sh("ls " + folder), limit=90, every=2)
+        expect("job-on-" not in standby.sh("ls " + folder), "no job on the standby", "its file")

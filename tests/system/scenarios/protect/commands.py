@@ -1,31 +1,32 @@
-#!/usr/bin/python3 -B
 """The commands around `clusterctl protect`, as an administrator types them on two bare machines: `setup --protect`, the offers and
-prompts, databases, the installation on the peer, interruptions, and the hand-back. Each scenario gets new machines. It needs root,
-and downloads what tests/system/protect does."""
-import argparse
+prompts, databases, the installation on the peer, interruptions, and the hand-back."""
 import json
 import os
 import socket
 import ssl
-import subprocess
-import sys
 import tempfile
 
-from harness.application import Application, fetch, shell
-from harness.bare_root import RELEASES, BareRoot
-from harness.bare_world import BareWorld
-from harness.container_world import save_logs
-from harness.open_pair import keep_open
-from harness.package_world import ADDRESSES, CLIENT, QUORUM, SERVICE
-from harness.probe import expect
-from harness.protect_steps import INSTALL, announce, audit, clusterctl, install, settle, store
-from harness.setup_world import TIMING, Terminal
-from harness.web_pair import DEFAULT_BIN, OWN_NAMESPACES, build_package, running_pair
-from console_client import Browser
-from scenarios.protect import APPLICATIONS
-from tools import LabError, run, wait_for
+import pytest
 
-SETUP = ("setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--quorum-disk", QUORUM, "--timing", TIMING, "--name", "site")
+from console_client import Browser
+from harness.application import Application, fetch, options_for
+from harness.machine import Machine
+from harness.network import ADDRESSES, CLIENT, SERVICE
+from harness.probe import expect
+from harness.protect_steps import audit, install, move, settle, store
+from harness.roots import INSTALL
+from harness.terminal import Terminal
+from harness.votes import QUORUM
+from tools import run, wait_for
+
+from .mail import Mail
+from .messaging import Mosquitto
+from .own_unit import OwnUnit
+from .web import WordPress
+
+pytestmark = pytest.mark.pair(release="bare", short_timers=True)
+SETUP = ("setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--quorum-disk", QUORUM, "--timing", Machine.timing,
+         "--name", "site")
 COPY = ("--storage", "copy")
 QUESTION = r"Continue\? \[y/N/edit\]"
 
@@ -41,13 +42,13 @@ def succeeds(node, script):
 
 def is_off(node, *units):
     for unit in units:
-        state = shell(node, f"systemctl is-active {unit} || :; systemctl is-enabled {unit} || :").split()
+        state = node.sh(f"systemctl is-active {unit} || :; systemctl is-enabled {unit} || :").split()
         expect(state[0] != "active" and state[1] != "enabled", f"{unit} to be off on {node.name}", state)
 
 
 def is_on(node, *units):
     for unit in units:
-        shell(node, f"systemctl is-active {unit}; systemctl is-enabled {unit}")
+        node.sh(f"systemctl is-active {unit}; systemctl is-enabled {unit}")
 
 
 def on_terminal(node, *arguments):
@@ -55,8 +56,8 @@ def on_terminal(node, *arguments):
     return Terminal(node, ["clusterctl", *arguments])
 
 
-def started(world, kind, address=SERVICE):
-    app = kind(world, address)
+def started(pair, kind, address=SERVICE):
+    app = kind(pair, address)
     install(app)
     return app
 
@@ -64,13 +65,12 @@ def started(world, kind, address=SERVICE):
 def moves(app, node):
     app.address = app.service_address
     store(app, f"word{len(app.words)}")
-    settle(app.alpha)
-    clusterctl(app.alpha, "move", app.group, node.name)
+    move(app, node)
     audit(app)
 
 
 def handed_back(app, node, *units):
-    text = clusterctl(app.alpha, "remove", app.group, "--hand-back")
+    text = app.alpha.clusterctl("remove", app.group, "--hand-back")
     is_on(node, *units)
     is_off(app.beta if node is app.alpha else app.alpha, *units)
     expect(app.group not in [group["name"] for group in node.status()["groups"]], "no group", text)
@@ -79,32 +79,34 @@ def handed_back(app, node, *units):
     return text
 
 
-def first_day(world):
+@pytest.mark.pair(**options_for(WordPress))
+def test_first_day(pair):
     """One command makes the pair and protects WordPress, and one hands it back on the other node."""
-    app = started(world, APPLICATIONS["wordpress"])
+    app = started(pair, WordPress)
     alpha, beta = app.alpha, app.beta
     command = (*SETUP, "--protect", "apache2", "--protect", "mariadb")
-    shell(beta, "rm -r /var/lib/apt/lists/*")
-    has(clusterctl(alpha, *command, "--dry-run", code=5), f"clusterctl {' '.join(command)} --dry-run --storage copy")
-    plan = json.loads(clusterctl(alpha, *SETUP, "--service", "apache2", "--database", "mariadb", *COPY, "--dry-run", "--json"))
+    beta.sh("rm -r /var/lib/apt/lists/*")
+    has(alpha.clusterctl(*command, "--dry-run", code=5), f"clusterctl {' '.join(command)} --dry-run --storage copy")
+    plan = json.loads(alpha.clusterctl(*SETUP, "--service", "apache2", "--database", "mariadb", *COPY, "--dry-run", "--json"))
     expect(plan["protect"]["databases"] == ["mariadb.service"], "the database", plan)
     expect("apache2" in plan["protect"]["peer"]["installed"], "the packages", plan)
     expect(not succeeds(beta, "ls /var/lib/apt/lists/*Packages* || test -e /etc/clusterd/cluster.xml"), "no change", "one")
-    result = json.loads(clusterctl(alpha, *command, *COPY, "--yes", "--json"))
+    result = json.loads(alpha.clusterctl(*command, *COPY, "--yes", "--json"))
     expect(result["changed"] and result["protect"]["tested"], "a tested application", result)
-    expect(not json.loads(clusterctl(alpha, *command, *COPY, "--yes", "--json"))["changed"], "no change", "one")
+    expect(not json.loads(alpha.clusterctl(*command, *COPY, "--yes", "--json"))["changed"], "no change", "one")
     moves(app, beta)
     cron = "cat /etc/cron.d/blog"
-    has(shell(beta, cron), "clusterd")
+    has(beta.sh(cron), "clusterd")
     has(handed_back(app, beta, "apache2", "mariadb"), "alpha keeps", "/etc/apache2")
-    expect("clusterd" not in shell(beta, cron) and "clusterd" in shell(alpha, cron), "a job only on beta", shell(beta, cron))
+    expect("clusterd" not in beta.sh(cron) and "clusterd" in alpha.sh(cron), "a job only on beta", beta.sh(cron))
 
 
-def offers(world):
+@pytest.mark.pair(**options_for(Mosquitto, Mail))
+def test_offers(pair):
     """A terminal leads from `setup --service` and `add service` to `protect`, and the plan can be edited."""
-    app = started(world, APPLICATIONS["mosquitto"])
+    app = started(pair, Mosquitto)
     alpha, beta = app.alpha, app.beta
-    shell(alpha, "mkdir /srv/more")
+    alpha.sh("mkdir /srv/more")
     terminal = on_terminal(alpha, *SETUP, "--service", "mosquitto", "--no-test")
     for question, answer in (("Protect the whole", "yes"), ("Use copies", "yes"), (QUESTION, "+/srv/missing"), (QUESTION, "edit")):
         terminal.answer(question, answer)
@@ -112,47 +114,49 @@ def offers(world):
     terminal.type("+/srv/more\n-/srv/never\n\n")
     terminal.answer(QUESTION, "y")
     has(terminal.finish(0), "The plan is unchanged", "/srv/more, less than 1 MiB", "checked with a connection to port 1883")
-    has(clusterctl(alpha, "show", "config"), 'path="/srv/more"', 'in="state:/srv/never"')
-    has(clusterctl(alpha, "protect", "mosquitto", "--yes"), "Nothing new")
+    has(alpha.clusterctl("show", "config"), 'path="/srv/more"', 'in="state:/srv/never"')
+    has(alpha.clusterctl("protect", "mosquitto", "--yes"), "Nothing new")
     moves(app, beta)
-    has(clusterctl(alpha, "protect", "mosquitto", "--yes", code=5), "clusterctl move mosquitto alpha")
+    has(alpha.clusterctl("protect", "mosquitto", "--yes", code=5), "clusterctl move mosquitto alpha")
 
-    mail = started(world, APPLICATIONS["mail"], "10.0.0.102")
+    mail = started(pair, Mail, "10.0.0.102")
     terminal = on_terminal(alpha, "add", "service", "dovecot", "--address", mail.service_address)
     for question, answer in (("Protect the whole", "yes"), ("Use copies", "yes"), (QUESTION, "")):
         terminal.answer(question, answer)
     has(terminal.finish(1), "cancelled")
-    clusterctl(alpha, "protect", *mail.units, "--address", mail.service_address, *COPY, "--yes")
+    alpha.clusterctl("protect", *mail.units, "--address", mail.service_address, *COPY, "--yes")
     for node in (alpha, beta):
         is_off(node, "postfix")
-    has(clusterctl(alpha, "protect", "postfix", "--yes"), "Nothing new")
+    has(alpha.clusterctl("protect", "postfix", "--yes"), "Nothing new")
     moves(mail, beta)
     handed_back(mail, beta, "postfix", "dovecot")
 
 
-def conversion(world):
+@pytest.mark.pair(**options_for(OwnUnit))
+def test_conversion(pair):
     """With --yes, `setup` and `add service` only warn. `protect UNIT` then adds the rest, and remembers what is left out."""
-    app = started(world, APPLICATIONS["own"])
+    app = started(pair, OwnUnit)
     alpha, beta = app.alpha, app.beta
-    shell(beta, INSTALL + " ".join(app.packages) + "; useradd --system shop; mkdir /opt/shop")
+    beta.sh(INSTALL + " ".join(app.packages) + "; useradd --system shop; mkdir /opt/shop")
     for path in ("/opt/shop/server", "/etc/systemd/system/shop.service"):
-        beta.write(path, shell(alpha, "cat " + path), 0o755 if path.startswith("/opt") else 0o644)
+        beta.write(path, alpha.sh("cat " + path), 0o755 if path.startswith("/opt") else 0o644)
     beta.systemctl("daemon-reload")
-    has(clusterctl(alpha, *SETUP, "--service", "shop", "--yes"), "/var/lib/shop", "run: clusterctl protect shop", "No failover was")
-    result = json.loads(clusterctl(alpha, "protect", "shop", "--without", "/var/lib/shop", "--yes", "--json"))
+    has(alpha.clusterctl(*SETUP, "--service", "shop", "--yes"), "/var/lib/shop", "run: clusterctl protect shop", "No failover was")
+    result = json.loads(alpha.clusterctl("protect", "shop", "--without", "/var/lib/shop", "--yes", "--json"))
     expect(not result["tested"] and result["jobs"] == ["report.timer"], "the timer, and no test", result)
-    result = json.loads(clusterctl(alpha, "protect", "shop", "--yes", "--json"))
+    result = json.loads(alpha.clusterctl("protect", "shop", "--yes", "--json"))
     expect(not result["changed"] and not result["notes"], "the same choice", result)
 
     # The unit now fails on beta.
     beta.write("/etc/systemd/system/shop.service.d/fail.conf", "[Service]\nExecStartPre=/bin/false\n")
     beta.systemctl("daemon-reload")
-    has(clusterctl(alpha, "protect", "shop", "--with", "/var/lib/shop", *COPY, "--yes", code=1), "It runs on alpha")
-    expect("state:" not in clusterctl(alpha, "show", "config"), "no remembered choice", "one")
-    clusterctl(alpha, "is-owner", "shop")
+    with pair.expecting("restarted", "restarts-used-up", "failover"):
+        has(alpha.clusterctl("protect", "shop", "--with", "/var/lib/shop", *COPY, "--yes", code=1), "It runs on alpha")
+    expect("state:" not in alpha.clusterctl("show", "config"), "no remembered choice", "one")
+    alpha.clusterctl("is-owner", "shop")
     audit(app)
     handed_back(app, alpha, "shop", "report.timer")
-    has(clusterctl(alpha, "add", "service", "shop", "--address", SERVICE, "--dry-run"),
+    has(alpha.clusterctl("add", "service", "shop", "--address", SERVICE, "--dry-run"),
         "/var/lib/shop would not follow", f"To protect it, run: clusterctl protect shop --address {SERVICE}")
 
 
@@ -188,18 +192,14 @@ class Notes(Application):
         self.alpha.write("/etc/systemd/system/notes.service",
                          "[Unit]\nRequires=redis-server.service postgresql.service\nAfter=redis-server.service postgresql.service\n"
                          "[Service]\nUser=notes\nExecStart=/opt/notes/server\n[Install]\nWantedBy=multi-user.target\n")
-        shell(self.alpha, "useradd --system notes; runuser -u postgres -- sh -c 'createuser notes; createdb -O notes notes'\n"
-              "systemctl daemon-reload; systemctl enable --now notes")
+        self.alpha.sh("useradd --system notes; runuser -u postgres -- sh -c 'createuser notes; createdb -O notes notes'\n"
+                      "systemctl daemon-reload; systemctl enable --now notes")
 
     def write(self, word):
         fetch(self.address + ":8081", "/" + word)
 
     def read(self):
         return fetch(self.address + ":8081", "/")
-
-
-def make_pair(world):
-    clusterctl(world["alpha"], *SETUP, "--no-test", "--yes")
 
 
 def expect_reach(port, service, *wanted):
@@ -213,27 +213,28 @@ def expect_reach(port, service, *wanted):
 
 
 def set_reach(node, attribute):
-    shell(node, f"clusterctl show config | sed 's/reach=\"nodes\"/{attribute}/' >/root/next.xml")
-    clusterctl(node, "apply", "/root/next.xml", "--yes")
+    node.sh(f"clusterctl show config | sed 's/reach=\"nodes\"/{attribute}/' >/root/next.xml")
+    node.clusterctl("apply", "/root/next.xml", "--yes")
 
 
 def await_finding(node, part):
     wait_for(part, lambda: succeeds(node, "clusterctl compare || :; clusterctl check-standby || :")
              and part in str(node.status()["diagnosis"]["findings"]), limit=180, every=3)
-    print(shell(node, "clusterctl status || :"))
+    print(node.sh("clusterctl status || :"))
 
 
-def two_databases(world):
+@pytest.mark.pair(**options_for(Notes))
+def test_two_databases(pair):
     """An application finds both of its databases, and joins the pair's only address. They stay closed to other machines, and a
     power cut loses nothing that Redis had for a while. Root's directory is not taken on the application's word."""
-    app = started(world, Notes)
+    app = started(pair, Notes)
     alpha, beta = app.alpha, app.beta
-    shell(alpha, "install -d -m 700 /srv/secret; mkdir /srv/public; echo 1 | tee /srv/secret/key /srv/public/page\n"
-          "printf 'a = /srv/secret\\nb = /srv/public\\n' >/opt/notes/own.ini; chown notes /opt/notes/own.ini")
-    make_pair(world)
-    plan = json.loads(clusterctl(alpha, "protect", "notes", *COPY, "--dry-run", "--json"))
+    alpha.sh("install -d -m 700 /srv/secret; mkdir /srv/public; echo 1 | tee /srv/secret/key /srv/public/page\n"
+             "printf 'a = /srv/secret\\nb = /srv/public\\n' >/opt/notes/own.ini; chown notes /opt/notes/own.ini")
+    pair.setup()
+    plan = json.loads(alpha.clusterctl("protect", "notes", *COPY, "--dry-run", "--json"))
     expect([each["name"] for each in plan["at_risk"]] == ["/srv/secret"] and "/srv/public" in plan["files"], "one of two", plan)
-    has(clusterctl(alpha, "protect", "notes", *COPY, "--without", "/srv/secret", "--yes"),
+    has(alpha.clusterctl("protect", "notes", *COPY, "--without", "/srv/secret", "--yes"),
         "Database postgresql@", "/var/lib/redis, less", "append-only log", "and back")
     expect_reach(5432, SERVICE)
     set_reach(alpha, "")
@@ -257,18 +258,18 @@ SERVERS = {"mariadb": ("mariadb -e 'create database kept'", "mariadb -e 'show da
 SERVER_PACKAGES = ("mariadb-server", "postgresql", "redis-server")
 
 
-def databases_alone(world):
+@pytest.mark.pair(on_alpha=SERVER_PACKAGES, available=("mariadb-backup",))
+def test_databases_alone(pair):
     """Each has listened on localhost, and is published at its address. Redis has no password, so that takes a second step."""
-    alpha, beta = world["alpha"], world["beta"]
-    shell(alpha, INSTALL + " ".join(SERVER_PACKAGES))
-    make_pair(world)
+    alpha, beta = pair.both
+    pair.setup()
     for number, (unit, (write, read)) in enumerate(SERVERS.items()):
-        shell(alpha, write)
-        has(clusterctl(alpha, "protect", unit, "--address", f"10.0.0.{101 + number}", "--yes"), "and back")
-        has(clusterctl(alpha, "protect", unit, "--yes"), "Nothing new")
+        alpha.sh(write)
+        has(alpha.clusterctl("protect", unit, "--address", f"10.0.0.{101 + number}", "--yes"), "and back")
+        has(alpha.clusterctl("protect", unit, "--yes"), "Nothing new")
         settle(alpha)
-        clusterctl(alpha, "move", unit, "beta")
-        has(shell(beta, read), "kept")
+        alpha.clusterctl("move", unit, "beta")
+        has(beta.sh(read), "kept")
     expect_reach(3306, "10.0.0.101", "10.0.0.101")
     expect_reach(5432, "10.0.0.102", "10.0.0.102")
     expect_reach(6379, "10.0.0.103")
@@ -286,82 +287,82 @@ systemctl restart smbd
 """
 
 
-def recycling_share(world):
+@pytest.mark.pair(on_alpha=SAMBA_PACKAGES)
+def test_recycling_share(pair):
     """A deleted file still reaches the bin beside its share. A user who leaves the share's group is reported."""
-    alpha, beta = world["alpha"], world["beta"]
-    shell(alpha, INSTALL + " ".join(SAMBA_PACKAGES) + RECYCLING_SHARE)
-    make_pair(world)
+    alpha, beta = pair.both
+    alpha.sh(RECYCLING_SHARE)
+    pair.setup()
     command = ("protect", "smbd", *COPY, "--yes", "--no-test")
-    has(clusterctl(alpha, *command, code=5), "from /srv/office to /srv/bin", "--with /srv'")
-    clusterctl(alpha, *command, "--without", "setting:apart:/srv/bin", "--dry-run")
-    clusterctl(alpha, *command, "--with", "/srv")
+    has(alpha.clusterctl(*command, code=5), "from /srv/office to /srv/bin", "--with /srv'")
+    alpha.clusterctl(*command, "--without", "setting:apart:/srv/bin", "--dry-run")
+    alpha.clusterctl(*command, "--with", "/srv")
     settle(alpha)
-    clusterctl(alpha, "move", "main", "beta")
-    shell(alpha, f"smbclient //{SERVICE}/office -U ann%secret -c 'put /etc/passwd letter; del letter'")
-    shell(beta, "test -s /srv/bin/ann/letter; gpasswd -d ann users; sed -i s,/srv/bin,/opt/bin, /etc/samba/smb.conf")
+    alpha.clusterctl("move", "main", "beta")
+    alpha.sh(f"smbclient //{SERVICE}/office -U ann%secret -c 'put /etc/passwd letter; del letter'")
+    beta.sh("test -s /srv/bin/ann/letter; gpasswd -d ann users; sed -i s,/srv/bin,/opt/bin, /etc/samba/smb.conf")
     await_finding(beta, "ann is in the Unix group users on alpha")
     await_finding(beta, "from /srv/office to /opt/bin")
 
 
-def console_rights(world):
+def test_console_rights(pair):
     """A lock or a deletion on one node ends the session on the other, and a revocation reaches a node that was off."""
-    alpha, beta = world["alpha"], world["beta"]
+    alpha, beta = pair.both
     for node in (alpha, beta):
-        shell(node, "for user in ann bob eve; do useradd $user; echo $user:secret | chpasswd; done")
-    make_pair(world)
+        node.sh("for user in ann bob eve; do useradd $user; echo $user:secret | chpasswd; done")
+    pair.setup()
     enable = ("console", "--enable")
-    clusterctl(alpha, *enable, "--administrator", "ann", "--operator", "bob", "--operator", "eve")
+    alpha.clusterctl(*enable, "--administrator", "ann", "--operator", "bob", "--operator", "eve")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(cadata=shell(beta, "cat /etc/clusterd/remote/certificate.pem"))
+    context.load_verify_locations(cadata=beta.sh("cat /etc/clusterd/remote/certificate.pem"))
 
     def on_beta(user):
         return Browser(7781, context, CLIENT, ADDRESSES["beta"]).log_in(user=user, password="secret")
 
     ann, bob, eve = map(on_beta, ("ann", "bob", "eve"))
-    shell(alpha, "usermod -L bob; userdel eve")
+    alpha.sh("usermod -L bob; userdel eve")
     wait_for("two sessions to end", lambda: [each.ask("/console/session").status for each in (ann, bob, eve)] == [200, 401, 401],
              limit=90, every=1)
-    shell(alpha, "usermod -U bob")
+    alpha.sh("usermod -U bob")
     wait_for("bob's rights", lambda: not succeeds(beta, "grep bob /etc/clusterd/suspended-users"), limit=90, every=1)
     on_beta("bob")
-    has(clusterctl(alpha, *enable, "--revoke", "anne", code=1), "there is no user 'anne'")
+    has(alpha.clusterctl(*enable, "--revoke", "anne", code=1), "there is no user 'anne'")
     beta.power_off()
     wait_for("beta's absence", lambda: alpha.status()["nodes"][1]["state"] == "down", limit=60)
-    has(clusterctl(alpha, *enable, "--revoke", "ann"), "beta is down")
+    has(alpha.clusterctl(*enable, "--revoke", "ann"), "beta is down")
     beta.boot()
     wait_for("the revocation", lambda: not succeeds(beta, "grep ann /etc/clusterd/administrators"), limit=90, every=1)
-    clusterctl(alpha, *enable, "--operator", "ann")
+    alpha.clusterctl(*enable, "--operator", "ann")
     settle(alpha)
     session = on_beta("ann").session
     expect(session["role"] == "operate" and not session["may_apply"], "an operator", session)
 
 
-def plain_service(world):
+@pytest.mark.pair(installed=("nginx",), on_alpha=("redis-server",))
+def test_plain_service(pair):
     """nginx gets no offer. It later gets data, and then a database that cannot be replicated joins it."""
-    alpha, beta = world["alpha"], world["beta"]
-    for node in (alpha, beta):
-        shell(node, INSTALL + "nginx")
-    shell(alpha, INSTALL + "redis-server; mkdir /srv/uploads")
-    shell(alpha, "redis-cli set kept 1; redis-cli save; redis-cli replicaof 127.0.0.1 1")
+    alpha, beta = pair.both
+    alpha.sh("mkdir /srv/uploads")
+    alpha.sh("redis-cli set kept 1; redis-cli save; redis-cli replicaof 127.0.0.1 1")
     terminal = on_terminal(alpha, *SETUP, "--service", "nginx", "--port", "80", "--no-test")
     terminal.answer("Make these changes", "yes")
     expect("protect" not in terminal.finish(0), "no offer", "one")
     alpha.write("/etc/motto", "new\n")
     beta.write("/etc/motto", "old\n")
-    has(clusterctl(alpha, "protect", "nginx", "--with", "/srv/uploads", "--with", "/etc/motto", *COPY, "--yes",
-                   "--without", "redis-server"),
+    has(alpha.clusterctl("protect", "nginx", "--with", "/srv/uploads", "--with", "/etc/motto", *COPY, "--yes",
+                         "--without", "redis-server"),
         "no longer finish", "replace or remove /etc/motto", "and back")
-    has(clusterctl(alpha, "protect", "redis-server", "--yes", code=5), "protect redis-server --yes --with /var/lib/redis")
-    has(clusterctl(alpha, "protect", "redis-server", "--yes", "--with", "/var/lib/redis"), "Data /var/lib/redis", "and back")
-    has(clusterctl(alpha, "protect", "redis-server", "--yes"), "Nothing new")
-    clusterctl(alpha, "move", "nginx", "beta")
-    has(shell(beta, "redis-cli keys '*'"), "kept")
-    clusterctl(beta, "files", "log", "motto-files")
-    clusterctl(beta, "files", "revert", "motto-files", "1", "--yes")
-    has(shell(beta, "cat /etc/motto"), "old")
+    has(alpha.clusterctl("protect", "redis-server", "--yes", code=5), "protect redis-server --yes --with /var/lib/redis")
+    has(alpha.clusterctl("protect", "redis-server", "--yes", "--with", "/var/lib/redis"), "Data /var/lib/redis", "and back")
+    has(alpha.clusterctl("protect", "redis-server", "--yes"), "Nothing new")
+    alpha.clusterctl("move", "nginx", "beta")
+    has(beta.sh("redis-cli keys '*'"), "kept")
+    beta.clusterctl("files", "log", "motto-files")
+    beta.clusterctl("files", "revert", "motto-files", "1", "--yes")
+    has(beta.sh("cat /etc/motto"), "old")
 
 
-def publish(world, name, version, control="", files=None):
+def publish(pair, name, version, control="", files=None):
     """Adds a package to a repository that each node has of its own."""
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
@@ -371,7 +372,7 @@ def publish(world, name, version, control="", files=None):
             with open(f"{folder}/{path}", "w", encoding="ascii") as file:
                 file.write(text)
             os.chmod(f"{folder}/{path}", 0o755 if text.startswith("#!") else 0o644)
-        for node in world.nodes.values():
+        for node in pair.both:
             repository = node.root + "/srv/debs"
             os.makedirs(repository, exist_ok=True)
             script = 'cd "$0"; rm -f "$1"_*; dpkg-deb --build "$2" .; dpkg-scanpackages . > Packages'
@@ -403,96 +404,45 @@ NOISY = {
                        f"deb-systemd-invoke start {' '.join(STARTED_UNITS)}\n"}
 
 
-def installation(world):
+@pytest.mark.pair(available=("cron", "perl"))
+def test_installation(pair):
     """apt's removals and upgrades, old lists, interruptions, and a package that starts everything that it has."""
-    alpha, beta = world["alpha"], world["beta"]
-    publish(world, "rival", "1")
-    publish(world, "part", "1")
-    shell(beta, f"apt-get update; {INSTALL} rival part cron")
-    publish(world, "part", "2")
-    publish(world, "noisy", "1", "Depends: part (>= 2), cron, perl\nConflicts: rival\n", NOISY)
-    shell(alpha, f"apt-get update; {INSTALL} noisy")
-    make_pair(world)
+    alpha, beta = pair.both
+    publish(pair, "rival", "1")
+    publish(pair, "part", "1")
+    beta.sh(f"apt-get update; {INSTALL} rival part cron")
+    publish(pair, "part", "2")
+    publish(pair, "noisy", "1", "Depends: part (>= 2), cron, perl\nConflicts: rival\n", NOISY)
+    alpha.sh(f"apt-get update; {INSTALL} noisy")
+    pair.setup()
     command = ("protect", "noisy", *COPY, "--yes", "--no-test")
-    has(clusterctl(alpha, *command, code=5), "apt would remove rival")
-    shell(beta, "dpkg --remove rival; touch /run/slow")
-    has(clusterctl(alpha, *command, "--dry-run"), "upgrade part")
+    has(alpha.clusterctl(*command, code=5), "apt would remove rival")
+    beta.sh("dpkg --remove rival; touch /run/slow")
+    pair.flush()
+    has(alpha.clusterctl(*command, "--dry-run"), "upgrade part")
 
     terminal = on_terminal(alpha, *command)
     wait_for("the installation", lambda: terminal.read() and succeeds(beta, "test -e /run/installing"), limit=180, every=0.5)
     terminal.type("\x03")
     has(terminal.finish(130), "To go on, run: clusterctl protect noisy")
-    shell(alpha, "systemctl is-active noisy")
-    expect(shell(beta, "cat /etc/cron.d/noisy") == "", "no job during the installation", "one")
+    alpha.sh("systemctl is-active noisy")
+    expect(beta.sh("cat /etc/cron.d/noisy") == "", "no job during the installation", "one")
     beta.power_cut()
     beta.boot()
     wait_for("beta", lambda: succeeds(alpha, "clusterctl check-standby"), limit=120, every=2)
 
     terminal = on_terminal(alpha, *command)
     terminal.wait("Restarting the application")
-    for process in shell(alpha, "pidof clusterctl").split():
+    for process in alpha.sh("pidof clusterctl").split():
         alpha.run(["kill", "-KILL", process])
     terminal.process.wait(timeout=30)
-    clusterctl(alpha, *command)
-    clusterctl(alpha, "is-owner", "main")
-    has(clusterctl(alpha, *command), "Nothing new")
+    alpha.clusterctl(*command)
+    alpha.clusterctl("is-owner", "main")
+    has(alpha.clusterctl(*command), "Nothing new")
 
     beta.power_off()
     beta.boot()
     beta.write("/etc/cron.d/witness", "* * * * * root touch /var/tmp/cron-has-run\n")
     wait_for("cron", lambda: succeeds(beta, "test -e /var/tmp/cron-has-run"), limit=150, every=2)
     is_off(beta, *STARTED_UNITS, "noisy-old")
-    expect("ran-" not in shell(beta, "ls /var/tmp"), "nothing to have run on beta", shell(beta, "ls /var/tmp"))
-
-
-SCENARIOS = {each.__name__: each
-             for each in (first_day, offers, conversion, plain_service, two_databases, databases_alone, installation,
-                          recycling_share, console_rights)}
-USED = [APPLICATIONS[name] for name in ("wordpress", "mosquitto", "mail", "own")]
-DOWNLOADS = [*(each.packages for each in USED), *(each.clients for each in USED),
-             Notes.packages, (*SERVER_PACKAGES, "mariadb-backup"), ("cron", "perl"), ("nginx",), SAMBA_PACKAGES]
-
-
-def play(options, root):
-    def new_world(bin_dir, package):
-        return BareWorld(bin_dir, package, root, 1, fanotify=False)
-
-    logs = f"{options.logs}/{options.inside}"
-    with running_pair(options.bin, options.package, new_world) as world:
-        try:
-            SCENARIOS[options.inside](world)
-        except (LabError, OSError) as error:
-            announce(f"{options.inside} FAILED: {error}")
-            save_logs(world, logs)
-            if options.keep_on_failure:
-                keep_open(world, logs, options.keep_on_failure)
-            return 1
-    announce(f"{options.inside} passed")
-    return 0
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", action="append", choices=SCENARIOS, help="can be repeated")
-    parser.add_argument("--release", choices=RELEASES, default=RELEASES[0])
-    parser.add_argument("--bin", default=DEFAULT_BIN, help="bin/ of a build tree in which the target package-files is built")
-    parser.add_argument("--package", help="a .deb to install instead")
-    parser.add_argument("--logs", default=f"/tmp/clusterd-protect-commands-{os.getpid()}", help="for the journals of failures")
-    parser.add_argument("--keep-on-failure", type=float, metavar="MINUTES", help="keep the pair up for commands that you type")
-    parser.add_argument("--inside", help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    if os.geteuid() != 0:
-        parser.error("containers need root")
-    root = BareRoot(options.release, options.bin)
-    if options.inside:
-        return play(options, root)
-    root.create()
-    for packages in filter(None, DOWNLOADS):
-        root.download(packages)
-    with tempfile.TemporaryDirectory() as folder:
-        command = [*OWN_NAMESPACES, __file__, *sys.argv[1:], "--package", options.package or build_package(options.bin, folder)]
-        return max(subprocess.call([*command, "--inside", name]) for name in options.only or SCENARIOS)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    expect("ran-" not in beta.sh("ls /var/tmp"), "nothing to have run on beta", beta.sh("ls /var/tmp"))
