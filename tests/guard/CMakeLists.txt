@@ -21,7 +21,7 @@ add_dependencies(guard_test clusterd guard_fake_child guard_fake_watchdog guard_
 set(takes_the_machine WatchdogDevice.IsNotFedWhileSomethingRunsThatShouldHaveStopped:*Permit.ItsEndStopsEverythingWhileTheWorkerIsFrozen*)
 gtest_discover_tests(guard_test TEST_PREFIX guard/ TEST_FILTER -${takes_the_machine} DISCOVERY_TIMEOUT 60 PROPERTIES LABELS guard TIMEOUT 120)
 gtest_discover_tests(guard_test TEST_PREFIX guard/ TEST_FILTER ${takes_the_machine} TEST_LIST serial_guard_tests DISCOVERY_TIMEOUT 60 PROPERTIES LABELS guard TIMEOUT 240 RUN_SERIAL TRUE)
-# For tests/vm/storage and tests/system/guests.
+# For tests/vm/storage and tests/vm/guests.py.
 add_executable(readiness_report readiness_report.cpp)
 target_link_libraries(readiness_report PRIVATE resources)
 set_target_properties(readiness_report PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

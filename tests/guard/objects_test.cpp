@@ -1,5 +1,5 @@
 // Containers, virtual machines and mounts that the real guard ends, and their drivers. The tests play the daemons: they make a
-// container's cgroup and lock a machine's pid file. tests/system/guests and tests/vm/storage use the real programs.
+// container's cgroup and lock a machine's pid file. tests/vm/guests.py and tests/vm/storage use the real programs.
 #include "clusterd/platform/guard/guard_events.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/common/tool_records.hpp"

@@ -1,4 +1,4 @@
-"""The steps of tests/system/guests, which runs this file in a container of its own."""
+"""The steps of test_one_node in tests/system/scenarios/containers/guest_pair.py, which runs this file in a container."""
 import atexit
 import os
 import signal

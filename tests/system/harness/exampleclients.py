@@ -9,7 +9,7 @@ import time
 
 from tools import LabError, dies_with_us, wait_for
 
-EVERY, PATIENCE, AT_ONCE = 0.02, 1.5, 100  # s between two questions, s for an answer, questions that may wait at a time
+EVERY, PATIENCE, AT_ONCE = 0.1, 1.5, 100  # s between two questions, s for an answer, questions that may wait at a time
 
 def ask(address, port, question, answered):
     with socket.create_connection((address, port), PATIENCE) as connection:
@@ -67,6 +67,7 @@ class Client:
         self.question = question
         self.ending, self.lock = threading.Event(), threading.Lock()
         self.last, self.longest, self.answers, self.waiting = None, 0.0, 0, 0
+        self.unanswered = 0
         self.thread = threading.Thread(target=self._go_on, daemon=True)
         self.thread.start()
         self.wait_answer()
@@ -86,6 +87,7 @@ class Client:
             answered = False
         with self.lock:
             self.waiting -= 1
+            self.unanswered += not answered
             if answered:
                 now = time.monotonic()
                 self.longest = max(self.longest, now - (self.last or now))

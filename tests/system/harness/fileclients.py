@@ -8,7 +8,7 @@ import threading
 import time
 
 PATIENCE = 1.0  # s for one read; new ones begin meanwhile, so that one that waits in vain doesn't hide that another is served
-EVERY = 0.1
+EVERY = 0.5
 AT_ONCE = 12
 
 
@@ -193,6 +193,9 @@ class SmbSession:
                     self.longest, seen, since = max(self.longest, now - since), count, now
         except BrokenPipeError:
             pass
+
+    def reads(self):
+        return self._text().count(b"says hello")
 
     def refused(self):
         text = self._text()

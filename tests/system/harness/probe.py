@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 
-from harness.machine import BRIDGE
+from harness.network import BRIDGE
 from tools import LabError, dies_with_us, environment, wait_for
 
 

@@ -1,1 +1,1 @@
-"""The scenarios of tests/system/containers.sh. containers.py has an option for each list of steps."""
+"""clusterd under systemd: its package, its setup, its own unit, and the resource types with their real programs."""

@@ -1,8 +1,9 @@
-"""A socket and its service as two resources, while clients connect. These steps follow those of triggers.py, in its world."""
+"""A socket and its service as two resources, while clients connect."""
 import socket
 
 from harness.probe import expect
 from scenarios.containers.stray_units import apply, resource
+from scenarios.containers.web_group import start_idle
 from tools import wait_for
 
 PORT = 7010
@@ -18,13 +19,6 @@ UNITS = {
     "proxy.service": "[Unit]\nRequires=proxy.socket\n[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd 127.0.0.1:7011\n",
 }
 TRIGGER_LIMIT = 20  # By default, systemd closes a socket that activates its service more often than this within 2 s.
-
-
-def proxy_owner(world):
-    def online_on():
-        group = next(each for each in world["alpha"].status()["groups"] if each["name"] == "proxy")
-        return group["state"] == "online" and group["owner"]
-    return world[wait_for("the group proxy to be online", online_on, limit=180, every=0.2)]
 
 
 def shown(node, unit, name):
@@ -45,17 +39,17 @@ def expect_intact_socket(node):
     expect(seen["state"] == "online" and not seen["restarts_in_window"], "a socket that has not failed", seen)
 
 
-def add(world):
-    for node in world.nodes.values():
+def add(pair):
+    for node in pair.both:
         for name, text in UNITS.items():
             node.write(f"/etc/systemd/system/{name}", text)
-    apply(world["alpha"], world, GROUP)
-    with connect(proxy_owner(world)) as client:
+    apply(pair.alpha, GROUP)
+    with connect(pair.await_online("proxy")) as client:
         expect_greeting(client)
 
 
-def client_waits_for_offline_service(world):
-    node = proxy_owner(world)
+def client_waits_for_offline_service(pair):
+    node = pair.await_online("proxy")
     node.run(["clusterctl", "offline", "proxy-server"])
     attempts = set()
 
@@ -70,41 +64,46 @@ def client_waits_for_offline_service(world):
         expect_greeting(client)
 
 
-def client_waits_for_killed_service(world):
-    node = proxy_owner(world)
+def client_waits_for_killed_service(pair):
+    node = pair.await_online("proxy")
     node.systemctl("kill", "--signal=STOP", "proxy.service")
     with connect(node) as client:
         node.systemctl("kill", "--signal=KILL", "proxy.service")
         client.recv(100)  # systemd and clusterd may both restart the service, and the second restart closes this connection.
     wait_for("the service to be online", lambda: resource(node, "proxy-server")["state"] == "online", limit=60)
-    expect(proxy_owner(world) is node, "a restart on the same node", "a failover")
+    expect(pair.await_online("proxy") is node, "a restart on the same node", "a failover")
     expect_intact_socket(node)
 
 
-def move_with_waiting_client(world):
-    old = proxy_owner(world)
+def move_with_waiting_client(pair):
+    old = pair.await_online("proxy")
     old.run(["clusterctl", "offline", "proxy-server"])
     with connect(old):
         old.run(["clusterctl", "move", "proxy"])
     old.run(["clusterctl", "online", "proxy-server"])
-    new = proxy_owner(world)
+    new = pair.await_online("proxy")
     states = [shown(old, unit, "ActiveState") for unit in ("proxy.socket", "proxy.service")]
     expect(new is not old and states == ["inactive"] * 2, "nothing left on the former owner", states)
     with connect(new) as client:
         expect_greeting(client)
 
 
-def removed(world):
-    apply(world["alpha"], world, "")
-    for node in world.nodes.values():
+def removed(pair):
+    apply(pair.alpha, "")
+    for node in pair.both:
         listing = ["grep", "-rl", "proxy-s", "/etc/systemd/system", "/run/systemd/system"]
-        wait_for("clusterd's files to go", lambda: not node.run(listing, check=False).stdout, limit=60, every=0.2)
+        wait_for("clusterd's files to go", lambda: not node.run(listing, check=False).stdout, limit=60, every=0.5)
 
 
 STEPS = [
     ("a socket and its service come online as two resources", add),
     ("a client waits while the service is offline, and the socket stays open", client_waits_for_offline_service),
-    ("the service is killed while a client waits", client_waits_for_killed_service),
+    ("the service is killed while a client waits", client_waits_for_killed_service, "restarted"),
     ("the group moves while a client waits", move_with_waiting_client),
     ("the socket and its service are removed", removed),
 ]
+
+
+def test_waiting_clients(pair):
+    start_idle(pair)
+    pair.play(STEPS)

@@ -2,12 +2,13 @@
 From then on only clusterd starts them, until the resources or the package are removed."""
 import glob
 import os
-import re
 
-from harness import TOP
-from harness.container_world import CLUSTER, World, say, wait_active
+import pytest
+
+from harness.output import say
 from harness.probe import expect
 from scenarios.containers.upgrades import reinstall
+from scenarios.containers.web_group import TIMING, boot_and_install, cluster_with, wait_active
 from tools import run, wait_for
 
 SECRET = 'password-file="/etc/clusterd/secrets/db"'
@@ -23,21 +24,15 @@ LIMIT_S = 120
 def configuration(version, resources):
     groups = "".join(f'<group name="{name}-group" preferred="alpha" failback="never">{xml}</group>\n'
                      for name, xml in {"idle": '<dummy name="idle"/>', **resources}.items())
-    text = re.sub(r"<group.*</group>", groups, CLUSTER, flags=re.DOTALL)
-    return text.replace('version="1"', f'version="{version}"').replace('profile="default"', 'profile="wan"')
+    return cluster_with(groups).replace('version="1"', f'version="{version}"').replace(TIMING, '<timing profile="wan"/>')
 
 
-class DatabaseWorld(World):
-    cluster = configuration(1, {})
-
-    def up(self):
-        super().up()
-        for node in self.nodes.values():
-            node.write("/etc/clusterd/secrets/db", "example\n", 0o600)
-            node.write("/etc/mysql/conf.d/small.cnf", "[mysqld]\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\n")
-            node.write("/etc/redis/redis-other.conf", "port 6380\nbind 127.0.0.1\ndir /run/redis-other\n")
-            run(["rm", "-f", node.root + "/usr/sbin/policy-rc.d"])
-            run(["systemctl", "--root", node.root, "enable", "-q", "postgresql.service", *UNITS])
+def prepare(pair):
+    for node in pair.both:
+        node.write("/etc/clusterd/secrets/db", "example\n", 0o600)
+        node.write("/etc/mysql/conf.d/small.cnf", "[mysqld]\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\n")
+        node.write("/etc/redis/redis-other.conf", "port 6380\nbind 127.0.0.1\ndir /run/redis-other\n")
+        run(["systemctl", "--root", node.root, "enable", "-q", "postgresql.service", *UNITS])
 
 
 def running(node, units):
@@ -61,20 +56,20 @@ def expect_data(node):
     expect(found == ["7"] * 3, f"the production data on {node.name}", found)
 
 
-def expect_managed(world):
+def expect_managed(pair):
     def roles(node):
         return sorted(copy["role"] for copy in copies(node) if copy["current"])
     wait_for("three primaries with current replicas",
-             lambda: all(roles(node) == ["primary"] * 3 + ["replica"] * 3 for node in world.nodes.values()), LIMIT_S, 1)
-    for node in world.nodes.values():
+             lambda: all(roles(node) == ["primary"] * 3 + ["replica"] * 3 for node in pair.both), LIMIT_S, 1)
+    for node in pair.both:
         expect(not running(node, UNITS), f"no running unit on {node.name}", running(node, UNITS))
         expect(blocked(node) == set(UNITS), "conditions on exactly these instances' units", blocked(node))
         expect_data(node)
-    expect(running(world["alpha"], OTHER_INSTANCES) == OTHER_INSTANCES, "the other instances to run", "they do not")
+    expect(running(pair.alpha, OTHER_INSTANCES) == OTHER_INSTANCES, "the other instances to run", "they do not")
 
 
-def expect_production(world):
-    alpha = world["alpha"]
+def expect_production(pair):
+    alpha = pair.alpha
     wait_for("the status to name all six servers",
              lambda: sum("did not start" in (copy["progress"] or "") for copy in copies(alpha)) == 6, LIMIT_S, 1)
     wait_for("the servers to respond", lambda: expect_data(alpha) or True, LIMIT_S, 1)
@@ -92,37 +87,35 @@ def reboot(node):
     wait_active(node)
 
 
-def add_to_production(world):
-    alpha = world["alpha"]
-    for node in world.nodes.values():
-        node.boot()
+def add_to_production(pair):
+    alpha = pair.alpha
+    prepare(pair)
+    boot_and_install(pair)
     alpha.run(["pg_createcluster", "15", "other", "--", "--no-sync"])
     alpha.systemctl("enable", "--now", *OTHER_INSTANCES)
     alpha.run([*PSQL, "CREATE TABLE orders AS SELECT 7"])
     alpha.run([*MARIADB, "CREATE DATABASE shop; CREATE TABLE shop.orders AS SELECT 7 AS n"])
     alpha.run(["redis-cli", "set", "orders", "7"])
-    alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
-    for node in world.nodes.values():
-        node.systemctl("enable", "--now", "clusterd")
-    wait_for("both nodes", lambda: [each["state"] for each in (alpha.status() or {}).get("nodes", [])] == ["up"] * 2, LIMIT_S, 0.5)
+    pair.start(configuration(1, {}), "system")
+    pair.await_online("idle-group")
     apply(alpha, 2, RESOURCES)
-    expect_production(world)
+    expect_production(pair)
     say(alpha.run(["clusterctl", "status"], check=False).stdout)
 
 
-def reboot_before_adoption(world):
-    alpha = world["alpha"]
+def reboot_before_adoption(pair):
+    alpha = pair.alpha
     reboot(alpha)
-    expect_production(world)
+    expect_production(pair)
     alpha.systemctl("stop", *SERVICES)
     wait_for("the stops to be noticed",
              lambda: sum("is enabled" in (copy["progress"] or "") for copy in copies(alpha)) == 3, LIMIT_S, 1)
     alpha.systemctl("start", *SERVICES)
-    expect_production(world)
+    expect_production(pair)
 
 
-def adopt_too_early(world):
-    alpha = world["alpha"]
+def adopt_too_early(pair):
+    alpha = pair.alpha
 
     def obstacles():
         return sum("cannot be adopted" in (copy["progress"] or "") for copy in copies(alpha))
@@ -130,56 +123,56 @@ def adopt_too_early(world):
     wait_for("the status to report the missing password", lambda: obstacles() == 2, LIMIT_S, 1)
     done = alpha.run(["clusterctl", "copy", "use", "pg", "--node", "alpha"], input="pg\n", check=False)
     expect(done.returncode != 0 and "secrets/db" in done.stderr, "a refusal that names the file", done.stderr)
-    expect_production(world)
+    expect_production(pair)
     alpha.run(["mv", "/root/db", "/etc/clusterd/secrets/db"])
     wait_for("the obstacles to end", lambda: not obstacles(), LIMIT_S, 1)
 
 
-def adopt(world):
+def adopt(pair):
     for name in RESOURCES:
-        done = world["alpha"].run(["clusterctl", "copy", "use", name, "--node", "alpha"], input=name + "\n", timeout=LIMIT_S)
+        done = pair.alpha.run(["clusterctl", "copy", "use", name, "--node", "alpha"], input=name + "\n", timeout=LIMIT_S)
         say(done.stdout)
-    expect_managed(world)
-    status = world["alpha"].run(["clusterctl", "status"], check=False).stdout
+    expect_managed(pair)
+    status = pair.alpha.run(["clusterctl", "status"], check=False).stdout
     expect("did not start" not in status, "no warning about the adopted servers", status)
     say(status)
 
 
-def reboot_the_primary(world):
-    reboot(world["alpha"])
-    expect_managed(world)
+def reboot_the_primary(pair):
+    reboot(pair.alpha)
+    expect_managed(pair)
 
 
-def start_units_in_maintenance(world):
+def start_units_in_maintenance(pair):
     for name in RESOURCES:
-        world["beta"].run(["clusterctl", "maintenance", "on", f"{name}-group"])
-    for node in world.nodes.values():
+        pair.beta.run(["clusterctl", "maintenance", "on", f"{name}-group"])
+    for node in pair.both:
         node.systemctl("restart", "postgresql", "mysql", "redis", *UNITS)
-    expect_managed(world)
+    expect_managed(pair)
     for name in RESOURCES:
-        world["beta"].run(["clusterctl", "maintenance", "off", f"{name}-group"])
+        pair.beta.run(["clusterctl", "maintenance", "off", f"{name}-group"])
 
 
-def upgrade_packages(world):
-    node = world["beta"]
+def upgrade_packages(pair):
+    node = pair.beta
     servers = node.pids("mariadbd", "redis-server"), node.run([*PSQL, "SELECT pg_postmaster_start_time()"]).stdout
     for package in ("postgresql-15", "mariadb-server", "redis-server"):
         reinstall(node, package)
-    expect_managed(world)
+    expect_managed(pair)
     after = node.pids("mariadbd", "redis-server"), node.run([*PSQL, "SELECT pg_postmaster_start_time()"]).stdout
     expect(after == servers, f"the same servers, {servers}", after)
 
 
-def purge_and_remove(world):
-    alpha, beta = world["alpha"], world["beta"]
+def purge_and_remove(pair):
+    alpha, beta = pair.both
     alpha.systemctl("stop", "clusterd")
-    with open(os.path.join(TOP, "packaging/debian/postrm")) as script:
-        alpha.write("/root/postrm", script.read(), 0o755)
-    alpha.run(["/root/postrm", "purge"])
+    alpha.sh("dpkg --purge clusterd")
     apply(beta, 3, {})
     for node in (alpha, beta):
-        wait_for("the units to start", lambda node=node: node.systemctl("start", *SERVICES) and running(node, SERVICES) == SERVICES,
+        wait_for("the conditions to go", lambda: "owner" not in node.systemctl("show", "-p", "DropInPaths", *UNITS).stdout,
                  LIMIT_S, 1)
+        node.systemctl("start", *SERVICES)
+        expect(running(node, SERVICES) == SERVICES, "running units", running(node, SERVICES))
         expect(not blocked(node), "no conditions", blocked(node))
         expect_data(node)
 
@@ -194,3 +187,8 @@ STEPS = [
     ("package upgrades on the primaries' node", upgrade_packages),
     ("the units work again after a purge, and after the resources are removed", purge_and_remove),
 ]
+
+
+@pytest.mark.pair(stage="off")
+def test_enabled_units(pair):
+    pair.play(STEPS)

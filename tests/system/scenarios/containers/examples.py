@@ -1,6 +1,6 @@
 """The examples of config/examples/ with the software they are about: each file itself, with other addresses and devices, is brought online in two
-containers, its service killed, moved, and its node cut from power, while a client on a third host asks again and again. Played by
-containers.py --example NAME; the world and the helpers are its."""
+containers, its service killed, moved, and its node cut from power, while a client on a third host asks again and again."""
+import functools
 import json
 import os
 import re
@@ -8,12 +8,15 @@ import socket
 import subprocess
 import threading
 
+import pytest
+
 from harness import TOP
-from harness.container_world import CLIENT, LONGEST_GAP, NET, World, say, wait_active
 from harness.exampleclients import Client, Ledger, http, open_connection, postgres, redis
-from harness.machine import Loop
+from harness.network import CLIENT
+from harness.output import say
 from harness.probe import expect
 from scenarios.containers import mariadb_example, postgres_example, redis_examples, small_examples
+from scenarios.containers.web_group import GIVEN_UP, TIMING, boot_and_install, wait_active
 from tools import LabError, dies_with_us, run, wait_for
 
 SLOWEST_MOVE = 4000  # ms. A server that waits for its clients takes 5 s; a lower limit would fail on a busy machine.
@@ -21,10 +24,13 @@ FOLDER = os.path.join(TOP, "config/examples")
 
 
 def adapted(text):
-    """The file as it is, but for what a container has otherwise: one link, this network, its interface, its disks."""
+    """The file as it is, but for what a container has otherwise: one link, its disk, and a busy machine."""
     text = re.sub(r' <link address="192\.168\.50\.\d"( port="\d+")?/>(?= <link)', "", text)
-    for there, here in (("10.0.0.110", f"{NET}.110"), ("10.0.0.11", f"{NET}.1"), ("10.0.0.12", f"{NET}.2"), ("192.168.50.", f"{NET}."), ("10.0.0.254", CLIENT), ("10.0.0.", f"{NET}."), ("eth0", "host0"),
-                        ("/dev/disk/by-id/scsi-36001405a", "/dev/quorum"), ("/dev/disk/by-id/scsi-36001405b", "/dev/data")):
+    text = text.replace('<timing profile="default"/>', "")
+    if "<timing" not in text:
+        text = text.replace("<quorum ", TIMING + "<quorum ", 1)
+    for there, here in (("192.168.50.", "10.0.0.1"), ("10.0.0.254", CLIENT), ("/dev/disk/by-id/scsi-36001405b", "/dev/data"),
+                        ('every="1s" timeout="500ms"', 'every="2s" timeout="2s"')):
         text = text.replace(there, here)
     return text
 
@@ -41,7 +47,7 @@ def nginx(node, listen, root=None):
 
 class WebServer:
     group, content = "web", "/srv/web"
-    question = staticmethod(http(f"{NET}.100", 80, "/", "pages of the shop"))
+    question = staticmethod(http("10.0.0.100", 80, "/", "pages of the shop"))
     main = ("nginx.service", "web-server")
 
     def fill(self, folder):
@@ -61,7 +67,7 @@ class WebServer:
         say(wait_for("the full disk to be told", degraded, limit=30)[0])
         online(world, "web", node.name)
         waited = client.stop()
-        expect(waited < LONGEST_GAP, "a client that reads isn't touched by a full disk", f"it waited {waited} ms")
+        expect(not client.unanswered, "a client that reads isn't touched by a full disk", f"{client.unanswered} questions without an answer")
         say(f"the client waited {waited} ms")
         node.run(["rm", "/srv/web/full"])
         wait_for("the disk to be well again", lambda: not degraded(), limit=30)
@@ -78,7 +84,7 @@ class WebServer:
 
 class PostgreSQL:
     group, content = "db", "/srv/pg"
-    question = staticmethod(postgres(f"{NET}.101"))
+    question = staticmethod(postgres("10.0.0.101"))
     main = ("postgresql@15-main.service", "db-server")
     acknowledged = ()  # at the power cut
 
@@ -93,11 +99,11 @@ class PostgreSQL:
             text = re.sub(r"(?m)^#?(data_directory|listen_addresses) *=.*$", "", file.read())
         node.write("/etc/postgresql/15/main/postgresql.conf", text + "\ndata_directory = '/srv/pg/main'\nlisten_addresses = '*'\n")
         node.write("/etc/postgresql/15/main/start.conf", "manual\n")
-        node.write("/etc/postgresql/15/main/pg_hba.conf", f"local all all trust\nhost all all {NET}.0/24 trust\n")
+        node.write("/etc/postgresql/15/main/pg_hba.conf", "local all all trust\nhost all all 10.0.0.0/24 trust\n")
         run(["chown", "-R", "postgres:postgres", path])
 
     def sql(self, text):
-        return run(["psql", "-h", f"{NET}.101", "-U", "postgres", "-d", "postgres", "-Atc", text]).stdout.strip()
+        return run(["psql", "-h", "10.0.0.101", "-U", "postgres", "-d", "postgres", "-Atc", text]).stdout.strip()
 
     def begin(self, world, node):
         node.run(["sh", "-c", "for i in $(seq 100); do psql -h /var/run/postgresql -U postgres -c 'CREATE ROLE clusterd LOGIN' && exit; sleep 0.1; done; exit 1"])
@@ -106,12 +112,10 @@ class PostgreSQL:
         self.sql("CREATE TABLE ledger (id serial PRIMARY KEY)")
 
     def cut(self, node):
-        """While rows are written. The kernel of a container goes on and would write out later what the power cut takes from a machine: so the
-        filesystem is shut down first, and what isn't on the disk by then never comes there."""
-        ledger = Ledger(f"{NET}.101")
+        """While rows are written."""
+        ledger = Ledger("10.0.0.101")
         try:
             ledger.wait_rows(200)
-            node.run(["xfs_io", "-x", "-c", "shutdown", "/srv/pg"])
             node.power_cut()
         finally:
             self.acknowledged = ledger.end()
@@ -129,14 +133,14 @@ class PostgreSQL:
         """The agent postgres, as an operator tries it; what the client was told is written is there after the restart."""
         expect(self.sql("SELECT count(*) FROM orders") == "1000", "all orders", self.sql("SELECT count(*) FROM orders"))
         for user, wanted in (("clusterd", "ok"), ("nobody_of_that_name", "unknown")):
-            tried = node.run(["clusterctl", "agent", "try", "postgres", f"address={NET}.101", f"user={user}", "database=postgres"], check=False).stdout.strip()
+            tried = node.run(["clusterctl", "agent", "try", "postgres", "address=10.0.0.101", f"user={user}", "database=postgres"], check=False).stdout.strip()
             expect(tried.split()[0] == wanted, f"the agent postgres: {wanted} for {user}", tried)
             say(f"agent postgres: {tried}")
 
 
 class ActiveActive:
     group, content = "web", None
-    question = staticmethod(http(f"{NET}.100", 80, "/", "says hello"))
+    question = staticmethod(http("10.0.0.100", 80, "/", "says hello"))
     main = ("nginx.service", "web-server")
 
     def prepare(self, world, node):
@@ -154,26 +158,26 @@ class ActiveActive:
 
     def fault(self, world, node):
         """The other group's node is lost: both run on this one, and are told apart again when it is back and failback allows."""
-        client = Client(redis(f"{NET}.102"))
+        client = Client(redis("10.0.0.102"))
         lost = world["beta"]
         lost.power_cut()
-        online(world, "cache", "alpha", on=world["alpha"])
+        online(world, "cache", "alpha")
         say(f"power cut of beta: the cache's client waited {client.stop()} ms")
         lost.boot()
-        wait_active(lost)
+        online(world, "cache", "alpha")
         world["alpha"].run(["clusterctl", "move", "cache", "--to", "beta"])
         online(world, "cache", "beta")
 
 
 class LoadBalanced:
     group, content = "front", None
-    question = staticmethod(http(f"{NET}.100", 80, "/", "says hello"))
+    question = staticmethod(http("10.0.0.100", 80, "/", "says hello"))
     main = ("haproxy.service", "front-proxy")
 
     def prepare(self, world, node):
         nginx(node, 8080)
         run(["systemctl", "--root", node.root, "enable", "-q", "nginx.service"])
-        node.write("/etc/haproxy/haproxy.cfg", f"""defaults
+        node.write("/etc/haproxy/haproxy.cfg", """defaults
   mode http
   timeout connect 500ms
   timeout client 5s
@@ -181,12 +185,12 @@ class LoadBalanced:
   retries 3
   option redispatch
 frontend web
-  bind {NET}.100:80
+  bind 10.0.0.100:80
   default_backend servers
 backend servers
   balance roundrobin
-  server alpha {NET}.1:8080 check inter 500ms
-  server beta {NET}.2:8080 check inter 500ms
+  server alpha 10.0.0.11:8080 check inter 500ms
+  server beta 10.0.0.12:8080 check inter 500ms
 """)
 
     def fault(self, world, node):
@@ -199,7 +203,7 @@ backend servers
         stopped.systemctl("stop", "nginx")
         say(wait_for("HAProxy to see that it is down", lambda: [line for line in state() if " is DOWN" in line], limit=30)[-1])
         waited = client.stop()
-        expect(waited < LONGEST_GAP, "no client waits for a web server that is stopped", f"it waited {waited} ms")
+        expect(not client.unanswered, "no client waits for a web server that is stopped", f"{client.unanswered} questions without an answer")
         say(f"the client waited {waited} ms")
         stopped.systemctl("start", "nginx")
         wait_for("HAProxy to see that it is up", lambda: " is UP" in (state() or [""])[-1], limit=30)
@@ -207,9 +211,9 @@ backend servers
 
 class PrintServer:
     group, content = "printing", None
-    question = http(f"{NET}.100", 631, "/printers/laser", "laser")
-    question.every = 0.1  # Each one starts a CGI program.
-    main = None
+    question = http("10.0.0.100", 631, "/printers/laser", "laser")
+    question.every = 0.5  # Each one starts a CGI program.
+    main, incidents = None, GIVEN_UP
 
     def __init__(self):
         self.paper = b""
@@ -236,7 +240,7 @@ class PrintServer:
         self.prints("at the beginning")
 
     def prints(self, text):
-        done = run(["lp", "-h", f"{NET}.100:631", "-d", "laser", "-"], input=text + "\n")
+        done = run(["lp", "-h", "10.0.0.100:631", "-d", "laser", "-"], input=text + "\n")
         wait_for(f"'{text}' to be printed", lambda: text.encode() in self.paper, limit=30)
         say(f"{done.stdout.strip()}: printed")
 
@@ -253,12 +257,13 @@ class PrintServer:
         node.systemctl("start", "cups.service")
         self.prints("after the fault")
         world["alpha"].run(["clusterctl", "reset", self.group])
-        wait_for("the node to notice that CUPS is back", lambda: "CUPS isn't running" not in node.run(["clusterctl", "status"]).stdout, limit=60)
+        wait_for("the node to notice that CUPS is back", lambda: "CUPS isn't running" not in node.run(["clusterctl", "status"]).stdout, limit=60, every=0.5)
 
 
 class NamesAndRoutes:
+    incidents = ("restarted", "restarts-used-up")  # of the name
     group, content = "web", None
-    question = staticmethod(http(f"{NET}.100", 80, "/", "says hello"))
+    question = staticmethod(http("10.0.0.100", 80, "/", "says hello"))
     main = ("nginx.service", "web-server")
 
     def prepare(self, world, node):
@@ -269,12 +274,12 @@ class NamesAndRoutes:
 
     def _serve_names(self, world):
         """The zone's primary, on the third host."""
-        run(["ip", "address", "add", f"{NET}.53/24", "dev", "br0"])
+        run(["ip", "address", "add", "10.0.0.53/24", "dev", "br0"])
         self.folder = os.path.join(world.base, "named")
         os.makedirs(self.folder)
         self.key = run(["tsig-keygen", "web-key"]).stdout
         for name, text in (("web.key", self.key), ("zone", "$TTL 60\n@ SOA ns root 1 60 60 60 5\n@ NS ns\nns A 127.0.0.1\n"), ("conf", f"""include "{self.folder}/web.key"; controls {{ }};
-options {{ directory "{self.folder}"; pid-file none; session-keyfile none; listen-on {{ {NET}.53; }}; listen-on-v6 {{ none; }}; recursion no; }};
+options {{ directory "{self.folder}"; pid-file none; session-keyfile none; listen-on {{ 10.0.0.53; }}; listen-on-v6 {{ none; }}; recursion no; }};
 zone "example.com" {{ type primary; file "zone"; update-policy {{ grant web-key subdomain www.example.com. A AAAA TXT; }}; }};
 """)):
             with open(f"{self.folder}/{name}", "w") as file:
@@ -288,25 +293,25 @@ zone "example.com" {{ type primary; file "zone"; update-policy {{ grant web-key 
         return named
 
     def dig(self, name):
-        return run(["dig", "+short", "+tries=1", "+time=2", f"@{NET}.53", name, "A"], check=False).stdout.strip()
+        return run(["dig", "+short", "+tries=1", "+time=2", "@10.0.0.53", name, "A"], check=False).stdout.strip()
 
     def begin(self, world, node):
         self.stands(world)
 
     def stands(self, world):
         """The name points at the address; the route, from it, is on the owner only."""
-        wait_for("the name", lambda: self.dig("www.example.com") == f"{NET}.100", limit=60)
+        wait_for("the name", lambda: self.dig("www.example.com") == "10.0.0.100", limit=60)
         for node in world.nodes.values():
             if not node.on():
                 continue
-            wanted = node.name == owner_of(world)
+            wanted = node.name == owner_of(world, self)
             def look(node=node, wanted=wanted):
                 routes = node.run(["ip", "route", "show", "proto", "79"]).stdout
-                if (f"10.1.0.0/16 via {CLIENT} dev host0 src {NET}.100" in routes) != wanted:
+                if (f"10.1.0.0/16 via {CLIENT} dev eth0 src 10.0.0.100" in routes) != wanted:
                     raise LabError(f"{node.name} has the routes: {routes}")
                 return True
             wait_for("the route where it belongs", look, limit=30)
-        say(f"www.example.com is {self.dig('www.example.com')}, the route to 10.1.0.0/16 is on {owner_of(world)} only")
+        say(f"www.example.com is {self.dig('www.example.com')}, the route to 10.1.0.0/16 is on {owner_of(world, self)} only")
 
     def fault(self, world, node):
         """The DNS server is down while the group moves: it serves all the same, and its name follows once the server is back."""
@@ -315,12 +320,12 @@ zone "example.com" {{ type primary; file "zone"; update-policy {{ grant web-key 
         client = Client(self.question)
         world["alpha"].run(["clusterctl", "--no-wait", "move", "web"])
         wait_for("the web server to be online on the other node", lambda: group_of(node, "web")["owner"] != node.name and
-                 [r["state"] for r in group_of(node, "web")["resources"] if r["name"] == "web-server"] == ["online"], limit=90, every=0.1)
+                 [r["state"] for r in group_of(node, "web")["resources"] if r["name"] == "web-server"] == ["online"], limit=90, every=0.5)
         say(f"moved without a DNS server; the client waited {client.stop()} ms")
-        said = wait_for("the journal to say it", lambda: [str(each["MESSAGE"]) for each in world[owner_of(world)].journal_objects() if each.get("CLUSTER_RESOURCE") == "web-name" and "failed" in str(each["MESSAGE"])], limit=60)
+        said = wait_for("the journal to say it", lambda: [str(each["MESSAGE"]) for each in world[owner_of(world, self)].journal_objects() if each.get("CLUSTER_RESOURCE") == "web-name" and "failed" in str(each["MESSAGE"])], limit=60, every=0.5)
         say(said[-1])
         self.named = self._start_named(world)
-        online(world, "web", owner_of(world))
+        online(world, "web", owner_of(world, self))
         self.stands(world)
 
     def after(self, world):
@@ -330,8 +335,8 @@ zone "example.com" {{ type primary; file "zone"; update-policy {{ grant web-key 
 class Ocf(PostgreSQL):
     """The web server is what is asked; the database is on the same node, and comes along."""
     group, content = "web", "/srv/pg"
-    question = staticmethod(http(f"{NET}.100", 80, "/", "says hello"))
-    main = None
+    question = staticmethod(http("10.0.0.100", 80, "/", "says hello"))
+    main, incidents = None, GIVEN_UP
 
     def cut(self, node):
         node.power_cut()  # its database may be on the other node
@@ -343,7 +348,7 @@ class Ocf(PostgreSQL):
     def fill(self, folder):
         super().fill(folder)
         with open(f"{folder}/main/pg_hba.conf", "a") as file:
-            file.write(f"host all all {NET}.0/24 trust\n")
+            file.write("host all all 10.0.0.0/24 trust\n")
         with open(f"{folder}/main/postgresql.conf", "a") as file:
             file.write("listen_addresses = '*'\nunix_socket_directories = '/var/run/postgresql'\n")
 
@@ -354,17 +359,17 @@ class Ocf(PostgreSQL):
 
     def fault(self, world, node):
         """Both servers are killed, as a node's memory running out does it; the database moves, and its client with it."""
-        for what, question, group in (("nginx", self.question, "web"), ("PostgreSQL", postgres(f"{NET}.101"), "db")):
+        for what, question, group in (("nginx", self.question, "web"), ("PostgreSQL", postgres("10.0.0.101"), "db")):
             client = Client(question)
             path = f"res-{'web' if group == 'web' else 'db'}-server"
             node.run(["sh", "-c", f"kill -9 $(head -1 $(find /sys/fs/cgroup -path '*{path}/cgroup.procs' | head -1))"])
-            wait_for("its failure to be told", lambda: any(str(each.get("CLUSTER_RESOURCE")).startswith(group + "-server") and "failed:" in str(each["MESSAGE"]) for each in node.journal_objects()), limit=60, every=0.1)
+            wait_for("its failure to be told", lambda: any(str(each.get("CLUSTER_RESOURCE")).startswith(group + "-server") and "failed:" in str(each["MESSAGE"]) for each in node.journal_objects()), limit=60, every=0.5)
             online(world, group, node.name)
-            world.blackouts[f"kill -9 of {what}"] = client.stop()
-        client = Client(postgres(f"{NET}.101"))
+            self.blackouts[f"kill -9 of {what}"] = client.stop()
+        client = Client(postgres("10.0.0.101"))
         node.run(["clusterctl", "move", "db"])
         online(world, "db", world.other(node.name))
-        world.blackouts["move of PostgreSQL"] = client.stop()
+        self.blackouts["move of PostgreSQL"] = client.stop()
         expect(self.sql("SELECT count(*) FROM orders") == "1000", "all orders", "fewer")
         web_owner = group_of(node, "web")["owner"]
         there = world[world.other(web_owner)]
@@ -377,7 +382,7 @@ class Ocf(PostgreSQL):
         say(f"{said[-1]}; {(done.stdout + done.stderr).strip().splitlines()[-1]}; back on {web_owner}, the client waited {client.stop()} ms")
         there.run(["chmod", "+x", "/usr/lib/ocf/resource.d/heartbeat/nginx"])
         node.run(["clusterctl", "reset", "web"])
-        said = world["beta"].run(["clusterctl", "check", "/dev/stdin"], check=False, input=world.cluster.replace('agent="heartbeat:pgsql"', 'agent="heartbeat:exportfs"')).stderr
+        said = world["beta"].run(["clusterctl", "check", "/dev/stdin"], check=False, input=self.cluster.replace('agent="heartbeat:pgsql"', 'agent="heartbeat:exportfs"')).stderr
         expect("\"clientspec\" is missing" in said and "no parameter \"pgctl\"" in said, "check holds an agent's parameters against its meta-data", said)
         say(next(line for line in said.splitlines() if "clientspec" in line))
 
@@ -392,32 +397,21 @@ def format_as_ext4(content, image):
     run(["mkfs.ext4", "-q", "-d", content, image])
 
 
-class ExampleWorld(World):
-    def __init__(self, bin_dir, name):
-        super().__init__(bin_dir)
-        self.name, self.example, self.blackouts = name, EXAMPLES[name](), {}
-        with open(f"{FOLDER}/{name}.xml") as file:
-            text = adapted(file.read())
-        self.cluster = self.example.adapt(text) if hasattr(self.example, "adapt") else text
-        self.cluster_name = re.search(r'<cluster name="([^"]*)"', text).group(1)
-
-    def up(self):
-        super().up()
-        image = os.path.join(self.base, "data.img")
-        if self.example.content:
-            content = os.path.join(self.base, "content")
-            os.makedirs(content)
-            self.example.fill(content)
-            with open(image, "wb") as file:
-                file.truncate(320 << 20)
-            getattr(self.example, "format", format_as_ext4)(content, image)
-        for node in self.nodes.values():
-            if self.example.content:
-                # The shared disk: a loop device for each node over one file, or the one kernel would hide that both have it mounted.
-                self.loops.append(Loop(image))
-                node.devices["/dev/data"] = self.loops[-1].device
-                os.makedirs(node.root + self.example.content, exist_ok=True)
-            self.example.prepare(self, node)
+def prepared(world, name):
+    example = EXAMPLES[name]()
+    with open(f"{FOLDER}/{name}.xml") as file:
+        text = adapted(file.read())
+    example.name, example.blackouts, example.cluster = name, {}, example.adapt(text) if hasattr(example, "adapt") else text
+    if example.content:
+        content = os.path.join(world.base, "content")
+        os.makedirs(content)
+        example.fill(content)
+        getattr(example, "format", format_as_ext4)(content, world.add_disk("/dev/data", "320M"))
+    for node in world.both:
+        if example.content:
+            os.makedirs(node.root + example.content, exist_ok=True)
+        example.prepare(world, node)
+    return example
 
 
 # ---- what is looked at more than once
@@ -429,28 +423,21 @@ def group_of(node, name):
     return next(g for g in status["groups"] if g["name"] == name)
 
 
-def online(world, name, owner, on=None):
-    """The group is online on that node, as every node that is on sees it."""
-    for node in [on] if on else [each for each in world.nodes.values() if each.on()]:
-        def look(node=node):
-            group = group_of(node, name)
-            if (group["owner"], group["state"]) != (owner, "online"):
-                raise LabError(f"{node.name} sees {group['state']} on {group['owner']}: " + "; ".join(f"{r['name']} {r['state']} {r['message'] or ''}" for r in group["resources"]))
-            return True
-        wait_for(f"group {name} online on {owner}", look, limit=90, every=0.1)
+def online(world, name, owner):
+    world.await_online(name, on=world[owner])
 
 
-def owner_of(world):
-    return group_of(next(each for each in world.nodes.values() if each.on()), world.example.group)["owner"]
+def owner_of(world, example):
+    return group_of(next(each for each in world.nodes.values() if each.on()), example.group)["owner"]
 
 
-def wait_until_failover_is_possible(world):
-    if hasattr(world.example, "ready_for_failover"):
-        world.example.ready_for_failover(world)
+def wait_until_failover_is_possible(world, example):
+    if hasattr(example, "ready_for_failover"):
+        example.ready_for_failover(world)
 
 
 def move(world, example, to):
-    wait_until_failover_is_possible(world)
+    wait_until_failover_is_possible(world, example)
     done = world["alpha"].run(["clusterctl", "move", example.group, "--to", to])
     online(world, example.group, to)
     return done.stdout.strip().splitlines()[-1]
@@ -458,112 +445,127 @@ def move(world, example, to):
 
 # ---- the steps
 
-def start(world):
-    for node in world.nodes.values():
-        node.boot()
-    world["alpha"].run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", world.cluster_name])
-    for node in world.nodes.values():
-        node.systemctl("enable", "-q", "--now", "clusterd")
-    if world.example.main and world.name == "postgresql":  # its agent's role isn't there yet: it is made as soon as the server runs
-        wait_for("PostgreSQL to run", lambda: world["alpha"].run(["sh", "-c", "psql -h /var/run/postgresql -U postgres -c 'select 1'"], check=False).returncode == 0, limit=90)
-    if hasattr(world.example, "begin") and world.name == "postgresql":
-        world.example.begin(world, world["alpha"])
+def start(world, example):
+    boot_and_install(world)
+    world.start(example.cluster, re.search(r'<cluster name="([^"]*)"', example.cluster)[1])
+    if example.main and example.name == "postgresql":  # its agent's role isn't there yet: it is made as soon as the server runs
+        wait_for("PostgreSQL to run", lambda: world["alpha"].run(["sh", "-c", "psql -h /var/run/postgresql -U postgres -c 'select 1'"], check=False).returncode == 0, limit=90, every=0.5)
+    if hasattr(example, "begin") and example.name == "postgresql":
+        example.begin(world, world["alpha"])
     for group in wait_for("a status", world["alpha"].status)["groups"]:
-        wait_for(f"group {group['name']} to be online", lambda: group_of(world["alpha"], group["name"])["state"] == "online", limit=90, every=0.2)
-    online(world, world.example.group, "alpha")
-    if hasattr(world.example, "begin") and world.name != "postgresql":
-        world.example.begin(world, world["alpha"])
+        wait_for(f"group {group['name']} to be online", lambda: group_of(world["alpha"], group["name"])["state"] == "online", limit=90, every=0.5)
+    online(world, example.group, "alpha")
+    if hasattr(example, "begin") and example.name != "postgresql":
+        example.begin(world, world["alpha"])
     print(world["alpha"].run(["clusterctl", "status"]).stdout.rstrip())
     told = [f"{r['name']}: {r['message']}" for group in world["alpha"].status()["groups"] for r in group["resources"] if r["message"]]
     expect(not told, "nothing to tell of any resource", told)
-    client = Client(world.example.question)
+    client = Client(example.question)
     say(f"without any fault the client waits at most {client.stop()} ms")
 
 
-def kill(world):
-    if not world.example.main:
+def kill(world, example):
+    if not example.main:
         return say("nothing of it is a process of its own")
-    unit, resource = world.example.main
-    node = world[owner_of(world)]
-    client = Client(world.example.question)
+    unit, resource = example.main
+    node = world[owner_of(world, example)]
+    client = Client(example.question)
     pid = node.systemctl("show", unit, "-p", "MainPID", "--value").stdout.strip()
     if pid == "0":  # a unit that forks and doesn't say what its main process is
         pid = node.run(["sh", "-c", f"head -1 /sys/fs/cgroup$(systemctl show {unit} -p ControlGroup --value)/cgroup.procs"]).stdout.strip()
     node.run(["kill", "-9", pid])
-    wait_for("its failure to be told", lambda: any(each.get("CLUSTER_RESOURCE") == resource and "failed:" in str(each["MESSAGE"]) for each in node.journal_objects()), limit=60, every=0.1)
-    online(world, world.example.group, node.name)
-    world.blackouts["kill -9"] = client.stop()
+    wait_for("its failure to be told", lambda: any(each.get("CLUSTER_RESOURCE") == resource and "failed:" in str(each["MESSAGE"]) for each in node.journal_objects()), limit=60, every=0.5)
+    online(world, example.group, node.name)
+    example.blackouts["kill -9"] = client.stop()
     said = [str(each["MESSAGE"]) for each in node.journal_objects() if each.get("CLUSTER_RESOURCE") == resource and "failed:" in str(each["MESSAGE"])]
     expect("killed by signal 9 (Killed); restarting the resource on this node" in said[-1], "what ended it, and what is done", said)
     say(said[-1])
-    world["alpha"].run(["clusterctl", "reset", world.example.group])
+    world["alpha"].run(["clusterctl", "reset", example.group])
 
 
-def fault(world):
-    if not hasattr(world.example, "fault"):
+def fault(world, example):
+    if not hasattr(example, "fault"):
         return say("none")
-    say((world.example.fault.__doc__ or "").strip())
-    world.example.fault(world, world[owner_of(world)])
+    say((example.fault.__doc__ or "").strip())
+    with world.expecting(*getattr(example, "incidents", ())):
+        example.fault(world, world[owner_of(world, example)])
 
 
-def move_away_and_back(world):
-    there = world.other(owner_of(world))
+def move_away_and_back(world, example):
+    there = world.other(owner_of(world, example))
     for to in (there, world.other(there)):
-        client = Client(world.example.question)
-        with open_connection(world.example.question):
-            said = move(world, world.example, to)
-        world.blackouts["move"] = max(world.blackouts.get("move", 0), client.stop())
+        client = Client(example.question)
+        with open_connection(example.question):
+            said = move(world, example, to)
+        example.blackouts["move"] = max(example.blackouts.get("move", 0), client.stop())
         say(said)
     phases = json.loads(world[to].run(["clusterctl", "--json", "failovers"]).stdout.splitlines()[-1])["phases"]
     say("timeline: " + ", ".join(f"{phase['name']} {phase['ms']} ms" for phase in phases))
-    expect(world.blackouts["move"] < SLOWEST_MOVE, "a move that does not wait for the open connection", f"{world.blackouts['move']} ms")
+    expect(example.blackouts["move"] < SLOWEST_MOVE, "a move that does not wait for the open connection", f"{example.blackouts['move']} ms")
 
 
-def reboot(world):
-    wait_until_failover_is_possible(world)
-    node = world[owner_of(world)]
-    client = Client(world.example.question)
+def reboot(world, example):
+    wait_until_failover_is_possible(world, example)
+    node = world[owner_of(world, example)]
+    client = Client(example.question)
     node.systemctl("reboot", check=False)
     node.nspawn.wait(timeout=80)  # less than any of systemd's timeouts
-    online(world, world.example.group, world.other(node.name))
-    world.blackouts["reboot"] = client.stop()
+    online(world, example.group, world.other(node.name))
+    example.blackouts["reboot"] = client.stop()
     node.boot()
     wait_active(node)
-    online(world, world.example.group, world.other(node.name))
+    online(world, example.group, world.other(node.name))
     log = node.run(["journalctl", "-b", "-1", "-o", "cat"]).stdout.splitlines()
     began = max(number for number, line in enumerate(log) if "leaving the cluster" in line)
     trouble = [line for line in log[began:] if re.search("failed: |could not be|ordering cycle", line)]
     expect(not trouble, "no failure during the shutdown", trouble)
 
 
-def power_cut(world):
-    wait_until_failover_is_possible(world)
-    if hasattr(world.example, "no_power_cut"):
-        return say(world.example.no_power_cut)
-    node = world[owner_of(world)]
-    client = Client(world.example.question)
-    world.example.cut(node) if hasattr(world.example, "cut") else node.power_cut()
-    online(world, world.example.group, world.other(node.name))
-    world.blackouts["power cut"] = client.stop()
+def power_cut(world, example):
+    wait_until_failover_is_possible(world, example)
+    if hasattr(example, "no_power_cut"):
+        return say(example.no_power_cut)
+    node = world[owner_of(world, example)]
+    client = Client(example.question)
+    example.cut(node) if hasattr(example, "cut") else node.power_cut()
+    online(world, example.group, world.other(node.name))
+    example.blackouts["power cut"] = client.stop()
     node.boot()
     wait_active(node)
-    online(world, world.example.group, world.other(node.name))
+    online(world, example.group, world.other(node.name))
 
 
-def figures(world):
-    if hasattr(world.example, "after"):
-        world.example.after(world)
-    if world.name == "print-server":
-        world.example.prints("at the end")
-    print(f"   EXAMPLE {world.name}: the client's longest wait, ms: " + ", ".join(f"{what} {ms}" for what, ms in world.blackouts.items()), flush=True)
+def figures(world, example):
+    if hasattr(example, "after"):
+        example.after(world)
+    if example.name == "print-server":
+        example.prints("at the end")
+    print(f"   EXAMPLE {example.name}: the client's longest wait, ms: " + ", ".join(f"{what} {ms}" for what, ms in example.blackouts.items()), flush=True)
 
 
 STEPS = [
     ("the example is brought online", start),
-    ("kill -9 of its main process", kill),
+    ("kill -9 of its main process", kill, "restarted"),
     ("a fault of its kind", fault),
     ("a move there and back, with an open connection", move_away_and_back),
     ("systemctl reboot of the active node", reboot),
     ("power cut of the active node", power_cut),
     ("what the client saw", figures),
 ]
+
+
+def play(pair, name, steps):
+    example = prepared(pair, name)
+    pair.play((title, functools.partial(step, example=example), *kinds) for title, step, *kinds in steps)
+
+
+@pytest.mark.pair(stage="off")
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_example(pair, name):
+    play(pair, name, STEPS)
+
+
+@pytest.mark.pair(stage="off", short_timers=True)
+@pytest.mark.parametrize("name", ["postgresql", "print-server", "names-and-routes"])
+def test_in_short(pair, name):
+    play(pair, name, [step for step in STEPS if step[1] in (start, fault, power_cut, figures)])

@@ -1,24 +1,24 @@
 """A file server: Debian's own Samba and nfs-ganesha in two containers, three shares on one filesystem with one address, and clients on a
-third host that read during moves, faults and a power cut. Played by containers.py --fileserver; the world and the helpers are its."""
+third host that read during moves, faults and a power cut."""
 import os
 import signal
 import subprocess
 import time
 
-from harness.container_world import ADDRESS, NET, World, say, settled, wait_active
+import pytest
+
 from harness.fileclients import Reader, SmbSession
-from harness.machine import Loop
+from harness.network import SERVICE as ADDRESS
+from harness.output import say
 from harness.probe import expect
+from scenarios.containers.web_group import FROZEN, GIVEN_UP, boot_and_install, cluster_with, settled, wait_active
 from tools import LabError, run, wait_for
 
 MOUNT = "/srv/files"
 INCLUDE = "/run/samba/clusterd.conf"
 GANESHA = ["dbus-send", "--system", "--print-reply", "--dest=org.ganesha.nfsd"]
 EXPORTS = [*GANESHA, "/org/ganesha/nfsd/ExportMgr"]
-CLUSTER = f"""<cluster name="system" version="1">
-  <node name="alpha"> <link address="{NET}.1"/> </node>
-  <node name="beta">  <link address="{NET}.2"/> </node>
-  <quorum disk="/dev/quorum"/>
+CLUSTER = cluster_with(f"""
   <group name="files" preferred="alpha">
     <filesystem name="files-data" device="/dev/data" mount="{MOUNT}" type="ext4" protection="permit"/>
     <file-share name="docs" protocol="smb" path="{MOUNT}/docs" comment="Documents" guest="yes" options="create mask = 0660"
@@ -26,56 +26,42 @@ CLUSTER = f"""<cluster name="system" version="1">
     <file-share name="pictures" protocol="smb" path="{MOUNT}/pictures" read-only="yes" guest="yes" depends="files-data">
       <health type="smb" address="127.0.0.1" share="pictures" every="2s" timeout="5s"/>
     </file-share>
-    <file-share name="media" protocol="nfs" path="{MOUNT}/media" clients="{NET}.0/24 127.0.0.1" export-id="77" depends="files-data">
+    <file-share name="media" protocol="nfs" path="{MOUNT}/media" clients="10.0.0.0/24 127.0.0.1" export-id="77" depends="files-data">
       <health type="nfs" address="127.0.0.1" every="2s" timeout="5s"/>
     </file-share>
-    <ip-address name="files-ip" address="{ADDRESS}/24" interface="host0" depends="media and (docs or pictures)"/>
+    <ip-address name="files-ip" address="{ADDRESS}/24" interface="eth0" depends="media and (docs or pictures)"/>
   </group>
   <group name="kept" preferred="alpha" start="manual">
     <file-share name="locks" protocol="nfs" path="{MOUNT}/locks" grace="yes"/>
   </group>
   <expected-difference in="state:smbd.service"/>
   <expected-difference in="state:nfs-ganesha.service"/>
-</cluster>
-"""
+""")
 # Records of clients on the shared filesystem; a grace period as short as a test wants it.
 GANESHA_CONF = f"""NFS_CORE_PARAM {{ Protocols = 4; }}
 NFSV4 {{ RecoveryRoot = "{MOUNT}/.ganesha"; Server_Scope = "files"; Grace_Period = 6; Lease_Lifetime = 4; }}
 """
 
 
-class FileWorld(World):
-    cluster = CLUSTER
-
-    def up(self):
-        super().up()
-        image = os.path.join(self.base, "data.img")
-        with open(image, "wb") as file:
-            file.truncate(128 << 20)
-        content = os.path.join(self.base, "content")
-        for name in ("docs", "pictures", "media", "locks"):
-            os.makedirs(f"{content}/{name}", mode=0o755)
-            os.chmod(f"{content}/{name}", 0o777)
-            with open(f"{content}/{name}/hello", "w") as file:
-                file.write(f"{name} says hello\n")
-        for name in ("v4recov", "v4old"):  # nfs-ganesha makes them at its start, when the filesystem isn't mounted
-            os.makedirs(f"{content}/.ganesha/{name}/node0")
-        run(["mkfs.ext4", "-q", "-d", content, image])
-        for node in self.nodes.values():
-            # The shared disk: a loop device for each node over one file, or the one kernel would hide that both have it mounted.
-            self.loops.append(Loop(image))
-            node.devices["/dev/data"] = self.loops[-1].device
-            os.makedirs(node.root + MOUNT)
-            with open(node.root + "/etc/samba/smb.conf") as file:
-                debian = file.read()
-            node.write("/etc/samba/smb.conf", debian.replace("[global]\n", f"[global]\n   include = {INCLUDE}\n", 1))
-            node.write("/etc/ganesha/ganesha.conf", GANESHA_CONF)
-            run(["systemctl", "--root", node.root, "enable", "-q", "smbd.service", "nfs-ganesha.service", "rpcbind.service", "rpcbind.socket"])
-
-    def down(self):
-        for reader in Reader.all + SmbSession.all:
-            reader.end()
-        return super().down()
+def prepare(world):
+    world.callback(lambda: [reader.end() for reader in Reader.all + SmbSession.all])
+    image = world.add_disk("/dev/data", "128M")
+    content = os.path.join(world.base, "content")
+    for name in ("docs", "pictures", "media", "locks"):
+        os.makedirs(f"{content}/{name}", mode=0o755)
+        os.chmod(f"{content}/{name}", 0o777)
+        with open(f"{content}/{name}/hello", "w") as file:
+            file.write(f"{name} says hello\n")
+    for name in ("v4recov", "v4old"):  # nfs-ganesha makes them at its start, when the filesystem isn't mounted
+        os.makedirs(f"{content}/.ganesha/{name}/node0")
+    run(["mkfs.ext4", "-q", "-d", content, image])
+    for node in world.both:
+        os.makedirs(node.root + MOUNT)
+        with open(node.root + "/etc/samba/smb.conf") as file:
+            debian = file.read()
+        node.write("/etc/samba/smb.conf", debian.replace("[global]\n", f"[global]\n   include = {INCLUDE}\n", 1))
+        node.write("/etc/ganesha/ganesha.conf", GANESHA_CONF)
+        run(["systemctl", "--root", node.root, "enable", "-q", "smbd.service", "nfs-ganesha.service", "rpcbind.service", "rpcbind.socket"])
 
 
 # ---- what is looked at more than once
@@ -90,7 +76,7 @@ def told(node, name):
 
 
 def wait_told(node, names, text):
-    said = wait_for(f"{node.name} to say \"{text}\" of {names}", lambda: [each for name in names.split() for each in told(node, name) if text in each], limit=60, every=0.2)[-1]
+    said = wait_for(f"{node.name} to say \"{text}\" of {names}", lambda: [each for name in names.split() for each in told(node, name) if text in each], limit=60, every=0.5)[-1]
     say(said)
 
 
@@ -119,13 +105,13 @@ def all_well(world, owner):
     other = world[world.other(owner)]
     expect(offered(world[owner]) == ["docs", "media", "pictures"], f"all shares on {owner}", offered(world[owner]))
     # What a node had before it went dark, it takes away as soon as it is itself again.
-    wait_for(f"none of it on {other.name}", lambda: offered(other) == [] and not mounted(other), limit=30, every=0.1)
+    wait_for(f"none of it on {other.name}", lambda: offered(other) == [] and not mounted(other), limit=30, every=0.5)
 
 
 def without_grace(world):
     for node in world.nodes.values():
         wait_for(f"{node.name}: the end of nfs-ganesha's grace period", lambda node=node: "boolean false" in node.run(
-            [*GANESHA, "/org/ganesha/nfsd/admin", "org.ganesha.nfsd.admin.get_grace"]).stdout, limit=60, every=0.2)
+            [*GANESHA, "/org/ganesha/nfsd/admin", "org.ganesha.nfsd.admin.get_grace"]).stdout, limit=60, every=0.5)
 
 
 def readers(world):
@@ -146,13 +132,11 @@ def read_again(those, what):
 # ---- the steps, in this order: each begins where the last one ended
 
 def start(world):
+    prepare(world)
+    boot_and_install(world)
     for node in world.nodes.values():
-        node.boot()
-    for node in world.nodes.values():
-        wait_for(f"{node.name}: smbd and nfs-ganesha", lambda node=node: all(pid != "0" for pid in servers(node).values()), limit=60, every=0.2)
-    world["alpha"].run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
-    for node in world.nodes.values():
-        node.systemctl("enable", "-q", "--now", "clusterd")
+        wait_for(f"{node.name}: smbd and nfs-ganesha", lambda node=node: all(pid != "0" for pid in servers(node).values()), limit=60, every=0.5)
+    world.start(CLUSTER, "system")
     all_well(world, "alpha")
     print(world["alpha"].run(["clusterctl", "status"]).stdout.rstrip())
     say(world["alpha"].run(["cat", INCLUDE]).stdout.replace("\n", "\n   "))
@@ -210,7 +194,7 @@ def agents(world):
     expect(attempt("smb", f"address={ADDRESS}") == "ok", "smb: ok", "not so")
     expect(attempt("smb", f"address={ADDRESS}", "share=docs") == "ok", "smb with a share: ok", "not so")
     expect(attempt("smb", f"address={ADDRESS}", "share=nothing") == "failed", "smb without that share: failed", "not so")
-    expect(attempt("smb", f"address={NET}.2", "share=docs") == "failed", "smb on the standby: failed", "not so")
+    expect(attempt("smb", "address=10.0.0.12", "share=docs") == "failed", "smb on the standby: failed", "not so")
     expect(attempt("nfs", f"address={ADDRESS}") == "ok", "nfs: ok", "not so")
     expect(attempt("nfs", f"address={ADDRESS}", "version=3") == "failed", "nfs version 3, which isn't served: failed", "not so")
 
@@ -239,6 +223,7 @@ def one_offline(world):
     node.run(["clusterctl", "online", "docs"])
     all_well(world, "alpha")
     say(f"its own client saw {mine.stop()['status']}")
+    wait_for("more reads in the other session", lambda: other.reads() > 5, every=0.5)
     result = other.stop()
     expect(result["status"] == "" and result["reads"] > 5, "not one error in the other session", result)
     say(f"the other share's client: {result['reads']} reads in one session, no error, longest gap {result['gap_ms']} ms")
@@ -369,6 +354,7 @@ def grace(world):
 
 
 def power_cut(world):
+    world.flush()
     those = readers(world)
     world["alpha"].power_cut()
     for reader in those:
@@ -387,7 +373,7 @@ def found_on_the_standby(world):
                           f"cat /run/samba/clusterd/docs.conf >{INCLUDE} && smbcontrol smbd reload-config"])
     expect(offered(node) == ["docs"], "it is offered there", offered(node))
     node.systemctl("start", "clusterd")
-    wait_for("it to be taken away", lambda: offered(node) == [], limit=30, every=0.2)
+    wait_for("it to be taken away", lambda: offered(node) == [], limit=30, every=0.5)
     all_well(world, "beta")
 
 
@@ -399,7 +385,7 @@ def frozen_worker(world):
     session = SmbSession(ADDRESS, "docs")
     node.signal(worker, signal.SIGSTOP)
     wait_for("the filesystem to be unmounted", lambda: not mounted(node))
-    say([str(each["MESSAGE"]) for each in node.journal_objects() if "all resources were stopped" in str(each["MESSAGE"])][-1])
+    say(wait_for("the guard's report", lambda: [line for line in node.journal().splitlines() if "all resources were stopped" in line], every=0.5)[-1])
     for reader in those:
         reader.wait_ok()
     read_again(those, "worker frozen")
@@ -419,23 +405,33 @@ def stop(world):
         expect(offered(node) == [] and not mounted(node), f"nothing of it on {node.name}", (offered(node), mounted(node)))
 
 
-STEPS = [
-    ("two nodes with Samba and nfs-ganesha: three shares on one", start),
-    ("check-standby with defects on the standby; a line in fstab", standby_checked),
-    ("the agents smb and nfs", agents),
-    ("a move there and back, while clients read", move),
-    ("one share offline, while a client reads another", one_offline),
-    ("a move while clients have files open", busy),
-    ("a share removed from Samba's configuration by hand", removed_by_hand),
-    ("an export that vanished from nfs-ganesha", export_vanished),
-    ("a directory that is missing", path_missing),
-    ("smb.conf without the include line", not_included),
-    ("kill -9 of smbd", smbd_killed),
-    ("systemctl restart smbd", smbd_restarted),
-    ("kill -9 of nfs-ganesha", ganesha_killed),
-    ("an export with a grace period", grace),
-    ("power cut of the active node", power_cut),
-    ("a share found on the standby", found_on_the_standby),
-    ("SIGSTOP of the worker", frozen_worker),
-    ("systemctl stop in both", stop),
-]
+@pytest.mark.pair(stage="off")
+def test_shares(pair):
+    pair.play([
+        ("two nodes with Samba and nfs-ganesha: three shares on one", start),
+        ("the agents smb and nfs", agents),
+        ("a move there and back, while clients read", move),
+        ("one share offline, while a client reads another", one_offline),
+        ("a move while clients have files open", busy),
+        ("power cut of the active node", power_cut),
+    ])
+
+
+@pytest.mark.pair(stage="off")
+def test_faults(pair):
+    pair.play([
+        ("two nodes with Samba and nfs-ganesha: three shares on one", start),
+        ("check-standby with defects on the standby; a line in fstab", standby_checked),
+        ("a share removed from Samba's configuration by hand", removed_by_hand, "restarted"),
+        ("an export that vanished from nfs-ganesha", export_vanished, "restarted"),
+        ("a directory that is missing", path_missing, "restarted", "restarts-used-up"),
+        ("smb.conf without the include line", not_included, *GIVEN_UP),
+        ("kill -9 of smbd", smbd_killed, *GIVEN_UP),
+        ("systemctl restart smbd", smbd_restarted, "restarted"),
+        ("kill -9 of nfs-ganesha", ganesha_killed, *GIVEN_UP),
+        ("an export with a grace period", grace),
+        ("power cut of the active node", power_cut),
+        ("a share found on the standby", found_on_the_standby),
+        ("SIGSTOP of the worker", frozen_worker, *FROZEN),
+        ("systemctl stop in both", stop),
+    ])

@@ -1,8 +1,9 @@
 """A failing unit is added to the running group, and is then repaired. These steps are part of services.py."""
 import json
 
-from harness.container_world import say, settled
+from harness.output import say
 from harness.probe import expect
+from scenarios.containers.web_group import settled
 from tools import wait_for
 
 UNIT = """[Service]
@@ -20,9 +21,9 @@ def events(node):
     return [json.loads(line) for line in node.run(["clusterctl", "--json", "events", "-n", "1000"]).stdout.splitlines()]
 
 
-def failing_unit(world):
-    owner = world["alpha"]
-    for node in world.nodes.values():
+def failing_unit(pair):
+    owner = pair.alpha
+    for node in pair.both:
         node.run(["sh", "-c", 'printf %s "$0" >/etc/systemd/system/app.service', UNIT])
         node.systemctl("daemon-reload")
     servers, earlier = owner.pids("nginx"), events(owner)
@@ -38,20 +39,20 @@ def failing_unit(world):
     expect(owner.pids("nginx") == servers, "nginx was not touched", owner.pids("nginx"))
 
 
-def warning_ends(world):
-    owner = world["alpha"]
-    for node in world.nodes.values():
+def warning_ends(pair):
+    owner = pair.alpha
+    for node in pair.both:
         node.systemctl("enable", "-q", "app")
         node.run(["touch", "/etc/app.conf"])
     owner.run(["clusterctl", "reset", "app"])
     wait_for("the end of the probation", lambda: "on probation" not in status(owner), every=0.5)
     expect("the unit is enabled" in status(owner), "a warning about the enabled unit", status(owner))
-    for node in world.nodes.values():
+    for node in pair.both:
         node.systemctl("disable", "-q", "app")
     wait_for("the warning to end", lambda: "is enabled" not in status(owner), limit=60, every=0.5)
     say(status(owner))
     owner.run(["clusterctl", "remove", "app", "--yes"])
-    settled(world, "alpha")
+    settled(pair, "alpha")
 
 
 STEPS = [("a failing unit is added to the group", failing_unit), ("a warning ends when its unit is disabled", warning_ends)]

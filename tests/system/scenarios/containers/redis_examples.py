@@ -5,7 +5,6 @@ import re
 import socket
 
 from harness import TOP
-from harness.container_world import NET
 from harness.exampleclients import Question
 from harness.probe import expect
 from scenarios.containers.small_examples import Example
@@ -26,32 +25,32 @@ def copies(node):
 
 class Redis(Example):
     group = "cache"
-    question = accepts_write(f"{NET}.100", 6379)
+    question = accepts_write("10.0.0.100", 6379)
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         node.write("/etc/clusterd/secrets/redis", PASSWORD + "\n", 0o600)
         run(["install", "-d", "-o", "redis", "-g", "redis", *(f"{node.root}/var/lib/redis/shard{n}" for n in range(1, 5))])
 
-    def ready_for_failover(self, world):
+    def ready_for_failover(self, pair):
         def is_ready(copy):
             return copy["current"] and copy["role"] in ("primary", "replica")
-        wait_for("current replicas", lambda: all(is_ready(each) for node in world.nodes.values() for each in copies(node)), 90, 0.2)
+        wait_for("current replicas", lambda: all(is_ready(each) for node in pair.both for each in copies(node)), 90, 0.2)
 
 
 class SingleRedis(Redis):
-    def fault(self, world, node):
+    def fault(self, pair, node):
         """A copy of Debian's unit with Restart=always is started while the group is offline. `online` stops and blocks it."""
-        self.ready_for_failover(world)
+        self.ready_for_failover(pair)
         node.run(["clusterctl", "offline", self.group])
         wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies(node)), 90, 0.2)
         node.run(["cp", "/lib/systemd/system/redis-server.service", "/etc/systemd/system/own-redis.service"])
         node.systemctl("start", "own-redis")
         wait_for("the status to name the server", lambda: "did not start" in str(copies(node)), 90, 0.2)
-        node.run(["clusterctl", "copy", "use", "cache-db", "--node", world.other(node.name)], input="cache-db\n")
+        node.run(["clusterctl", "copy", "use", "cache-db", "--node", pair.other(node.name)], input="cache-db\n")
         node.run(["clusterctl", "online", self.group])
         wait_for("that server's data to be preserved", lambda: any(each["kept"] for each in copies(node)), 90, 0.2)
         node.run(["clusterctl", "copy", "discard", "cache-db", "--node", node.name], input="cache-db\n")
-        self.ready_for_failover(world)
+        self.ready_for_failover(pair)
         node.systemctl("start", "own-redis")
         state = node.systemctl("is-active", "own-redis", check=False).stdout.strip()
         expect(state == "inactive", "a stopped unit", state)
@@ -59,17 +58,17 @@ class SingleRedis(Redis):
 
 class Presharded(Redis):
     group = "shard1"
-    question = accepts_write(f"{NET}.101", 7001)
+    question = accepts_write("10.0.0.101", 7001)
 
 
 class Twemproxy(Redis):
     group = "proxy"
 
-    def prepare(self, world, node):
-        super().prepare(world, node)
+    def prepare(self, pair, node):
+        super().prepare(pair, node)
         with open(os.path.join(TOP, "docs/recipes/twemproxy.md")) as page:
             settings = re.search(r"```yaml\n(.*?)```", page.read(), re.DOTALL).group(1)
-        node.write("/etc/nutcracker/nutcracker.yml", settings.replace("10.0.0.", f"{NET}.").replace("PASSWORD", PASSWORD), 0o600)
+        node.write("/etc/nutcracker/nutcracker.yml", settings.replace("PASSWORD", PASSWORD), 0o600)
 
 
 class Cluster(Redis):
@@ -77,8 +76,8 @@ class Cluster(Redis):
 
     def question(self):
         """Writes a key of slot 3300 to whichever node accepts the write."""
-        for host in (1, 2):
-            with contextlib.suppress(OSError), socket.create_connection((f"{NET}.{host}", 7001), 0.3) as connection:
+        for host in (11, 12):
+            with contextlib.suppress(OSError), socket.create_connection((f"10.0.0.{host}", 7001), 0.3) as connection:
                 connection.sendall(f"AUTH {PASSWORD}\r\nSET b 1\r\n".encode())
                 with connection.makefile("rb") as replies:
                     if [replies.readline(), replies.readline()] == [b"+OK\r\n"] * 2:

@@ -1,52 +1,38 @@
-"""Resources of type `service`: Debian's own nginx.service and its address as a group, in two containers with a real systemd. Played by
-containers.py --services; the world, the client and the helpers are its."""
+"""Resources of type `service`: Debian's own nginx.service and its address as a group, in two containers with a real systemd."""
 import os
 import signal
 
-from harness.container_world import ADDRESS, NET, World, moved, say, served_all_along, settled, wait_active
-from harness.machine import Loop
+import pytest
+
+from harness.network import SERVICE as ADDRESS
+from harness.output import say
 from harness.probe import Probe, expect
-from scenarios.containers import failure_reasons, new_units, stray_units
-from tools import run, wait_for
+from scenarios.containers import failure_reasons, new_units
+from scenarios.containers.web_group import DISK, FROZEN, GIVEN_UP, cluster_with, moved, served_all_along, settled, wait_active
+from tools import wait_for
 
 UNIT = "nginx.service"
 MOUNT = "/srv/web"
 CGROUP = f"/sys/fs/cgroup/system.slice/{UNIT}"
-CLUSTER = f"""<cluster name="system" version="1">
-  <node name="alpha"> <link address="{NET}.1"/> </node>
-  <node name="beta">  <link address="{NET}.2"/> </node>
-  <quorum disk="/dev/quorum"/>
+CLUSTER = cluster_with(f"""
   <group name="web" preferred="alpha">
-    <ip-address name="web-ip" address="{ADDRESS}/24" interface="host0"/>
-    <filesystem name="web-data" device="/dev/data" mount="{MOUNT}" type="ext4" options="noatime" protection="permit"/>
+    <ip-address name="web-ip" address="{ADDRESS}/24" interface="eth0"/>
+    <filesystem name="web-data" device="{DISK}" mount="{MOUNT}" type="ext4" options="noatime" protection="permit"/>
     <service name="web-server" unit="{UNIT}" depends="web-ip web-data">
-      <health type="http" url="http://{ADDRESS}/" every="1s" timeout="1s" failures="2"/>
+      <health type="http" url="http://{ADDRESS}/" every="2s" timeout="2s" failures="3"/>
     </service>
   </group>
-</cluster>
-"""
+""")
 
 
-class ServiceWorld(World):
-    cluster = CLUSTER
-    lines = 0  # of nginx's log, when it was last looked at
-
-    def up(self):
-        super().up()
-        stray_units.add_disk(self)
-        image = os.path.join(self.base, "data.img")
-        with open(image, "wb") as file:
-            file.truncate(64 << 20)
-        run(["mkfs.ext4", "-q", image])
-        for node in self.nodes.values():
-            # The shared disk: a loop device for each node over one file, or the one kernel would hide that both have it mounted.
-            self.loops.append(Loop(image))
-            node.devices["/dev/data"] = self.loops[-1].device
-            os.makedirs(node.root + MOUNT)
-            for name in os.listdir(node.root + "/etc/nginx/sites-enabled"):
-                os.unlink(f"{node.root}/etc/nginx/sites-enabled/{name}")
-            node.write("/etc/nginx/conf.d/who.conf", f'access_log {MOUNT}/access.log;\nserver {{ listen 80 default_server backlog=1024; keepalive_timeout 0; default_type text/plain; location / {{ return 200 "{node.name}\\n"; }} }}\n')
-            node.write(f"/etc/systemd/system/{UNIT}.d/administrator.conf", "[Service]\nRestart=always\nRestartSec=100ms\n")  # what many units have
+def prepare(world):
+    for node in world.both:
+        os.makedirs(node.root + MOUNT)
+        for name in os.listdir(node.root + "/etc/nginx/sites-enabled"):
+            os.unlink(f"{node.root}/etc/nginx/sites-enabled/{name}")
+        node.write("/etc/nginx/conf.d/who.conf", f'access_log {MOUNT}/access.log;\nserver {{ listen 80 default_server backlog=1024; keepalive_timeout 0; default_type text/plain; location / {{ return 200 "{node.name}\\n"; }} }}\n')
+        node.write(f"/etc/systemd/system/{UNIT}.d/administrator.conf", "[Service]\nRestart=always\nRestartSec=100ms\n")  # what many units have
+        node.systemctl("daemon-reload")
 
 
 def in_unit(node):
@@ -58,12 +44,12 @@ def mounted(node):
     return node.run(["findmnt", "-n", MOUNT], check=False).returncode == 0
 
 
-def kept(world, node):
+def kept(node, before):
     """The log that nginx writes is on the disk, and goes on from where the other node ended it."""
     lines = int(node.run(["sh", "-c", f"wc -l <{MOUNT}/access.log"]).stdout)
-    expect(lines >= world.lines, "every line that was there before the move", (world.lines, lines))
-    world.lines = lines
+    expect(lines >= before, "every line that was there before the move", (before, lines))
     say(f"access.log on the shared disk: {lines} lines")
+    return lines
 
 
 def show(node, *properties):
@@ -76,11 +62,8 @@ def resource(node):
 
 
 def start(world):
-    for node in world.nodes.values():
-        node.boot()
-    world["alpha"].run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
-    for node in world.nodes.values():
-        node.systemctl("enable", "-q", "--now", "clusterd")
+    prepare(world)
+    world.start(CLUSTER, "system")
     settled(world, "alpha")
     expect(in_unit(world["alpha"]) and not in_unit(world["beta"]), "the unit runs on alpha only", "not so")
     for node in world.nodes.values():
@@ -90,13 +73,14 @@ def start(world):
 
 def move(world):
     probe = Probe(world, ADDRESS)
+    lines = kept(world["alpha"], 0)
     for to in ("beta", "alpha"):
         done = world["alpha"].run(["clusterctl", "move", "web", "--to", to])
         say(done.stdout.strip().splitlines()[-1])
         settled(world, to)
         other = world[world.other(to)]
         expect(mounted(world[to]) and not mounted(other), f"the filesystem mounted on {to} only", "not so")
-        kept(world, world[to])
+        lines = kept(world[to], lines)
         expect(not in_unit(other) and show(other, "ActiveState")["ActiveState"] == "inactive", f"nothing of it on {other.name}", show(other, "ActiveState"))
     moved(probe.stop())
 
@@ -106,7 +90,7 @@ def killed(world):
     node = world["alpha"]
     probe = Probe(world, ADDRESS)
     node.run(["sh", "-c", f"kill -9 $(cat {CGROUP}/cgroup.procs) || true"])
-    wait_for("the cluster to notice", lambda: resource(node)["restarts_in_window"] == 1)
+    wait_for("the cluster to notice", lambda: resource(node)["restarts_in_window"] == 1, every=0.5)
     settled(world, "alpha")
     probe.wait_served("alpha")
     moved(probe.stop())
@@ -119,7 +103,7 @@ def killed(world):
 def stopped_by_hand(world):
     node = world["alpha"]
     node.systemctl("stop", UNIT)
-    wait_for("the cluster to notice", lambda: resource(node)["restarts_in_window"] == 2)
+    wait_for("the cluster to notice", lambda: resource(node)["restarts_in_window"] == 2, every=0.5)
     settled(world, "alpha")
     say("systemctl stop by somebody: " + str([each["MESSAGE"] for each in node.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server"][-1]))
 
@@ -144,6 +128,7 @@ def does_not_start(world):
     said = [str(each["MESSAGE"]) for each in node.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server"]
     say(next(each for each in reversed(said) if "journalctl" in each))
     os.unlink(node.root + "/etc/nginx/conf.d/broken.conf")
+    node.flush()
     node.run(["clusterctl", "reset", "web"])
     node.run(["clusterctl", "move", "web", "--to", "alpha"])
     settled(world, "alpha")
@@ -166,8 +151,8 @@ def frozen_worker(world):
     worker = node.pids("clusterd-worker")[0]
     probe = Probe(world, ADDRESS)
     node.signal(worker, signal.SIGSTOP)
-    wait_for("the unit's cgroup to be empty", lambda: not in_unit(node))
-    wait_for("the filesystem to be unmounted", lambda: not mounted(node))
+    wait_for("the unit's cgroup to be empty", lambda: not in_unit(node), every=0.5)
+    wait_for("the filesystem to be unmounted", lambda: not mounted(node), every=0.5)
     say(wait_for("the guard's report", lambda: [line for line in node.journal().splitlines() if "all resources were stopped" in line])[-1])
     probe.wait_served("alpha")
     probe.watch(1)
@@ -183,7 +168,7 @@ def killed_guard(world):
     probe = Probe(world, ADDRESS)
     old = in_unit(node)
     node.signal(node.main_pid(), signal.SIGKILL)
-    wait_for("the sweep", lambda: not set(old) & set(in_unit(node)))
+    wait_for("the sweep", lambda: not set(old) & set(in_unit(node)), every=0.5)
     probe.wait_served()
     owner = settled(world)
     moved(probe.stop())
@@ -225,7 +210,7 @@ def started_without_the_cluster(world):
     expect(in_unit(standby), "the unit runs on the standby", standby.journal("-n", "20"))
     probe = Probe(world, ADDRESS)
     standby.systemctl("start", "clusterd")
-    wait_for("the unit to end on the standby", lambda: not in_unit(standby))
+    wait_for("the unit to end on the standby", lambda: not in_unit(standby), every=0.5)
     told = [str(each["MESSAGE"]) for each in standby.journal_objects() if "running without a permit" in str(each["MESSAGE"])]
     say(told[-1] if told else "it had joined before it was looked at: the unit was stopped in order")
     settled(world, owner)
@@ -242,19 +227,27 @@ def stop(world):
 
 STEPS = [
     ("systemctl start in both: the unit runs on one", start),
-    *new_units.STEPS,
-    *failure_reasons.STEPS,
     ("a move there and back", move),
-    ("kill -9 of the unit's processes", killed),
-    ("systemctl stop of the unit by hand", stopped_by_hand),
+    ("kill -9 of the unit's processes", killed, "restarted"),
+    ("systemctl stop of the unit by hand", stopped_by_hand, "restarted"),
     ("systemctl restart of the unit, as a package's upgrade does", restarted_by_hand),
-    ("a unit that doesn't start on one node", does_not_start),
+    ("a unit that doesn't start on one node", does_not_start, *GIVEN_UP),
     ("power cut of the active node", power_cut),
-    ("SIGSTOP of the worker: the guard ends the unit", frozen_worker),
-    ("kill -9 of guard and worker: swept", killed_guard),
+    ("SIGSTOP of the worker: the guard ends the unit", frozen_worker, *FROZEN),
+    ("kill -9 of guard and worker: swept", killed_guard, "crash", "takeover"),
     ("systemctl reload clusterd", reload),
     ("a unit that is enabled at boot", enabled_at_boot),
     ("a unit that was started without the cluster", started_without_the_cluster),
-    *stray_units.STEPS,
     ("systemctl stop in both", stop),
 ]
+
+
+@pytest.mark.pair(storage="shared-disk")
+def test_service(pair):
+    pair.play(STEPS)
+
+
+@pytest.mark.pair(storage="shared-disk", short_timers=True)
+def test_failing_units(pair):
+    start(pair)
+    pair.play(new_units.STEPS + failure_reasons.STEPS)

@@ -1,24 +1,25 @@
-"""Reboots and shutdowns of the owner, with Debian's MariaDB, nginx and Samba. Played by containers.py --units."""
+"""Reboots and shutdowns of the owner, with Debian's MariaDB, nginx and Samba."""
 import os
 import time
 
-from harness.container_world import ADDRESS, NET, World, say, settled, wait_active
+import pytest
+
+from harness.network import SERVICE
+from harness.output import say
 from harness.probe import expect
 from scenarios.containers import stray_units
-from tools import run, wait_for
+from scenarios.containers.web_group import DISK, cluster_with, settled, wait_active
+from tools import wait_for
 
+pytestmark = pytest.mark.pair(storage="shared-disk")
 STOPS = "/var/log/stops"
 SLOW_SECONDS = 110  # longer than systemd's default stop timeout, the guard's limit for a leave and clusterd.service's own
-CLUSTER = f"""<cluster name="system" version="1">
-  <node name="alpha"> <link address="{NET}.1"/> </node>
-  <node name="beta">  <link address="{NET}.2"/> </node>
-  <quorum disk="/dev/quorum"/>
-  <timing profile="default" permit="5s" kill="1s"/>
+CLUSTER = cluster_with(f"""
   <group name="shop" preferred="alpha">
-    <ip-address name="shop-ip" address="{ADDRESS}/24" interface="host0"/>
-    <filesystem name="db-data" device="/dev/database" mount="{stray_units.DATA}" type="ext4" protection="permit"/>
+    <ip-address name="shop-ip" address="{SERVICE}/24" interface="eth0"/>
+    <filesystem name="db-data" device="{DISK}" mount="{stray_units.DATA}" type="ext4" protection="permit"/>
     <service name="db-server" unit="mariadb.service" depends="db-data">
-      <health type="exec" command="/usr/bin/mariadb-admin ping" every="1s" timeout="20s" failures="2"/>
+      <health type="exec" command="/usr/bin/mariadb-admin ping" every="3s" timeout="20s" failures="2"/>
     </service>
     <file-share name="docs" protocol="smb" path="/srv/docs" guest="yes"/>
     <service name="web-server" unit="nginx.service" depends="shop-ip"/>
@@ -27,8 +28,7 @@ CLUSTER = f"""<cluster name="system" version="1">
             stop="/usr/local/bin/shop-stop between" depends="backend"/>
     <service name="frontend" unit="shop@frontend.service" depends="between" offline-timeout="10min"/>
   </group>
-</cluster>
-"""
+""")
 # Many handwritten units have After=multi-user.target, which must not lead to an ordering cycle.
 SHOP_UNIT = """[Unit]
 After=multi-user.target
@@ -44,53 +44,30 @@ rm -f /run/$1
 works=
 mariadb -e 'SELECT 1' >/dev/null && works="$works mariadb"
 smbclient -N //127.0.0.1/docs -c ls >/dev/null && works="$works samba"
-curl -sf -m 10 http://{ADDRESS}/ >/dev/null && works="$works nginx"
+curl -sf -m 10 http://{SERVICE}/ >/dev/null && works="$works nginx"
 echo "$1 ends with$works" >>{STOPS}
 """
 ORDER = [line for name in ("frontend", "between", "backend")
          for line in (f"{name} begins", f"{name} ends with mariadb samba nginx")]
 
 
-class UnitWorld(World):
-    cluster = CLUSTER
-
-    def _install(self):
-        stage = super()._install()
-        run(["cmake", "--install", os.path.dirname(self.bin_dir), "--prefix", "/usr", "--component", "debian"],
-            env={"DESTDIR": stage})
-        return stage
-
-    def up(self):
-        super().up()
-        stray_units.add_disk(self)
-        for node in self.nodes.values():
-            os.makedirs(node.root + "/srv/docs")
-            with open(node.root + "/etc/samba/smb.conf") as file:
-                debian = file.read()
-            node.write("/etc/samba/smb.conf", debian.replace("[global]\n", "[global]\n   include = /run/samba/clusterd.conf\n", 1))
-            node.write("/etc/systemd/system/shop@.service", SHOP_UNIT)
-            node.write("/usr/local/bin/shop-stop", SHOP_STOP, 0o755)
-            run(["systemctl", "--root", node.root, "enable", "-q", "smbd.service"])
+def owner_of(pair):
+    pair.await_online("shop")
+    return pair[settled(pair)]
 
 
-def owner_of(world):
-    wait_for("the group to be online", lambda: world["alpha"].status()["groups"][0]["state"] == "online", limit=180, every=0.5)
-    return world[settled(world)]
+def start(pair):
+    for node in pair.both:
+        node.write("/etc/systemd/system/shop@.service", SHOP_UNIT)
+        node.write("/usr/local/bin/shop-stop", SHOP_STOP, 0o755)
+        node.sh(r"""mkdir /srv/docs; sed -i '/^\[global\]/a include = /run/samba/clusterd.conf' /etc/samba/smb.conf
+                    systemctl enable --now smbd""")
+    stray_units.put_database_on_disk(pair)
+    pair.start(CLUSTER, "system")
+    stray_units.sql(owner_of(pair), "CREATE DATABASE shop; USE shop; CREATE TABLE orders AS SELECT seq FROM seq_1_to_100")
 
 
-def start(world):
-    for node in world.nodes.values():
-        node.boot()
-    alpha = world["alpha"]
-    alpha.run(["sh", "-ec", f"mount /dev/database /mnt; cp -a {stray_units.DATA}/. /mnt; chown mysql: /mnt; umount /mnt"],
-              timeout=120)
-    alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
-    for node in world.nodes.values():
-        node.systemctl("enable", "-q", "--now", "clusterd")
-    stray_units.sql(owner_of(world), "CREATE DATABASE shop; USE shop; CREATE TABLE orders AS SELECT seq FROM seq_1_to_100")
-
-
-def stops_in_order(world, node, leave):
+def stops_in_order(pair, node, leave):
     """Runs `leave`, which returns when the node has stopped everything. Returns how many seconds that took."""
     node.write(STOPS, "")
     began = time.monotonic()
@@ -103,7 +80,7 @@ def stops_in_order(world, node, leave):
         node.boot()
     node.systemctl("start", "clusterd")
     wait_active(node)
-    other = owner_of(world)
+    other = owner_of(pair)
     expect(other is not node, "the group on the other node", node.name)
     rows = stray_units.sql(other, "SELECT COUNT(*) FROM shop.orders")
     expect(rows == "100", "100 rows", rows)
@@ -120,27 +97,27 @@ def reboot_and_wait(node):
     node.nspawn.wait(timeout=SLOW_SECONDS + 120)
 
 
-def reboot(world):
-    node = owner_of(world)
-    took = stops_in_order(world, node, lambda: reboot_and_wait(node))
+def reboot(pair):
+    node = owner_of(pair)
+    took = stops_in_order(pair, node, lambda: reboot_and_wait(node))
     expect(took < 60, "a reboot that waits for no timeout", f"{took:.0f} s")
 
 
-def stop_of_clusterd(world):
-    node = owner_of(world)
-    took = stops_in_order(world, node, lambda: node.systemctl("stop", "clusterd", timeout=180))
+def stop_of_clusterd(pair):
+    node = owner_of(pair)
+    took = stops_in_order(pair, node, lambda: node.systemctl("stop", "clusterd", timeout=180))
     expect(took < 60, "a stop that waits for no timeout", f"{took:.0f} s")
 
 
-def slow_stop_during_reboot(world):
-    node = owner_of(world)
+def slow_stop_during_reboot(pair):
+    node = owner_of(pair)
     node.run(["sh", "-c", f"echo {SLOW_SECONDS} >/run/stop-seconds-frontend"])
-    stops_in_order(world, node, lambda: reboot_and_wait(node))
+    stops_in_order(pair, node, lambda: reboot_and_wait(node))
 
 
-def server_hangs_at_boot(world):
+def server_hangs_at_boot(pair):
     """As drbd.service does while it waits for its peer."""
-    standby = world[world.other(owner_of(world).name)]
+    standby = pair.other(owner_of(pair))
     hang = "/etc/systemd/system/smbd.service.d/hang.conf"
     standby.write(hang, "[Unit]\nDefaultDependencies=no\nAfter=basic.target\n"
                   "[Service]\nExecStartPre=/bin/sleep infinity\nTimeoutStartSec=0\n")
@@ -154,10 +131,13 @@ def server_hangs_at_boot(world):
     standby.systemctl("start", "smbd", timeout=120)
 
 
-STEPS = [
-    ("MariaDB, nginx, a Samba share and units that need them come online", start),
-    ("systemctl reboot of the owner stops them in order", reboot),
-    ("systemctl stop clusterd stops them in order", stop_of_clusterd),
-    (f"systemctl reboot waits for a unit that needs {SLOW_SECONDS} s to stop", slow_stop_during_reboot),
-    ("a server that hangs at boot does not delay clusterd", server_hangs_at_boot),
-]
+def test_order_of_stops(pair):
+    start(pair)
+    reboot(pair)
+    stop_of_clusterd(pair)
+
+
+def test_slow_units(pair):
+    start(pair)
+    slow_stop_during_reboot(pair)
+    server_hangs_at_boot(pair)

@@ -4,13 +4,13 @@ A container has no SCSI disk, DRBD or power switch. The examples that need one s
 """
 import os
 import re
+import uuid
 
-from harness.container_world import NET
 from harness.exampleclients import http, postgres, redis
+from harness.network import SERVICE
+from harness.votes import QUORUM
 from scenarios.containers.fileserver import GANESHA_CONF, INCLUDE
 from tools import run
-
-SERVICE = f"{NET}.100"
 
 
 def enable(node, *units):
@@ -20,7 +20,7 @@ def enable(node, *units):
 def smb(share):
     def question():
         return run(["smbclient", "-N", "-t", "1", f"//{SERVICE}/{share}", "-c", "ls"], check=False).returncode == 0
-    question.every = 0.1  # Each one starts two processes.
+    question.every = 0.5  # Each one starts two processes.
     return question
 
 
@@ -34,7 +34,7 @@ def start_samba_at_boot(node):
 class Example:
     group, content, main = "web", None, None
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         pass
 
 
@@ -43,14 +43,14 @@ class Minimal(Example):
     question = staticmethod(lambda: True)  # It has no clients.
 
     def adapt(self, text):
-        return text.replace("/var/tmp/clusterd-quorum", "/dev/quorum")
+        return text.replace("/var/tmp/clusterd-quorum", QUORUM)
 
 
 class Web(Example):
     question = http(SERVICE, 80, "/", "says hello")
     listen = "listen 80;"
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         os.unlink(node.root + "/etc/nginx/sites-enabled/default")
         node.write("/etc/nginx/conf.d/example.conf",
                    f'server {{ {self.listen} location / {{ return 200 "{node.name} says hello\\n"; }}'
@@ -64,18 +64,18 @@ class First(Web):
 class Ipv6(Web):
     listen = "listen 80; listen [::]:8080;"
 
-    def prepare(self, world, node):
-        super().prepare(world, node)
-        node.write("/etc/systemd/network/10-host0.network.d/ipv6.conf", "[Network]\nLinkLocalAddressing=ipv6\n"
+    def prepare(self, pair, node):
+        super().prepare(pair, node)
+        node.write("/etc/systemd/network/10-eth0.network.d/ipv6.conf", "[Network]\nLinkLocalAddressing=ipv6\n"
                    f"Address=fd00:50::{node.number}/64\nAddress=fd00:10::{node.number}/64\n")
 
 
 class Groups(Example):
     """Python's web server stands in for the shop's own."""
     group = "db"
-    question = redis(f"{NET}.110")
+    question = redis("10.0.0.110")
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         run(["useradd", "--root", node.root, "--system", "shop"])
         node.write("/etc/redis/shop.conf", 'protected-mode no\nsave ""\n')
         node.write("/opt/shop/bin/server",
@@ -91,10 +91,10 @@ def flag_script(start, stop):
 
 class TwoGroups(Example):
     group = "cache"
-    question = redis(f"{NET}.101")
+    question = redis("10.0.0.101")
 
-    def prepare(self, world, node):
-        key, certificate = (os.path.join(world.base, name) for name in ("reports.key", "reports.pem"))
+    def prepare(self, pair, node):
+        key, certificate = (os.path.join(pair.base, name) for name in ("reports.key", "reports.pem"))
         if not os.path.exists(key):
             run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=reports.example.org", "-addext",
                  "subjectAltName=DNS:reports.example.org", "-keyout", key, "-out", certificate])
@@ -117,7 +117,7 @@ class FileServer(Example):
         for name in ("docs", "pictures", "media", ".ganesha/v4recov/node0", ".ganesha/v4old/node0"):
             os.makedirs(os.path.join(folder, name))
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         start_samba_at_boot(node)
         node.write("/etc/ganesha/ganesha.conf", GANESHA_CONF)
         enable(node, "nfs-ganesha.service", "rpcbind.service", "rpcbind.socket")
@@ -129,7 +129,7 @@ class Mirror(Example):
     question = staticmethod(smb("files-share"))
 
     def adapt(self, text):
-        text = re.sub(r'<quorum url="[^"]*"', '<quorum disk="/dev/quorum"', text)
+        text = re.sub(r'<quorum url="[^"]*"', f'<quorum disk="{QUORUM}"', text)
         text = text.replace('<mirror name="files-disk" drbd="r0"/>', '<disk name="files-disk" device="/dev/data"/>')
         text = text.replace('"/dev/drbd0"', '"/dev/data" protection="permit"')
         return text.replace('protocol="smb"', 'protocol="smb" guest="yes"')
@@ -137,17 +137,23 @@ class Mirror(Example):
     def fill(self, folder):
         pass
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         start_samba_at_boot(node)
 
 
 class Disk(Example):
     """The permit stands in for the reservation. tests/vm reserves a real SCSI disk."""
     group, content = "db", "/srv/db"
-    question = postgres(f"{NET}.101")
+    question = postgres("10.0.0.101")
     main = ("postgresql@15-main.service", "db-server")
 
+    def with_own_uuid(self, text):
+        """One kernel mounts only one XFS with a UUID, and examples run side by side."""
+        self.uuid = str(uuid.uuid4())
+        return text.replace("0fc63daf-8483-4772-8e79-3d69d8477de4", self.uuid)
+
     def adapt(self, text):
+        text = self.with_own_uuid(text)
         return text.replace(' protection="reservation"', "").replace('type="xfs"', 'type="xfs" protection="permit"')
 
     def fill(self, folder):
@@ -158,7 +164,7 @@ class Disk(Example):
             input="CREATE ROLE clusterd LOGIN\n")
 
     def format(self, content, image):
-        run(["mkfs.xfs", "-q", "-m", "uuid=0fc63daf-8483-4772-8e79-3d69d8477de4", image])
+        run(["mkfs.xfs", "-q", "-m", f"uuid={self.uuid}", image])
         mounted = image + ".mounted"
         os.mkdir(mounted)
         run(["mount", "-o", "loop", image, mounted])
@@ -167,12 +173,12 @@ class Disk(Example):
         finally:
             run(["umount", mounted])
 
-    def prepare(self, world, node):
+    def prepare(self, pair, node):
         settings = "/etc/postgresql/15/main"
         node.write(f"{settings}/conf.d/example.conf", "listen_addresses = '*'\n")
         run(["sed", "-i", "s|^data_directory.*|data_directory = '/srv/db/main'|", f"{node.root}{settings}/postgresql.conf"])
         node.write(f"{settings}/start.conf", "manual\n")
-        node.write(f"{settings}/pg_hba.conf", f"local all all trust\nhost all all {NET}.0/24 trust\n")
+        node.write(f"{settings}/pg_hba.conf", "local all all trust\nhost all all 10.0.0.0/24 trust\n")
 
 
 class Fenced(Disk):
@@ -180,10 +186,10 @@ class Fenced(Disk):
     no_power_cut = "not played: the lab's scenarios switch nodes off"
 
     def adapt(self, text):
-        return text
+        return self.with_own_uuid(text)
 
-    def prepare(self, world, node):
-        super().prepare(world, node)
+    def prepare(self, pair, node):
+        super().prepare(pair, node)
         node.write("/etc/clusterd/secrets/ipmi", "example\n", 0o600)
         for agent in ("fence_ipmilan", "fence_apc_snmp"):
             node.write(f"/usr/sbin/{agent}", "#!/bin/sh\ncat >/dev/null\n", 0o755)

@@ -1,12 +1,15 @@
-"""Oneshot, timer and socket units as resources. These steps follow those of shutdown.py, in its world."""
+"""Oneshot, timer and socket units as resources."""
 import os
 import signal
 import socket
 
-from harness.container_world import say, wait_active
+import pytest
+
+from harness.output import say
 from harness.probe import expect
 from scenarios.containers.shutdown import reboot_and_wait
 from scenarios.containers.stray_units import apply, resource
+from scenarios.containers.web_group import FROZEN, IDLE, start_idle, wait_active
 from tools import wait_for
 
 RUNS = "/var/log/runs"
@@ -44,27 +47,20 @@ def work_on(node):
     return sorted(line.split()[-1] for line in listed.splitlines())
 
 
-def jobs_owner(world):
-    def online_on():
-        group = next(each for each in world["alpha"].status()["groups"] if each["name"] == "jobs")
-        return group["state"] == "online" and group["owner"]
-    return world[wait_for("the group jobs to be online", online_on, limit=180, every=0.2)]
-
-
 def make_busy(node):
     for port in (7001, 7002):
         socket.create_connection((node.address, port), 10).close()
-    wait_for(f"all services to run on {node.name}", lambda: work_on(node) == ALL_WORK, limit=60, every=0.2)
+    wait_for(f"all services to run on {node.name}", lambda: work_on(node) == ALL_WORK, limit=60, every=0.5)
 
 
-def add(world):
-    for node in world.nodes.values():
+def add(pair):
+    for node in pair.both:
         node.write(RUNS, "")
         for name, text in UNITS.items():
             node.write(f"/etc/systemd/system/{name}", text)
-    apply(world["alpha"], world, JOBS)
-    owner = jobs_owner(world)
-    standby = world[world.other(owner.name)]
+    apply(pair.alpha, JOBS)
+    owner = pair.await_online("jobs")
+    standby = pair.other(owner)
     make_busy(owner)
     standby.systemctl("start", "nightly.timer", "nightly.service", "lazy.socket", "lazy.service", "prepare.service")
     expect(not work_on(standby) and runs_of(standby, "prepare") == 0, "nothing starts on the standby", work_on(standby))
@@ -72,67 +68,68 @@ def add(world):
     print(owner.run(["clusterctl", "status"]).stdout.rstrip())
 
 
-def new_agent_host(world):
-    owner = jobs_owner(world)
+def new_agent_host(pair):
+    owner = pair.await_online("jobs")
     old = owner.pids("cluster-agent")
     for pid in old:
         owner.signal(pid, signal.SIGKILL)
-    wait_for("a new agent host", lambda: set(owner.pids("cluster-agent")) - set(old), limit=60, every=0.1)
+    wait_for("a new agent host", lambda: set(owner.pids("cluster-agent")) - set(old), limit=60, every=0.5)
     owner.run(["clusterctl", "online", "jobs"])
-    runs = (runs_of(jobs_owner(world), "prepare"), runs_of(owner, "nightly"))
+    runs = (runs_of(pair.await_online("jobs"), "prepare"), runs_of(owner, "nightly"))
     expect(runs == (1, 1) and work_on(owner) == ALL_WORK, "nothing was run again or stopped", (runs, work_on(owner)))
 
 
-def move(world):
-    old = jobs_owner(world)
+def move(pair):
+    old = pair.await_online("jobs")
     old.run(["clusterctl", "move", "jobs"])
-    new = jobs_owner(world)
+    new = pair.await_online("jobs")
     expect(new is not old and not work_on(old), "nothing left on the former owner", work_on(old))
     make_busy(new)
     expect(runs_of(new, "prepare") == 1, "one run of the oneshot unit", runs_of(new, "prepare"))
 
 
-def reboot(world):
-    old = jobs_owner(world)
+def reboot(pair):
+    old = pair.await_online("jobs")
     reboot_and_wait(old)
     old.boot()
     wait_active(old)
-    expect(jobs_owner(world) is not old and not work_on(old), "the group on the other node", work_on(old))
+    expect(pair.await_online("jobs") is not old and not work_on(old), "the group on the other node", work_on(old))
     log = old.run(["journalctl", "-b", "-1", "-o", "cat"]).stdout
     expect("timed out" not in log and "ordering cycle" not in log, "a shutdown without a timeout or a cycle", log[-3000:])
 
 
-def permit_expires(world):
-    node = jobs_owner(world)
+def permit_expires(pair):
+    node = pair.await_online("jobs")
     make_busy(node)
     worker = node.pids("clusterd-worker")[0]
     node.signal(worker, signal.SIGSTOP)
-    wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.2)
+    wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.5)
     runs = runs_of(node, "nightly")
     wait_for("systemd to skip the timer's job",
              lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n",
-             limit=60, every=0.2)
+             limit=60, every=0.5)
     expect(runs_of(node, "nightly") == runs and not work_on(node), "no start without a permit", work_on(node))
-    other = world[world.other(node.name)]
-    wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.2)
+    other = pair.other(node)
+    wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.5)
     node.signal(worker, signal.SIGCONT)
     wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode,
-             limit=60, every=0.2)
+             limit=60, every=0.5)
 
 
-def timer_without_its_service(world):
-    alpha = world["alpha"]
-    alpha.write("/root/next.xml", world.cluster.replace("</cluster>", """
+def timer_without_its_service(pair):
+    pair.await_online("jobs")
+    alpha = pair.alpha
+    alpha.write("/root/next.xml", IDLE.replace("</cluster>", """
         <group name="jobs"> <service name="orphan" unit="orphan.timer"/> </group> </cluster>"""))
     alpha.run(["clusterctl", "apply", "--yes", "/root/next.xml"], check=False, timeout=240)
     wait_for("the reason", lambda: "orphan.service, which is not installed" in (resource(alpha, "orphan")["message"] or ""),
-             limit=60, every=0.2)
+             limit=60, every=0.5)
     say(resource(alpha, "orphan")["message"])
 
 
-def removed(world):
-    apply(world["alpha"], world, "")
-    for node in world.nodes.values():
+def removed(pair):
+    apply(pair.alpha, "")
+    for node in pair.both:
         for name in UNITS:
             for root in ("/etc", "/run"):
                 directory = os.path.join(root, "systemd/system", name + ".d")
@@ -145,7 +142,13 @@ STEPS = [
     ("a new agent host runs nothing again", new_agent_host),
     ("a move stops the services that they have started", move),
     ("systemctl reboot of their owner", reboot),
-    ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires),
+    ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires, *FROZEN),
     ("a timer whose service is not installed", timer_without_its_service),
     ("the resources are removed, and their drop-ins with them", removed),
 ]
+
+
+@pytest.mark.pair(release="trixie")
+def test_timers_and_sockets(pair):
+    start_idle(pair)
+    pair.play(STEPS)

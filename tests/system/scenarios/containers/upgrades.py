@@ -1,17 +1,16 @@
-"""Package upgrades with apt, while the cluster runs the package's unit. These steps follow those of shutdown.py, in its world."""
-import os
+"""Package upgrades with apt, while the cluster runs the package's unit."""
+import pytest
 
-from harness.container_world import say, wait_active
+from harness.output import say
 from harness.probe import expect
-from scenarios.containers.shutdown import owner_of
+from scenarios.containers.shutdown import owner_of, start
 from scenarios.containers.stray_units import resource, sql, unit_property
+from scenarios.containers.web_group import wait_active
 from tools import wait_for
 
 
 def reinstall(node, package):
     """Runs the package's own scripts as an upgrade does. There is no network, so the package is rebuilt from its files."""
-    if os.path.exists(node.root + "/usr/sbin/policy-rc.d"):  # Docker's images forbid packages to start and stop services.
-        os.unlink(node.root + "/usr/sbin/policy-rc.d")
     script = f"""cd /var/tmp; export DEBIAN_FRONTEND=noninteractive DPKG_DEB_COMPRESSOR_TYPE=none
         [ -e {package}_*.deb ] || dpkg-repack --tag=none {package} >/dev/null
         apt-get install -qq --reinstall --allow-downgrades -o Dir::Etc::SourceList=- -o Dir::Etc::SourceParts=- ./{package}_*.deb"""
@@ -23,11 +22,11 @@ def in_maintenance(node):
     return node.status()["groups"][0]["maintenance"]
 
 
-def upgrade_on_the_owner(world):
-    node = owner_of(world)
+def upgrade_on_the_owner(pair):
+    node = owner_of(pair)
     server = unit_property(node, "MainPID")
     messages = reinstall(node, "mariadb-server")
-    expect(owner_of(world) is node and not in_maintenance(node), "the group online here, and its maintenance over", messages)
+    expect(owner_of(pair) is node and not in_maintenance(node), "the group online here, and its maintenance over", messages)
     expect(unit_property(node, "MainPID") != server, "the upgrade to have stopped MariaDB", "it has not")
     restarts = {each["name"]: each["restarts_in_window"] for each in node.status()["groups"][0]["resources"]}
     expect(not any(restarts.values()), "no restart is counted", restarts)
@@ -36,20 +35,20 @@ def upgrade_on_the_owner(world):
     say(" ".join(messages))
 
 
-def upgrades_that_need_no_maintenance(world):
-    owner = owner_of(world)
+def upgrades_that_need_no_maintenance(pair):
+    owner = owner_of(pair)
     server = unit_property(owner, "MainPID")
-    messages = reinstall(world[world.other(owner.name)], "mariadb-server") + reinstall(owner, "netbase")
+    messages = reinstall(pair.other(owner), "mariadb-server") + reinstall(owner, "netbase")
     expect(not messages and unit_property(owner, "MainPID") == server, "no maintenance, and the same MariaDB", messages)
 
 
-def maintenance_of_an_operator(world):
-    node = owner_of(world)
+def maintenance_of_an_operator(pair):
+    node = owner_of(pair)
     node.run(["clusterctl", "maintenance", "on", "shop"])
     messages = reinstall(node, "mariadb-server")
     expect(not messages and in_maintenance(node), "the operator's maintenance to continue", messages)
     node.run(["clusterctl", "maintenance", "off", "shop"])
-    owner_of(world)
+    owner_of(pair)
     begin(node, "30min")
     node.run(["clusterctl", "maintenance", "on", "shop", "--for", "2h"])
     node.run(["/usr/libexec/clusterd/apt-hook", "end"])
@@ -64,34 +63,34 @@ def begin(node, duration):
     return done.stdout
 
 
-def apt_is_killed(world):
-    node = owner_of(world)
+def apt_is_killed(pair):
+    node = owner_of(pair)
     expect("is in maintenance" in begin(node, "5s"), "a maintenance", "none")
     wait_for("the maintenance to expire", lambda: not in_maintenance(node), limit=60, every=0.5)
     refusal = begin(node, "soon")
     expect("could not be put into maintenance" in refusal, "a message, and no failure of apt", refusal)
 
 
-def restart_during_maintenance(world):
+def restart_during_maintenance(pair):
     """An upgrade that starts the unit again just before the maintenance ends."""
-    node = owner_of(world)
+    node = owner_of(pair)
     begin(node, "30min")
     node.systemctl("stop", "mariadb", timeout=180)
     node.systemctl("start", "mariadb", timeout=180)
     server = unit_property(node, "MainPID")
     node.run(["/usr/libexec/clusterd/apt-hook", "end"])
-    owner_of(world)
+    owner_of(pair)
     expect(unit_property(node, "MainPID") == server and resource(node)["restarts_in_window"] == 0, "no second restart",
            resource(node))
 
 
-def needrestart(world):
-    node = owner_of(world)
+def needrestart(pair):
+    node = owner_of(pair)
     before, worker = (node.main_pid(), unit_property(node, "MainPID")), node.pids("clusterd-worker")
     node.run(["/etc/needrestart/restart.d/clusterd.service"])
     wait_for("a new worker", lambda: node.pids("clusterd-worker") not in ([], worker))
     wait_active(node)
-    expect(owner_of(world) is node and (node.main_pid(), unit_property(node, "MainPID")) == before, "nothing restarted", before)
+    expect(owner_of(pair) is node and (node.main_pid(), unit_property(node, "MainPID")) == before, "nothing restarted", before)
 
 
 STEPS = [
@@ -102,3 +101,9 @@ STEPS = [
     ("a unit that the upgrade has started again is kept", restart_during_maintenance),
     ("needrestart reloads clusterd", needrestart),
 ]
+
+
+@pytest.mark.pair(storage="shared-disk")
+def test_apt(pair):
+    start(pair)
+    pair.play(STEPS)

@@ -7,6 +7,10 @@ from harness.probe import expect
 from harness.votes import QUORUM
 from tools import LabError, wait_for
 
+DISK = "/dev/disk/by-id/scsi-shared0"  # With the storage "shared-disk".
+# What a pair reports if a resource keeps failing, and if the owner's worker is frozen.
+GIVEN_UP = ("restarted", "restarts-used-up", "failover")
+FROZEN = ("permit-ended", "takeover")
 TIMING = '<timing heartbeat="200ms" suspect="1s" permit="3s" kill="400ms"/>'  # The machine of the test is busy.
 
 
@@ -28,6 +32,7 @@ CLUSTER = cluster_with(f"""
     </process>
   </group>
 """)
+IDLE = cluster_with('<group name="idle" preferred="alpha"><dummy name="nothing"/></group>')
 
 
 def nginx_conf(node):
@@ -57,6 +62,18 @@ def start_web(pair, xml=CLUSTER):
     prepare_nginx(pair)
     pair.start(xml, "system")
     settled(pair, "alpha")
+
+
+def start_idle(pair):
+    pair.start(IDLE, "system")
+    pair.await_online("idle")
+
+
+def boot_and_install(pair):
+    """For a scenario that has prepared the machines while they were off."""
+    pair.boot()
+    for node in pair.both:
+        node.install_clusterd()
 
 
 def settled(pair, owner=None):
