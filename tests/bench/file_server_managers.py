@@ -2,10 +2,11 @@
 import concurrent.futures
 from xml.etree import ElementTree
 
-from harness.application import shell
-from harness.cutover_world import COROSYNC
-from harness.package_world import ADDRESSES, QUORUM
-from harness.protect_steps import INSTALL, settle
+from harness.network import ADDRESSES
+from harness.old_managers import COROSYNC
+from harness.protect_steps import settle
+from harness.roots import INSTALL
+from harness.votes import QUORUM
 from tools import wait_for
 
 PACKAGES = ("e2fsprogs", "samba", "nfs-ganesha", "nfs-ganesha-vfs")
@@ -18,17 +19,17 @@ NEW_PASSWORD = "printf 'secret\\nsecret\\n' | smbpasswd -s -a dora"
 class Manager:
     packages = ()
 
-    def __init__(self, world, timing):
-        self.world, self.timing, self.alpha = world, timing, world["alpha"]
+    def __init__(self, pair, timing):
+        self.pair, self.timing, self.alpha = pair, timing, pair.alpha
 
     def install(self):
         packages = " ".join((*PACKAGES, *self.packages))
         script = f"SYSTEMD_OFFLINE=1 {INSTALL} {packages}; systemctl daemon-reload; useradd -u 2000 dora"
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(lambda node: shell(node, script), self.world.nodes.values()))
+            list(pool.map(lambda node: node.sh(script), self.pair.both))
 
     def owner(self, group):
-        return next(node for node in self.world.nodes.values() if shell(node, "ip address show to " + ADDRESS_OF[group]))
+        return next(node for node in self.pair.both if node.sh("ip address show to " + ADDRESS_OF[group]))
 
 
 class Clusterd(Manager):
@@ -37,14 +38,15 @@ class Clusterd(Manager):
 
     def start(self):
         self.install()
-        shell(self.alpha, f"{NEW_PASSWORD}; systemctl start smbd nfs-ganesha\n"
-              f"clusterctl setup --peer {ADDRESSES['beta']} --address {ADDRESS_OF['smb']} --group smb --quorum-disk {QUORUM} "
-              f"--timing {self.timing} --no-test --yes")
+        self.alpha.sh(f"{NEW_PASSWORD}; systemctl start smbd nfs-ganesha\n"
+                      f"clusterctl setup --peer {ADDRESSES['beta']} --address {ADDRESS_OF['smb']} --group smb "
+                      f"--quorum-disk {QUORUM} --timing {self.timing} --no-test --yes")
         for group, share in SHARE_OF.items():
-            shell(self.alpha, f"clusterctl add filesystem {DISK_OF[group]} --mount /srv/{group} --group {group} "
-                  "--protection permit --yes")
-            shell(self.owner_of_disk(group), f"install -d -m 1777 {share}\n"
-                  f"clusterctl add share {share} --protocol {group} --group {group} --address {ADDRESS_OF[group]} --yes")
+            self.alpha.sh(f"clusterctl add filesystem {DISK_OF[group]} --mount /srv/{group} --group {group} "
+                          "--protection permit --yes")
+            self.owner_of_disk(group).sh(
+                f"install -d -m 1777 {share}\n"
+                f"clusterctl add share {share} --protocol {group} --group {group} --address {ADDRESS_OF[group]} --yes")
 
     def owner_of_disk(self, group):
         """A new group starts on the node with fewer groups."""
@@ -93,31 +95,31 @@ class Pacemaker(Manager):
     packages = ("pacemaker", "pacemaker-cli-utils", "corosync", "crmsh", "resource-agents", "psmisc", "kmod")
 
     def title(self):
-        return " ".join(shell(self.alpha, "pacemakerd --version").split()[:2])
+        return " ".join(self.alpha.sh("pacemakerd --version").split()[:2])
 
     def start(self):
         self.install()
-        for node in self.world.nodes.values():
+        for node in self.pair.both:
             node.write("/etc/corosync/corosync.conf", COROSYNC.replace("    token: 10000\n", ""))
             node.write("/etc/samba/smb.conf", SMB_CONF)
             node.write("/etc/ganesha/ganesha.conf", GANESHA_CONF)
             node.write("/var/lib/pacemaker/cib/cib.xml", FIRST_CIB, 0o600)
-            shell(node, "chown hacluster: /var/lib/pacemaker/cib/cib.xml")
+            node.sh("chown hacluster: /var/lib/pacemaker/cib/cib.xml")
             # The container's devices are bind mounts, which the agent Filesystem would unmount.
-            shell(node, "".join(f"cp --archive {disk} /root/{group}; mkdir /srv/{group}\n" for group, disk in DISK_OF.items()) +
-                  "systemctl disable smbd nmbd nfs-ganesha; systemctl enable --now corosync pacemaker")
-        shell(self.alpha, f"mount /root/smb /srv/smb; mount /root/nfs /srv/nfs; install -d -m 1777 {' '.join(SHARE_OF.values())}\n"
-              f"mkdir /srv/smb/private /srv/smb/state /srv/nfs/recovery; {NEW_PASSWORD}; umount /srv/smb /srv/nfs")
+            node.sh("".join(f"cp --archive {disk} /root/{group}; mkdir /srv/{group}\n" for group, disk in DISK_OF.items()) +
+                    "systemctl disable smbd nmbd nfs-ganesha; systemctl enable --now corosync pacemaker")
+        self.alpha.sh(f"mount /root/smb /srv/smb; mount /root/nfs /srv/nfs; install -d -m 1777 {' '.join(SHARE_OF.values())}\n"
+                      f"mkdir /srv/smb/private /srv/smb/state /srv/nfs/recovery; {NEW_PASSWORD}; umount /srv/smb /srv/nfs")
         wait_for("Pacemaker", self.has_both_nodes, limit=180, every=1)
         self.alpha.run(["crm", "--force", "configure", "load", "update", "-"], input=RESOURCES, timeout=180)
 
     def has_both_nodes(self):
-        view = ElementTree.fromstring(shell(self.alpha, "crm_mon --one-shot --output-as=xml"))
+        view = ElementTree.fromstring(self.alpha.sh("crm_mon --one-shot --output-as=xml"))
         return [(node.get("online"), node.get("pending")) for node in view.findall("./nodes/node")] == [("true", "false")] * 2
 
     def settle(self):
         wait_for("both nodes", self.has_both_nodes, limit=180, every=1)
-        shell(self.alpha, "crm_resource --clear --resource smb; crm_resource --clear --resource nfs; crm_resource --wait")
+        self.alpha.sh("crm_resource --clear --resource smb; crm_resource --clear --resource nfs; crm_resource --wait")
 
     def move(self, group, owner, target):
         owner.run(["crm_resource", "--move", "--resource", group, "--node", target])

@@ -1,4 +1,5 @@
-// Incidents that are handled without a shell. The shell only causes each incident, and checks the result. See bad_day.
+// Incidents that are handled without a shell. The shell only causes each incident, and checks the result.
+// tests/system/scenarios/console/bad_day.py starts it.
 import assert from "node:assert/strict";
 import { finish, lab, until } from "./lab.mjs";
 import { follow, inspect, logIn, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
@@ -55,6 +56,7 @@ await step("one command sets up both nodes, and a failed attempt keeps the worki
 await step("an operator reads a failed service's log on the other node, and starts the service with the next step", async () => {
   await onBoth(String.raw`printf '[Service]\nExecStartPre=/bin/cat /etc/queue-licence\nExecStart=/bin/sleep infinity\n' \
     >/etc/systemd/system/queue.service; systemctl daemon-reload`);
+  await lab("expect", "restarts-used-up");
   await addGroup(`<group name="jobs" preferred="alpha" failover-limit="0">
     <!-- The queue needs the clock. -->
     <process name="clock" command="/bin/sh -c 'echo tick &amp;&amp; exec sleep infinity'"/>
@@ -70,6 +72,7 @@ await step("an operator reads a failed service's log on the other node, and star
   await press(page, "Reset the failures of queue");
   await press(page.getByRole("dialog"), "Reset");
   await until("the service", async () => (await sh("alpha", "systemctl is-active queue || true")) === "active\n");
+  await lab("expect");
   assert.equal(await statusOfPost(page, "operations", { action: "command", target: "copy use cache --node beta" }), 403);
   assert.equal(await statusOfPost(page, "requests/files/diff/", {}), 403);
 
@@ -227,7 +230,7 @@ await step("root confirms that a node is off after its fence device has failed",
   const fence = (node) => `<fence name="power-${node}" node="${node}" agent="fence_dummy" timeout="3s">
     <param name="type" value="fail"/></fence>`;
   await addGroup(`${fence("alpha")}${fence("beta")}<group name="vault" preferred="beta">
-    <disk name="vault-disk" device="/dev/disk/by-id/scsi-36001405c" protection="fence"/></group>`);
+    <disk name="vault-disk" device="/dev/disk/by-id/scsi-shared0" protection="fence"/></group>`);
   await see(region(root, "On beta"), "vault");
   await sh("beta", "clusterctl online vault");
   await lab("power_cut", "beta");

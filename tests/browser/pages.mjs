@@ -121,6 +121,9 @@ export async function inspect(page, name) {
   };
   await page.locator(".loading").first().waitFor({ state: "detached" });
   await picture("light");
+  if (process.env.SHORT) {
+    return;
+  }
   assert.deepEqual(await accessibilityFindings(page, {}), [], `${name}, light`);
   await page.emulateMedia({ colorScheme: "dark" });
   await picture("dark");

@@ -1,4 +1,5 @@
-// An administrator's ten usual jobs, without a shell or XML. The shell only sets each scene, and checks the result. See ten_jobs.
+// An administrator's ten usual jobs, without a shell or XML. The shell only sets each scene, and checks the result.
+// tests/system/scenarios/console/ten_jobs.py starts it.
 import assert from "node:assert/strict";
 import { finish, lab, until } from "./lab.mjs";
 import { follow, inspect, logIn, open, press, region, see, statusOfPost, step } from "./pages.mjs";
@@ -6,6 +7,7 @@ import { follow, inspect, logIn, open, press, region, see, statusOfPost, step } 
 const ALPHA = "10.0.0.11";
 const BETA = "10.0.0.12";
 const SLOW = { timeout: 600_000 };
+const longStep = process.env.SHORT ? () => {} : step;
 const sh = (node, script) => lab("sh", node, script);
 const passwordOf = (user) => `pass wörd of ${user}`;
 const status = async () => JSON.parse(await sh("alpha", "clusterctl --json status || true"));
@@ -157,7 +159,7 @@ await step("add a share", async () => {
   await sh("beta", "smbclient //10.0.0.100/office -U dora%secret -c 'put /etc/hostname letter'");
 });
 
-await step("a cancelled share leaves no directory, also if its server needs no change", async () => {
+await longStep("a cancelled share leaves no directory, also if its server needs no change", async () => {
   for (const parent of ["/srv/archive", "/srv/office/archive"]) {
     await beginJob("add/share");
     await page.getByLabel("Directory (required)").fill(`${parent}/scans`);
@@ -315,7 +317,7 @@ await step("update both nodes", async () => {
   assert.match(await update.innerText(), /^Update of both nodes\s+done/);
 });
 
-await step("a job whose helper dies withdraws its question, and can be repeated", async () => {
+await longStep("a job whose helper dies withdraws its question, and can be repeated", async () => {
   await beginJob("add");
   await page.getByRole("radio", { name: /^memcached/ }).check();
   await page.getByLabel("Address for clients").fill("10.0.0.103");
@@ -329,7 +331,7 @@ await step("a job whose helper dies withdraws its question, and can be repeated"
   await givePasswordIfAsked(page.getByRole("button", { name: "Continue" }));
 });
 
-await step("after a power cut of the console's node, the overview offers the interrupted job", async () => {
+await longStep("after a power cut of the console's node, the overview offers the interrupted job", async () => {
   await sh("alpha", "touch /run/hold-memcached");
   await press(page, "Continue");
   await page.getByText("Restarting the application in the cluster").waitFor(SLOW);
@@ -364,7 +366,9 @@ await step("after a power cut of the console's node, the overview offers the int
   await givePassword();
   await see(page, "Continue?");
   assert.match(await agreeToTheEnd("repeated"), /It has moved to beta and back/);
-  await until("the database's return", () => sh("alpha", "clusterctl move orders --to alpha >/dev/null && echo moved || true"));
+  await follow(page, "See the overview");
+  await see(page, /Replica of \S+ on \w+: up to date/);
+  await sh("alpha", "clusterctl move orders --to alpha");
 });
 
 await step("hand an application back, and lose the role", async () => {

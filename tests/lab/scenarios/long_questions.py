@@ -1,4 +1,4 @@
-"""Apache is asked for each of its sites. tests/system/questions does the same with more servers, under systemd."""
+"""Apache is asked for each of its sites. The suite `questions` does the same with more servers, under systemd."""
 import pathlib
 
 import config

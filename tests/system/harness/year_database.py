@@ -3,10 +3,9 @@ import os
 import re
 
 from harness import TOP
-from harness.container_world import wait_active
-from harness.package_world import SERVICE
+from harness.network import SERVICE
+from harness.output import show, typed
 from harness.probe import expect
-from harness.setup_world import show
 from harness.year_writer import Writer
 from tools import LabError, wait_for
 
@@ -16,12 +15,12 @@ LIMIT_S = 400
 class Database:
     kind = ""
 
-    def __init__(self, world, options):
-        self.world, self.options = world, options
-        self.nodes = list(world.nodes.values())
+    def __init__(self, pair, is_short):
+        self.pair, self.is_short = pair, is_short
+        self.nodes = list(pair.both)
         self.group, self.resource = self.kind, self.kind + "-db"
         self.address = SERVICE
-        self.alone_on = world["alpha"]  # The node of the stand-alone server, or None while the cluster runs the database.
+        self.alone_on = pair.alpha  # The node of the stand-alone server, or None while the cluster runs the database.
         self.expects_fault = False
         self.writer = Writer(self)
 
@@ -29,7 +28,7 @@ class Database:
         return self.alone_on.address if self.alone_on else self.address
 
     def other(self, node):
-        return self.world[self.world.other(node.name)]
+        return self.pair.other(node)
 
     def copies(self, node):
         """The copies by their roles, as that node sees them."""
@@ -39,13 +38,14 @@ class Database:
     def primary(self):
         def find():
             return self.copies(next(node for node in self.nodes if node.on() and node.status()))["primary"]["node"]
-        return self.alone_on or self.world[wait_for("a primary", find, LIMIT_S, 0.3)]
+        return self.alone_on or self.pair[wait_for("a primary", find, LIMIT_S, 0.5)]
 
     def replica(self):
         return self.other(self.primary())
 
     def ctl(self, *arguments, on=None, **options):
         node = on or next(node for node in self.nodes if node.on())
+        typed(node.name, " ".join(["clusterctl", *arguments]))
         done = node.run(["clusterctl", *arguments], **{"timeout": LIMIT_S, **options})
         show(done.stdout + done.stderr)
         return done.stdout
@@ -77,10 +77,9 @@ class Database:
             self.expects_fault = True
         self.await_writes_on(self.other(node))
         node.power_cut()
-        wait_for("the failover", lambda: self.primary() is not node, LIMIT_S, 0.3)
+        wait_for("the failover", lambda: self.primary() is not node, LIMIT_S, 0.5)
         self.expects_fault = False
         node.boot()
-        wait_active(node)
         self.settle()
 
     def hand_back(self):
@@ -115,7 +114,7 @@ class Database:
                 continue
             place, _, commands = block.strip().partition("\n")
             for node in self.nodes_called(place.removeprefix("# on ")):
-                print(f"   {node.name}# " + edit(commands).replace("\n", "\n   > "), flush=True)
+                typed(node.name, edit(commands))
                 outputs.append(self.shell(node, "exec 2>&1\n" + edit(commands), input=self.resource + "\n"))
                 show(outputs[-1])
         expect(outputs, f"commands under '{heading}' in docs/{page}", "none")
@@ -124,7 +123,7 @@ class Database:
     def nodes_called(self, place):
         if place in ("the primary", "the replica"):
             return [self.primary() if place == "the primary" else self.replica()]
-        return self.nodes if place == "both machines" else [self.world[place]]
+        return self.nodes if place == "both machines" else [self.pair[place]]
 
     def await_writes_on(self, node):
         wanted = set(self.writer.acknowledged)
@@ -133,7 +132,7 @@ class Database:
             lost = wanted - {int(word) for word in self.query(self.ledger_query, node).split() if word.isdigit()}
             expect(not lost, "no lost write", f"{len(lost)}, such as {sorted(lost)[:10]}")
             return True
-        wait_for(f"all acknowledged writes on {node.name}", has_all, 60, 0.3)
+        wait_for(f"all acknowledged writes on {node.name}", has_all, 60, 0.5)
 
     def audit(self):
         if not self.alone_on:

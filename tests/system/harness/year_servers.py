@@ -4,7 +4,6 @@ import os
 import psycopg2
 import pymysql
 import redis
-from harness.package_world import ROOT
 from harness.year_database import Database
 
 PASSWORD = "shop-secret"
@@ -24,9 +23,9 @@ class Postgres(SqlDatabase):
     errors = (psycopg2.Error,)
     setting, version_query = ("SHOW work_mem", "7MB"), "SHOW server_version"
 
-    def __init__(self, world, options):
-        super().__init__(world, options)
-        self.use_version(min(os.listdir(ROOT + "/etc/postgresql")))
+    def __init__(self, pair, is_short):
+        super().__init__(pair, is_short)
+        self.use_version(min(os.listdir(pair.alpha.root + "/etc/postgresql")))
 
     def use_version(self, version):
         self.cluster, self.unit, self.package = f"{version}/main", f"postgresql@{version}-main", f"postgresql-{version}"

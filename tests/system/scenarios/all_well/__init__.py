@@ -1,1 +1,1 @@
-"""The faults of tests/system/all_well."""
+"""Whether "all well" is true under ordinary faults."""

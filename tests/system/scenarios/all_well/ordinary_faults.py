@@ -1,58 +1,36 @@
-"""What `all_well` draws from. Each entry is a name and the shell commands that root types, on the owner or on the standby."""
+"""What headline.py draws from. Each entry is a name and the shell commands that root types, on the owner or on the standby."""
 
 UFW = "ufw logging off; ufw allow 7780; ufw allow 22; ufw --force enable"
 NFT = "nft 'add table inet site; add chain inet site in { type filter hook input priority 0; }'; nft add rule inet site in"
-NO_NFT = "nft delete table inet site"
-GATEWAY = "ip route replace default via 10.0.0.1"
 RELOAD = "systemctl try-reload-or-restart nginx"
 SITE = "/etc/nginx/sites-available/default"
 
-
-def iptables(rule):
-    return f"iptables -A {rule}", f"iptables -D {rule}"
-
-
-def ip(kind, entry):
-    return f"ip {kind} add {entry}", f"ip {kind} del {entry}"
-
-
-def moved_away(path):
-    return f"mv {path} /root/away", f"mv /root/away {path}"
-
-
-# Each has a second command that repairs it, so that the next case can use the same pair.
-REPAIRABLE = {
-    "iptables-drop": iptables("INPUT -i eth0 -p tcp --dport 80 -j DROP"),
-    "nftables-reset": (f"{NFT} iifname eth0 tcp dport 80 reject with tcp reset", NO_NFT),
-    "replies-dropped": iptables("OUTPUT -o eth0 -p tcp --sport 80 -j DROP"),
-    "stale-redirect": iptables("PREROUTING -t nat -p tcp --dport 80 -j REDIRECT --to-ports 8080"),
-    "only-lan-admitted": iptables("INPUT -i eth0 -p tcp --dport 80 ! -s 10.0.0.0/24 -j DROP"),
-    "remote-replies-dropped": iptables("OUTPUT -d 192.168.7.0/24 -j DROP"),
-    "cluster-port-closed": (f"{NFT} tcp dport 7780 drop; {NFT} tcp sport 7780 drop", NO_NFT),
-    "packet-loss": (f"{NFT} iifname eth0 numgen inc mod 7 0 drop", NO_NFT),
-    "no-default-route": ("ip route del default", GATEWAY),
-    "wrong-gateway": ("ip route replace default via 10.0.0.254", GATEWAY),
-    "other-host-as-gateway": ("ip route replace default via 10.0.0.9", GATEWAY),
-    "blackhole-route": ip("route", "blackhole 10.0.0.9"),
-    "remote-blackhole": ip("route", "blackhole 192.168.7.0/24"),
-    "bridge-on-clients-subnet": ("ip link add br9 up type bridge; ip address add 192.168.7.1/24 dev br9", "ip link del br9"),
-    "policy-route": ("ip link add vpn0 up type bridge; ip route add default dev vpn0 table 51; "
-                     "ip rule add pref 99 table main suppress_prefixlength 0; ip rule add pref 100 table 51",
-                     "ip rule del pref 100; ip rule del pref 99; ip link del vpn0"),
-    "stale-arp-entry": ("ip neighbour replace 10.0.0.1 lladdr 02:00:00:00:00:99 dev eth0", "ip neighbour del 10.0.0.1 dev eth0"),
-    "arp-ignored": ("sysctl net.ipv4.conf.eth0.arp_ignore=8", "sysctl net.ipv4.conf.eth0.arp_ignore=0"),
-    "loopback-down": ("ip link set lo down", "ip link set lo up"),
-    "allow-list": (f"sed -i '/^\\sserver_name/a allow 127.0.0.1; allow 10.0.0.0/24; deny all;' {SITE}; {RELOAD}",
-                   f"sed -i /^allow/d {SITE}; {RELOAD}"),
-    "empty-page": (": >/var/www/html/index.html", "echo 'The site.' >/var/www/html/index.html"),
-    "log-directory-removed": moved_away("/var/log/nginx"),
-    "document-root-unreadable": ("chmod 700 /var/www/html", "chmod 755 /var/www/html"),
-    "document-root-removed": moved_away("/var/www/html"),
-    "unit-masked": ("systemctl mask nginx", "systemctl unmask nginx"),
-}
-
 FAULTS = {
-    **{name: commands[0] for name, commands in REPAIRABLE.items()},
+    "iptables-drop": "iptables -A INPUT -i eth0 -p tcp --dport 80 -j DROP",
+    "nftables-reset": f"{NFT} iifname eth0 tcp dport 80 reject with tcp reset",
+    "replies-dropped": "iptables -A OUTPUT -o eth0 -p tcp --sport 80 -j DROP",
+    "stale-redirect": "iptables -A PREROUTING -t nat -p tcp --dport 80 -j REDIRECT --to-ports 8080",
+    "only-lan-admitted": "iptables -A INPUT -i eth0 -p tcp --dport 80 ! -s 10.0.0.0/24 -j DROP",
+    "remote-replies-dropped": "iptables -A OUTPUT -d 192.168.7.0/24 -j DROP",
+    "cluster-port-closed": f"{NFT} tcp dport 7780 drop; {NFT} tcp sport 7780 drop",
+    "packet-loss": f"{NFT} iifname eth0 numgen inc mod 7 0 drop",
+    "no-default-route": "ip route del default",
+    "wrong-gateway": "ip route replace default via 10.0.0.254",
+    "other-host-as-gateway": "ip route replace default via 10.0.0.9",
+    "blackhole-route": "ip route add blackhole 10.0.0.9",
+    "remote-blackhole": "ip route add blackhole 192.168.7.0/24",
+    "bridge-on-clients-subnet": "ip link add br9 up type bridge; ip address add 192.168.7.1/24 dev br9",
+    "policy-route": "ip link add vpn0 up type bridge; ip route add default dev vpn0 table 51; "
+                    "ip rule add pref 99 table main suppress_prefixlength 0; ip rule add pref 100 table 51",
+    "stale-arp-entry": "ip neighbour replace 10.0.0.1 lladdr 02:00:00:00:00:99 dev eth0",
+    "arp-ignored": "sysctl net.ipv4.conf.eth0.arp_ignore=8",
+    "loopback-down": "ip link set lo down",
+    "allow-list": f"sed -i '/^\\sserver_name/a allow 127.0.0.1; allow 10.0.0.0/24; deny all;' {SITE}; {RELOAD}",
+    "empty-page": ": >/var/www/html/index.html",
+    "log-directory-removed": "mv /var/log/nginx /root/away",
+    "document-root-unreadable": "chmod 700 /var/www/html",
+    "document-root-removed": "mv /var/www/html /root/away",
+    "unit-masked": "systemctl mask nginx",
     "ufw-without-port": UFW,
     "arp-off": "ip link set eth0 arp off",
     "interface-renamed": "ip link set eth0 down; ip link set eth0 name ens3 up",
@@ -76,4 +54,10 @@ ROUTINE = {
     "clusterd-reloaded": "systemctl reload clusterd",
     "clusterd-restarted": "systemctl restart clusterd",
     "group-moved": "clusterctl move nginx --to beta",
+}
+
+REPAIRS = {
+    "iptables-drop": "iptables -F INPUT",
+    "no-default-route": "ip route add default via 10.0.0.1",
+    "log-directory-removed": "mv /root/away /var/log/nginx",
 }

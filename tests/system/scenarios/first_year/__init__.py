@@ -1,1 +1,1 @@
-"""The steps of tests/system/first_year."""
+"""A database's first year. year.py plays the steps."""

@@ -3,9 +3,11 @@ import pathlib
 import re
 
 from harness import TOP
-from harness.container_world import say
-from harness.package_world import ADDRESSES, QUORUM, lacks
+from harness.manual import lacks
+from harness.network import ADDRESSES
+from harness.output import say
 from harness.probe import expect
+from harness.votes import QUORUM
 from tools import wait_for
 
 SHORT = True
@@ -28,17 +30,18 @@ def compare_status_with_manual(db):
 
 def play(db):
     db.put_into_production()
+    db.pair.flush()
     db.writer.start()
     # The long permit keeps the pair stable on a busy machine.
     options = " --yes --timing 6s"
-    if db.options.short or db.options.step:
+    if db.is_short:
         options += " --no-test"
     else:
         plan_as_service(db)
     db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + options))
     db.writer.await_write()
     say(f"The application's outages: {[round(each, 1) for each in db.writer.outages]} s")
-    expect(db.options.short or len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
+    expect(db.is_short or len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
     db.point_clients_to(None)
     db.settle()
     query, value = db.setting

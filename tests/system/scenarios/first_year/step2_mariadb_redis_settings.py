@@ -13,7 +13,7 @@ def await_on_both(db, query, word):
 
 def play(db):
     reloaded, restarted = QUERIES[db.kind]
-    db.shell(db.primary(), f"echo '{LINES[db.kind]}' >>{db.config_file}")
+    db.shell(db.primary(), f"echo '{LINES[db.kind]}' >>{db.config_file}; sync {db.config_file}")
     db.ctl("reload", db.resource)
     await_on_both(db, reloaded, "4444")
     wait_for("a pending restart", lambda: all(copy["restart_pending"] for copy in db.copies(db.primary()).values()), 60, 0.5)

@@ -7,7 +7,7 @@ def play(db):
     if db.kind == "redis":
         db.query("CONFIG SET appendonly yes\nCONFIG REWRITE")
     with db.writer.paused():
-        db.await_writes_on(db.world["alpha"])
+        db.await_writes_on(db.pair.alpha)
         db.play_page("backups.md", name, lambda commands: commands.replace("redis-cli --askpass", " ".join(db.client)))
         db.query("RENAME ledger lost" if db.kind == "redis" else "DELETE FROM ledger")
         db.play_page("backups.md", f"Restoring {name}")

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from harness.probe import expect
-from tools import run, wait_for
+from tools import wait_for
 
 SERVERS = ("postgres",)
 PAGE = "backups.md"
@@ -29,13 +29,13 @@ def mount_in_running_node(folder, node):
 
 @contextlib.contextmanager
 def shared_repository(db):
-    """It stands for an NFS mount. The mount in a node's root takes effect at its next boot."""
+    """It stands for an NFS mount."""
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as mounts:
         shutil.chown(folder, "postgres", "postgres")
         for node in db.nodes:
             node.run(["install", "-d", "-o", "postgres", REPOSITORY, "/var/log/pgbackrest"])
-            run(["mount", "--bind", folder, node.root + REPOSITORY])
-            mounts.callback(run, ["umount", "--lazy", node.root + REPOSITORY])
+            node.devices[REPOSITORY] = folder
+            mounts.callback(node.devices.pop, REPOSITORY)
             mount_in_running_node(folder, node)
         yield
 
@@ -76,6 +76,7 @@ def play(db):
         db.settle()
         db.play_page(PAGE, "Taking a backup")
         report_broken_backups(db)
+        db.pair.flush()
         for change_primary in (db.move, db.power_cut):
             fill_segments(db)
             change_primary()

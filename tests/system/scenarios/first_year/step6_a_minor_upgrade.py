@@ -1,5 +1,5 @@
 """apt replaces the server's programs, and a rolling restart costs one switchover."""
-from harness.container_world import say
+from harness.output import say
 from harness.probe import expect
 from scenarios.containers.upgrades import reinstall
 from tools import wait_for

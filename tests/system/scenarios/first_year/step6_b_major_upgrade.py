@@ -1,8 +1,11 @@
 """The documented way from Debian 12's server to Debian 13's, the way back, and the upgrade again."""
 import os
+import subprocess
 
-from harness.container_world import say, wait_active
+from harness import TOP, isolation
+from harness.output import say
 from harness.probe import expect
+from scenarios.containers.web_group import wait_active
 from tools import run, wait_for
 
 PAGE = "database-upgrades.md"
@@ -86,6 +89,8 @@ def play(db):
         if not file.read().startswith("12."):
             say("This step needs Debian 12, and is skipped.")
             return
+    with isolation.downloading():
+        subprocess.run([f"{TOP}/tests/servers/with", "debian13", "true"], check=True)
     if db.primary() is not db.nodes[0]:
         db.move()
     old = version(db)

@@ -1,7 +1,7 @@
 """A hand-back while the peer is off never leads to a second server there."""
-from harness.container_world import wait_active
+from harness.output import show
 from harness.probe import expect
-from harness.setup_world import show
+from scenarios.containers.web_group import wait_active
 from tools import wait_for
 
 SERVERS = ("mariadb", "redis")

@@ -1,6 +1,6 @@
 """After a plain `remove`, no node boots with a server of its own. The database can then be adopted again."""
-from harness.container_world import wait_active
 from harness.probe import expect
+from scenarios.containers.web_group import wait_active
 from tools import wait_for
 
 

@@ -2,8 +2,8 @@
 import json
 import re
 
+from harness.output import show
 from harness.probe import expect
-from harness.setup_world import show
 from harness.year_servers import PASSWORD
 from tools import wait_for
 

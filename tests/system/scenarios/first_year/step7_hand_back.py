@@ -13,7 +13,7 @@ def play(db):
     screen = db.hand_back()
     listed = {node: paths.split(", ") for node, paths in re.findall(r"(\w+): These logs.* delete them: (.*)", screen)}
     db.audit()
-    if not db.options.short:
+    if not db.is_short:
         for node in db.nodes:
             node.power_off()
             node.boot()

@@ -1,8 +1,9 @@
 """The terminal closes while `add database` restarts the server, and the repeated command completes the adoption."""
 import os
 
+from harness.output import show
 from harness.probe import expect
-from harness.setup_world import Terminal, show
+from harness.terminal import Terminal
 from tools import wait_for
 
 SHORT = ("redis",)

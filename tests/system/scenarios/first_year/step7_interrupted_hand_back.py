@@ -18,10 +18,10 @@ def play(db):
     db.shell(node, "echo $$ >/run/command.pid; exec clusterctl " + " ".join(remove), check=False)
     wait_for("the failed start", lambda: node in db.nodes_where("is-failed"), 60, 0.2)
     node.run(["rm", drop_in])
-    if not db.options.short:
+    if not db.is_short:
         wait_for("advice from status", lambda: is_reported(db), 60, 0.5)
     db.ctl(*remove, on=db.other(node))
     db.point_clients_to(node)
     expect(db.nodes_where("is-active") == db.nodes_where("is-enabled") == [node], "one stand-alone server", "another number")
-    if not db.options.short:
+    if not db.is_short:
         wait_for("the advice to end", lambda: not is_reported(db), 60, 0.5)

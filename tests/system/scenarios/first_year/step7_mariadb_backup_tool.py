@@ -1,8 +1,8 @@
 """The adoption installs mariadb-backup on the node whose repository has it, and warns about the other node."""
 import re
 
+from harness.output import show
 from harness.probe import expect
-from harness.setup_world import show
 
 SERVERS = ("mariadb",)
 TOOL = "mariadb-backup"

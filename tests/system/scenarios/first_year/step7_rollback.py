@@ -12,8 +12,8 @@ def adopt_on_trial(db, duration):
     plan = node.run(["clusterctl", "--json", "add", "database", db.kind, "--address", db.address, "--primary", node.name,
                      "--no-files", "--dry-run"], timeout=400)
     db.ctl("--no-wait", "apply", "-", "--confirm", duration, input=json.loads(plan.stdout)["xml"])
-    wait_for("the choice of a copy",
-             lambda: db.ctl("copy", "use", db.resource, "--node", node.name, input=db.resource + "\n"), 60, 1)
+    wait_for("status to ask for a choice", lambda: "copy use" in node.run(["clusterctl", "status"], check=False).stdout, 60, 0.5)
+    db.ctl("copy", "use", db.resource, "--node", node.name, on=node, input=db.resource + "\n")
     db.point_clients_to(None)
     db.writer.await_write()
 
@@ -30,7 +30,7 @@ def play(db):
     if not db.alone_on:
         db.hand_back()
     first, second = db.alone_on, db.other(db.alone_on)
-    if db.kind == "postgres" and not db.options.short:
+    if db.kind == "postgres" and not db.is_short:
         adopt_on_trial(db, "40s")
         await_hand_back(db, first)
     revision = first.status()["revision"]

@@ -1,6 +1,7 @@
 """`add database` asks which data is right, undoes a failed start, and adopts a server that has been hardened."""
+from harness.output import show
 from harness.probe import expect
-from harness.setup_world import Terminal, show
+from harness.terminal import Terminal
 from harness.year_servers import PASSWORD
 
 ROOT_PASSWORD = "it's a \\secret"
@@ -61,6 +62,7 @@ def play(db):
         move_postgres(db)
     if db.kind == "redis":
         harden_redis(db, add)
+    db.pair.flush()
     if db.kind == "mariadb":
         adopt_with_root_password(db, add)
     else:

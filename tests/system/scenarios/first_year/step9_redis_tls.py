@@ -27,6 +27,7 @@ def play(db):
         db.hand_back()
     with db.writer.paused():
         switch_to_tls(db, db.alone_on)
+    db.pair.flush()
     db.audit()
     add = ["clusterctl", "add", "database", "redis", "--address", db.address, "--primary", db.alone_on.name]
     # If clusterd cannot make the server save, it must leave the server running.

@@ -1,6 +1,6 @@
 """A running service stays on its node when it is added, and runs as before after a rollback."""
-from harness.container_world import wait_active
 from harness.probe import expect
+from scenarios.containers.web_group import wait_active
 from tools import wait_for
 
 SERVERS = ("postgres",)
@@ -66,7 +66,7 @@ def play(db):
     screen = db.ctl(*ADD, "--confirm", "5s", on=alpha, check=False)
     await_hand_back(db, beta)
     expect('preferred="beta"' in screen, "a group on the service's node", screen)
-    if not db.options.short:
+    if not db.is_short:
         stays_managed_without_peer(db, alpha, beta)
     db.ctl("add", "address", "10.0.0.120", "--group", "front")
     db.ctl("move", "front", "alpha", check=False)

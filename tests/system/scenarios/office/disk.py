@@ -1,8 +1,9 @@
 """The storage gets quotas, and grows."""
-from harness.application import shell
-from harness.office_site import GROUP, TOP, gets, smbclient
-from harness.office_worlds import DISK, has_resource_capability
+import os
+
+from harness.output import say
 from harness.probe import expect
+from scenarios.office.site import DISK, GROUP, TOP, gets, has_resource_capability, smbclient
 from tools import run
 
 from .opening import PACKAGES, SHARE, new_user
@@ -12,7 +13,7 @@ MIRROR = f"/var/lib/clusterd-data/volumes/{GROUP}-volume"
 
 
 def size_of(office):
-    return int(shell(office.owner(), f"df --output=size -B1 {SHARE}").split()[-1])
+    return int(office.owner().sh(f"df --output=size -B1 {SHARE}").split()[-1])
 
 
 def filesystem_of(office):
@@ -30,19 +31,20 @@ def quota_holds():
 
 def has_quotas(office):
     settings = run(["sh", "-c", "zcat /proc/config.gz || cat /boot/config-$(uname -r)"], check=False).stdout
-    return office.world.has_kernels or "CONFIG_QFMT_V2=" in settings
+    return office.has_kernels or "CONFIG_QFMT_V2=" in settings
 
 
 def limit_user(office):
     office.install(PACKAGES["disk"], None)
     office.clusterctl("quota", "on", SHARE, "--yes")
-    office.type(new_user("quinn") + f"\nsetquota -u quinn 1024 1024 0 0 {MIRROR if office.world.has_kernels else TOP}")
+    office.type(new_user("quinn") + f"\nsetquota -u quinn 1024 1024 0 0 {MIRROR if office.has_kernels else TOP}")
     office.holds("A quota holds", quota_holds)
 
 
 def grow_by_hand(office):
     """Only the owner is rescanned."""
-    office.world.enlarge_disk(office.owner(), 768 * MIB)
+    os.truncate(office.pair.disks[DISK], 768 * MIB)
+    run(["losetup", "--set-capacity", office.owner().devices[DISK]])
     if has_resource_capability():
         office.type(f"resize2fs {DISK}")
     else:
@@ -54,9 +56,9 @@ def day(office):
     if has_quotas(office):
         office.check("Quotas can be switched on", lambda: limit_user(office))
     else:
-        office.skipped["A quota holds"] = "the kernel of the containers has no quota format"
+        say("Quotas are skipped, because the kernel of the containers has no quota format.")
     before = size_of(office)
-    if office.world.has_kernels:
+    if office.has_kernels:
         office.clusterctl("grow", filesystem_of(office), "--size", f"{before // MIB + 256}M", "--yes")
     else:
         grow_by_hand(office)

@@ -1,9 +1,8 @@
 """The server joins a domain once, under the name that its clients use."""
-from harness.application import shell
-from harness.domain_machine import ADMINISTRATOR, DOMAIN, REALM, WORKGROUP
-from harness.office_site import TOP, gets
-from harness.package_world import SERVICE
+from harness.domain_machine import ADMINISTRATOR, DOMAIN, REALM, WORKGROUP, start_domain
+from harness.network import SERVICE
 from harness.probe import expect
+from scenarios.office.site import TOP, gets
 from tools import wait_for
 
 from .opening import PACKAGES
@@ -32,15 +31,12 @@ def kerberos_works(office, is_new_ticket):
 
 
 def has_one_id(office, first):
-    found = shell(office.owner(), f"stat -c '%u %U' {TOP}/team/of-kim")
+    found = office.owner().sh(f"stat -c '%u %U' {TOP}/team/of-kim")
     expect(found == first and f"{WORKGROUP}\\kim" in found, first, found)
 
 
 def join(office):
-    controller = office.world.domain_controller
-    controller.boot()
-    for node in office.world.nodes.values():
-        controller.serve(node)
+    controller = start_domain(office.pair)
     controller.serve_client(office.client)
     for user in ("kim", "lou", "max", "ned"):
         controller.tool("user", "create", user, PASSWORD)
@@ -48,6 +44,7 @@ def join(office):
     controller.tool("group", "addmembers", "team", "kim,lou,max,ned")
     office.install(PACKAGES["domain"], "winbind")
     office.type(JOIN)
+    office.pair.flush()
     controller.register("files", SERVICE)
     plan = office.clusterctl("protect", "smbd", "--yes")
     office.check("The plan for winbind finds nothing at risk", lambda: expect("At risk" not in plan, "no risk", plan))
@@ -57,7 +54,7 @@ def join(office):
 
 
 def change_users(office):
-    controller = office.world.domain_controller
+    controller = office.pair["dc"]
     controller.tool("user", "setpassword", "lou", f"--newpassword={NEW_PASSWORD}")
     controller.tool("user", "disable", "max")
     controller.tool("group", "removemembers", "team", "ned")
@@ -76,8 +73,8 @@ def day(office):
     join(office)
     office.holds("Kerberos works with a new ticket", lambda: kerberos_works(office, True))
     office.holds("A domain user logs in with NTLM", lambda: member_gets("OK", "kim"))
-    office.holds("The machine account is valid", lambda: shell(office.owner(), "wbinfo --check-secret; net ads testjoin"))
-    first = shell(office.owner(), f"stat -c '%u %U' {TOP}/team/of-kim")
+    office.holds("The machine account is valid", lambda: office.owner().sh("wbinfo --check-secret; net ads testjoin"))
+    first = office.owner().sh(f"stat -c '%u %U' {TOP}/team/of-kim")
     office.holds("A domain user's file keeps its owner", lambda: has_one_id(office, first))
     for user in ("lou", "max", "ned"):
         member_gets("OK", user)
@@ -85,6 +82,7 @@ def day(office):
     office.type("wbinfo --change-secret")
     office.move()
     change_users(office)
-    office.check("A stopped winbind is restarted", lambda: winbind_returns(office))
+    with office.pair.expecting("restarted"):
+        office.check("A stopped winbind is restarted", lambda: winbind_returns(office))
     office.power_cut(lambda: office.type("wbinfo --change-secret"))
     office.all_well()

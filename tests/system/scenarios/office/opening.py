@@ -1,12 +1,11 @@
 """The first and the last day: the pair gets its share and its writer, and in the end every saved file is compared."""
 import collections
 
-from harness.office_site import GROUP, TOP, gets
-from harness.office_worlds import DISK
-from harness.package_world import ADDRESSES, QUORUM, SERVICE
+from harness.network import SERVICE
+from harness.output import announce
 from harness.probe import expect
-from harness.protect_steps import announce, clusterctl, settle
 from harness.saved_files import Writer
+from scenarios.office.site import DISK, GROUP, TOP, disable_servers, gets
 
 PACKAGES = {"opening": ("samba", "samba-vfs-modules"), "domain": ("winbind", "libnss-winbind"), "printer": ("cups",),
             "disk": ("quota",)}
@@ -23,26 +22,21 @@ def new_password(name, password, option=""):
     return f"printf '{password}\\n{password}\\n' | smbpasswd -s {option} {name}"
 
 
-def make_pair(office):
-    world = office.world
-    clusterctl(world["alpha"], "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--group", GROUP,
-               "--quorum-disk", QUORUM, "--timing", world.timing, "--no-test", "--yes")
-    wanted = [name for day, names in (PACKAGES | {"nfs": world.nfs_packages}).items() for name in names
-              if day in ("opening", *office.options.days)]
-    world.deliver(wanted)
-    settle(world["alpha"])
-
-
 def open_office(office):
-    make_pair(office)
-    if not office.world.has_kernels:
+    for node in office.pair.both:
+        disable_servers(node)
+    office.pair.setup("--group", GROUP)
+    office.settle()
+    if not office.has_kernels:
         office.clusterctl("add", "filesystem", DISK, "--mount", TOP, "--group", GROUP, "--protection", "permit", "--yes")
     office.install(PACKAGES["opening"], "smbd")
     office.type("sed -i '/^\\[global\\]/a\\   vfs objects = acl_xattr' /etc/samba/smb.conf\n"
                 f"addgroup --quiet --gid 2000 office; install -d -g office -m 2770 {SHARE}\n" + new_user("dora"))
+    office.pair.flush()
     office.clusterctl("add", "share", SHARE, "--protocol", "smb", "--address", SERVICE, "--set", "valid-users=@office", "--yes")
+    office.client.boot()
     office.client.mount("cifs", f"//{SERVICE}/office", "/mnt/office", "user=dora,password=first")
-    writer = office.writers[f"{SHARE}/documents"] = Writer(office.client, "/mnt/office/documents", office.world.pause_of_writers)
+    writer = office.writers[f"{SHARE}/documents"] = Writer(office.client, "/mnt/office/documents", office.pause_of_writers)
     office.holds("A client connects and creates a file", lambda: gets("OK", "dora", "first", "put - note", text="A note."))
     office.holds("The writer on the cifs mount goes on", lambda: writer.await_saves(3))
     office.all_well()
@@ -58,7 +52,6 @@ def expect_intact(writer, node, path):
 
 def close_office(office):
     for path, writer in office.writers.items():
-        office.check(f"Every save in {path} is intact",
-                     lambda path=path, writer=writer: expect_intact(writer, office.owner(), path))
+        expect_intact(writer, office.owner(), path)
     office.all_well()
     office.clusterctl("status")

@@ -2,7 +2,7 @@
 import socket
 import threading
 
-from harness.package_world import CLIENT, SERVICE
+from harness.network import CLIENT, SERVICE
 from harness.probe import expect
 from tools import run, wait_for
 

@@ -1,11 +1,17 @@
 """The owner is lost for good. A bare machine replaces it, and then serves the office."""
+from scenarios.office.site import disable_servers
 
 
 def day(office):
     lost = office.cut_power()
-    office.world.replace(lost.name)
-    office.type(f"[ ! -e /root/.ssh/known_hosts ] || ssh-keygen -R {lost.address}")
-    office.clusterctl("replace-node", lost.name, "--yes")
+    owner, new = office.owner(), office.pair.replace(lost.name)
+    if "dc" in office.pair.machines:
+        office.pair["dc"].serve(new)
+    new.boot()
+    new.install_clusterd()
+    disable_servers(new)
+    owner.sh(f"[ ! -e /root/.ssh/known_hosts ] || ssh-keygen -R {lost.address}")
+    owner.clusterctl("replace-node", lost.name, "--yes")
     office.excuse(lost)
     office.clusterctl("protect", "smbd", "--no-test", "--yes")  # This installs the packages of the whole group.
     office.all_well()

@@ -2,10 +2,9 @@
 import concurrent.futures
 import threading
 
-from harness.application import shell
-from harness.office_site import smbclient
+from harness.output import announce
 from harness.probe import expect
-from harness.protect_steps import announce
+from scenarios.office.site import smbclient
 from tools import wait_for
 
 from .opening import SHARE
@@ -41,7 +40,7 @@ def copy_is_intact_or_failed(office, copy):
     wait_for("dd to end", lambda: "exit " in copy.output(), limit=300, every=0.5)
     code, digest = copy.output().split("exit ")[-1].split()[:2]
     announce(f"dd has exited with {code}")
-    is_intact = shell(office.owner(), f"md5sum <{SHARE}/large").startswith(digest)
+    is_intact = office.owner().sh(f"md5sum <{SHARE}/large").startswith(digest)
     expect(code != "0" or is_intact, "an intact file or an error", "neither")
 
 
@@ -51,7 +50,7 @@ def day(office):
 
     def await_first_part():
         # The size says little, because the client sets it before it sends the pages.
-        wait_for("most of the large file", lambda: int(shell(owner, f"du -m {SHARE}/large").split()[0]) > 20, limit=300, every=1)
+        wait_for("most of the large file", lambda: int(owner.sh(f"du -m {SHARE}/large").split()[0]) > 20, limit=300, every=1)
     try:
         office.power_cut(await_first_part)
     finally:

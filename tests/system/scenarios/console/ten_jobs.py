@@ -1,25 +1,19 @@
-#!/usr/bin/python3 -B
-"""Does an administrator's ten usual jobs in the permanent console, against two bare containers that differ. It needs root.
+"""Does an administrator's ten usual jobs in the permanent console, against two bare containers that differ.
 
 Mosquitto, Samba, PostgreSQL and memcached run on alpha before the pair exists. The mail server wants TLS and a login."""
-import contextlib
 import http.server
-import os
 import socketserver
 import ssl
-import sys
-import tempfile
 import threading
 
+import pytest
 from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import AuthResult
-from container_pair import Containers, drive, option_parser
-from harness.bare_root import RELEASES, BareRoot, own_release
-from harness.bare_world import BareWorld
-from harness.package_world import ADDRESSES, CLIENT, QUORUM, SERVICE
-from harness.setup_world import Terminal
-from harness.web_pair import OWN_NAMESPACES, quick_package, running_pair
-from pair import npm
+
+from harness.network import ADDRESSES, CLIENT, SERVICE
+from harness.terminal import Terminal
+from harness.votes import QUORUM
+from scenarios.console.chromium import Calls, drive
 from tools import run
 
 SERVERS = ["mosquitto", "samba", "postgresql", "memcached"]
@@ -73,18 +67,18 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-def prepare_machines(world, mail):
-    for node in world.nodes.values():
+def prepare_machines(pair, mail):
+    for node in pair.both:
         with open(mail.authority, encoding="ascii") as certificate:
             node.write("/usr/local/share/ca-certificates/mail.crt", certificate.read())
-        node.run(["sh", "-ec", f"apt-get install -qy {' '.join(TOOLS)}; update-ca-certificates; {USERS}"], timeout=600)
-    world["alpha"].run(["sh", "-ec", f"DEBIAN_FRONTEND=noninteractive apt-get install -qy {' '.join(SERVERS)}; {EXISTING_DATA}"],
-                       timeout=900)
+        node.sh(f"update-ca-certificates; {USERS}")
+    pair.alpha.sh(EXISTING_DATA)
+    pair.flush()
 
 
-def set_up_with_console(world):
-    terminal = Terminal(world["alpha"], ["clusterctl", "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE,
-                                         "--name", "office", "--quorum-disk", QUORUM, "--timing", world.timing, "--no-test"])
+def set_up_with_console(pair):
+    terminal = Terminal(pair.alpha, ["clusterctl", "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE,
+                                     "--name", "office", "--quorum-disk", QUORUM, "--timing", pair.kind.timing, "--no-test"])
     while (question := terminal.wait(r"[^\n]*: $", limit=400).group()) and "Administrator" not in question:
         terminal.type("yes\n" if "(yes/no)" in question else "none\n" if "ervice" in question else "\n")
     terminal.type("ann\n")
@@ -92,47 +86,41 @@ def set_up_with_console(world):
     terminal.finish(0)
 
 
-def play(options, root, package, folder):
-    def new_world(bin_dir, _):
-        return BareWorld(bin_dir, package, root, len(SERVERS), False)
-
-    mail = MailServer(folder)
-
-    class Calls(Containers):
-        @staticmethod
-        def mails():
-            return mail.mails
-
-        @staticmethod
-        def posted_paths():
-            return sorted(Webhook.paths)
-
-        @staticmethod
-        def mail_server():
-            return CLIENT
-
-    with running_pair(options.bin, package, new_world) as world, contextlib.ExitStack() as cleanup:
-        mail.controller.start()
-        cleanup.callback(mail.controller.stop)
+class CallsWithAlerts(Calls):
+    def __init__(self, pair):
+        super().__init__(pair)
+        self.mail = MailServer(pair.base)
+        self.mail.controller.start()
+        pair.callback(self.mail.controller.stop)
         threading.Thread(target=socketserver.TCPServer((CLIENT, 8080), Webhook).serve_forever, daemon=True).start()
-        prepare_machines(world, mail)
-        set_up_with_console(world)
-        return drive("ten_jobs", world, options.bin, options.pictures, Calls)
+
+    def mails(self):
+        return self.mail.mails
+
+    def posted_paths(self):
+        return sorted(Webhook.paths)
+
+    def mail_server(self):
+        return CLIENT
 
 
-def main():
-    parser = option_parser(__doc__)
-    parser.add_argument("--release", choices=RELEASES, default=own_release(), help="the Debian release of the nodes")
-    options = parser.parse_args()
-    root = BareRoot(options.release, options.bin)
-    if not options.inside:
-        npm.install_modules()
-        root.create()
-        root.download([*SERVERS, *TOOLS])
-        os.execvp(OWN_NAMESPACES[0], [*OWN_NAMESPACES, *sys.argv, "--inside"])
-    with tempfile.TemporaryDirectory() as folder:
-        return play(options, root, quick_package(options.bin, folder), folder)
+def play(pair, **settings):
+    calls = CallsWithAlerts(pair)
+    prepare_machines(pair, calls.mail)
+    set_up_with_console(pair)
+    drive("ten_jobs", calls, **settings)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.load(1)
+@pytest.mark.pair(release="bare", installed=(*TOOLS, *SERVERS), short_timers=True)
+def test_short(pair):
+    """beta has the packages already. The screens' accessibility is not checked, and no job is interrupted."""
+    pair.beta.sh("systemctl disable --now mosquitto smbd nmbd memcached")
+    play(pair, SHORT="yes")
+
+
+@pytest.mark.load(1)
+@pytest.mark.pair(installed=TOOLS, on_alpha=SERVERS, short_timers=True)
+@pytest.mark.parametrize((), [pytest.param(id=name, marks=pytest.mark.pair(release=name)) for name in ("bare", "trixie")])
+def test_whole(pair):
+    play(pair)

@@ -1,14 +1,13 @@
 """The permanent web console, set up as docs/console.md says. It shows that the units' restrictions leave room for every action."""
-import os
 import ssl
 
 from console_client import Browser
-from harness import TOP
+from harness.network import ADDRESSES, CLIENT
 from harness.probe import expect
+from scenarios.containers.web_group import start_web
 from tools import wait_for
 
-NODE, CLIENT = "10.79.0.1", "10.79.0.9"
-PAM_FILE = os.path.join(TOP, "packaging/debian/clusterd.pam")
+NODE = ADDRESSES["alpha"]
 SETUP = f"""
 useradd -G clusterd-admin ann
 echo ann:lab-password | chpasswd
@@ -26,10 +25,8 @@ systemctl restart clusterd-remote
 """
 
 
-def set_up(world):
-    alpha = world["alpha"]
-    with open(PAM_FILE) as file:
-        alpha.write("/etc/pam.d/clusterd", file.read())
+def set_up(pair):
+    alpha = pair.alpha
     alpha.write("/etc/clusterd-fleet.txt", f"https://{NODE}:7781\n")
     alpha.write("/etc/default/clusterd-remote", "OPTIONS=--pam --fleet /etc/clusterd-fleet.txt --fleet-ca /etc/ssl/node-ca.pem "
                 "--fleet-certificate /run/credentials/clusterd-remote.service/fleet\n")
@@ -41,8 +38,8 @@ def set_up(world):
     expect(verify.stdout + verify.stderr == "", "systemd-analyze verify to be silent", verify.stdout + verify.stderr)
 
 
-def use(world):
-    alpha = world["alpha"]
+def use(pair):
+    alpha = pair.alpha
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(alpha.root + "/etc/ssl/node-ca.pem")
     browser = Browser(7781, context, CLIENT, NODE)
@@ -61,4 +58,7 @@ def use(world):
     expect(direct.returncode == 1, "the verifier's socket to be closed to users", direct)
 
 
-STEPS = [("clusterd-remote with --pam and --fleet", set_up), ("a login, actions and the fleet", use)]
+def test_units(pair):
+    start_web(pair)
+    set_up(pair)
+    use(pair)

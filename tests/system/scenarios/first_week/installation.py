@@ -1,7 +1,7 @@
 """The first day: what an administrator does on both machines, from Debian's default configuration to a running pair."""
 import os
 
-from office import DISKS
+from scenarios.first_week.office import DISKS, boot, wire
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 MARIADB = "[mysqld]\nbind-address=0.0.0.0\nskip-name-resolve\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\n"
@@ -22,7 +22,7 @@ def configure_servers(office, node):
     node.systemctl("stop", office.units["books"], timeout=180)
     node.write(postgres + "/start.conf", "manual\n")
     append(node, postgres + "/postgresql.conf", "listen_addresses = '*'\nssl = off\nshared_buffers = 16MB\n")
-    append(node, postgres + "/pg_hba.conf", "host all postgres 10.79.0.0/24 trust\n")
+    append(node, postgres + "/pg_hba.conf", "host all postgres 10.0.0.0/24 trust\n")
     node.write("/etc/mysql/mariadb.conf.d/90-office.cnf", MARIADB)
     node.write("/etc/samba/smb.conf", SAMBA)
     node.run(["mkdir", "-p", DISKS["files"]])
@@ -36,28 +36,23 @@ def fill_disks(node):
                 "books": "cp -a /var/lib/postgresql/. /mnt; chown postgres: /mnt",
                 "files": "install -d -o nobody /mnt/public"}
     for disk, fill in contents.items():
-        node.run(["sh", "-ec", f"mkfs.ext4 -q /dev/{disk}; mount /dev/{disk} /mnt; {fill}; umount /mnt"], timeout=180)
+        node.run(["sh", "-ec", f"mount /dev/{disk} /mnt; {fill}; umount /mnt"], timeout=180)
 
 
 def install(office):
-    alpha, beta = office["alpha"], office["beta"]
+    pair = office.pair
     with open(os.path.join(HERE, "office.xml")) as file:
         xml = file.read().replace("VERSION", office.postgres)
-    if office.system_root is None:
+    if office.is_short:
         xml = xml.replace("<group ", f"{PATIENT_TIMING}\n\n  <group ", 1)
-    for node in (alpha, beta):
-        node.boot()
-        if office.system_root is None:
-            node.run(["dpkg", "--install", "/root/clusterd.deb"], timeout=180)
+    wire(pair)
+    for node in pair.both:
+        boot(node)
+        node.install_clusterd()
         configure_servers(office, node)
-        node.write("/etc/clusterd/cluster.xml", xml)
-    fill_disks(alpha)
-    alpha.ctl("key", "new")
-    beta.write("/etc/clusterd/key", alpha.run(["cat", "/etc/clusterd/key"]).stdout, 0o600)
-    alpha.ctl("quorum", "init", "/dev/quorum", "--cluster", "office")
-    for node in (alpha, beta):
-        node.systemctl("enable", "--now", "clusterd")
+    fill_disks(pair.alpha)
+    pair.start(xml, "office")
     owner, _ = office.roles()
     owner.run(["mariadb", "-e", "CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY); "
                "CREATE USER clerk; GRANT ALL ON shop.* TO clerk"])
-    owner.run(["psql", "-h", "10.79.0.102", "-U", "postgres", "-c", "CREATE TABLE orders (id int PRIMARY KEY)"])
+    owner.run(["psql", "-h", "10.0.0.102", "-U", "postgres", "-c", "CREATE TABLE orders (id int PRIMARY KEY)"])

@@ -17,8 +17,8 @@ ERRORS = (OSError, LabError, http.client.HTTPException, pymysql.Error, psycopg2.
 class Client:
     interval = 0.1
 
-    def __init__(self, address):
-        self.address = address
+    def __init__(self, address, slowdown):
+        self.address, self.slowdown = address, slowdown
         self.acknowledged = []  # Pairs of a time and a row number.
         self.last_error = ""
         self._stopping = threading.Event()
@@ -27,7 +27,7 @@ class Client:
 
     def _work(self):
         number = 0
-        while not self._stopping.wait(self.interval):
+        while not self._stopping.wait(self.interval * self.slowdown):
             number += 1
             try:
                 self.write(number)
@@ -110,12 +110,12 @@ class Samba(Client):
     def write(self, number):
         socket.create_connection((self.address, 445), timeout=CONNECT_TIMEOUT).close()
         run(["smbclient", "--no-pass", "--configfile=/dev/null", f"//{self.address}/files", "--command=ls"],
-            timeout=RESPONSE_TIMEOUT)
+            timeout=RESPONSE_TIMEOUT * self.slowdown)
 
     def lost_rows(self):
         return []
 
 
-def start_clients():
-    return {"web": Web("10.79.0.100"), "shop": MariaDB("10.79.0.101"), "books": PostgreSQL("10.79.0.102"),
-            "files": Samba("10.79.0.103")}
+def start_clients(slowdown):
+    kinds = {"web": Web, "shop": MariaDB, "books": PostgreSQL, "files": Samba}
+    return {name: kind(f"10.0.0.{host}", slowdown) for host, (name, kind) in enumerate(kinds.items(), 100)}

@@ -1,0 +1,1 @@
+"""The web console on machines with systemd."""

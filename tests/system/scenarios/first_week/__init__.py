@@ -1,0 +1,1 @@
+"""An administrator's first week with four of Debian's servers."""
