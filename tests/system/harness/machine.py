@@ -9,6 +9,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import threading
 import uuid
 
 from harness.commands import Commands
@@ -56,6 +57,7 @@ class Machine(Commands):
         # nspawn forbids them by default; nfs-ganesha opens files with the first
         self.system_calls = ["open_by_handle_at", "bpf", "@keyring", *["fanotify_init", "fanotify_mark"] * pair.options.fanotify]
         self.devices = {}  # what it sees: this machine's device or directory
+        self.power = threading.Lock()  # a fence device cuts the power from another thread
         self.absence = contextlib.ExitStack()  # from a power cut to the end of the next boot
 
     # ---- its disk
@@ -150,8 +152,9 @@ class Machine(Commands):
 
     def boot(self):
         with spending("booting"):
-            if not self.on():
-                self.power_on()
+            with self.power:
+                if not self.on():
+                    self.power_on()
             self.await_boot()
         self.absence.close()
 
@@ -182,7 +185,7 @@ class Machine(Commands):
         """Until it has booted again, the other node may take over."""
         if self.name in self.pair.nodes:
             self.absence.enter_context(self.pair.expecting("takeover"))
-        with spending("power cuts"):
+        with spending("power cuts"), self.power:
             self.lose_power()
 
     def lose_power(self):

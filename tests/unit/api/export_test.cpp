@@ -1,4 +1,4 @@
-// `clusterctl export pacemaker`. tests/system/exported_pacemaker runs an export under the real Pacemaker.
+// `clusterctl export pacemaker`. The suite `export` runs an export under the real Pacemaker.
 #include "config/export/pacemaker_export.hpp"
 #include "config/parse.hpp"
 

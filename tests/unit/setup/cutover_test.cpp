@@ -1,4 +1,4 @@
-// The pure parts of a cut-over. tests/system/cutover runs the command.
+// The pure parts of a cut-over. The suite `cutover` runs the command.
 #include "clusterd/operations/procedures/cutover/pacemaker_state.hpp"
 #include "clusterd/operations/procedures/cutover/stages.hpp"
 #include "config/parse.hpp"

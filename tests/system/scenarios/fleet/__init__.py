@@ -1,1 +1,1 @@
-"""The scenarios of tests/system/fleet."""
+"""The tools of a larger site: firewalls, an apt repository and Ansible."""

@@ -1,14 +1,20 @@
 """The Debian package, as a newcomer meets it: two containers with a real systemd and nothing of clusterd. Every command of docs/tutorial.md, and those of
-docs/tasks.md that say where they are typed, are run as they stand there; between them this looks at what the pages promise, and at the end for what is left.
-Played by containers.py --package."""
+docs/tasks.md that say where they are typed, are run as they stand there; between them this looks at what the pages promise, and at the end for what is left."""
 import os
 import re
+import shutil
 import stat
 
-from harness.container_world import say, served_all_along
-from harness.package_world import ANOTHER, SERVICE, blocks_of
+import pytest
+
+from harness.manual import blocks_of, play_section, try_block
+from harness.network import SERVICE
+from harness.output import say
+from harness.packages import package_of
 from harness.probe import Probe, expect
-from tools import LabError, wait_for
+from harness.setup_steps import ANOTHER, CUT_OFF
+from scenarios.containers.web_group import served_all_along
+from tools import LabError, run, wait_for
 
 MOST_EXPOSED = 8.6  # of `systemd-analyze security`; what runs for resources inherits the unit's limits, so they can't be tight: a filesystem may need its module
 BUNDLED_LIBRARIES = ("/usr/lib/clusterd/lib", "/usr/share/doc/clusterd/licenses/")  # Only the portable package has them.
@@ -19,7 +25,7 @@ BUNDLED_LIBRARIES = ("/usr/lib/clusterd/lib", "/usr/share/doc/clusterd/licenses/
 def changes_of(node):
     """What the container has on its disk that this machine hasn't, and in /run; and what it deleted of this machine's. The overlay's upper layer
     has exactly that."""
-    new, deleted, upper = set(node.run(["find", "/run", "-xdev"], check=False).stdout.splitlines()), set(), os.path.join(node.directory, "up")
+    new, deleted, upper = set(node.run(["find", "/run", "-xdev"], check=False).stdout.splitlines()), set(), os.path.join(node.disk.filesystem, "up")
     for folder, folders, names in os.walk(upper):
         for name in folders + names:
             path = os.path.join(folder, name)
@@ -31,17 +37,27 @@ def changes_of(node):
     return new, deleted
 
 
+def put(world, package):
+    for node in world.both:
+        shutil.copy(package, node.root + "/root/clusterd.deb")
+
+
 def bare(world):
+    package = package_of(world.bin_dir, lists_libraries=True)
+    needs = run(["dpkg-deb", "-f", package, "Depends"]).stdout
+    expect("libcurl4" in needs, "a dependency on libcurl4, which is loaded and not linked", needs)
+    put(world, package)
+    world.newer_package = package_of(world.bin_dir, 2)
+    world.boot()
     for node in world.nodes.values():
-        node.boot()
         known = node.run(["dpkg-query", "-W", "clusterd"], check=False)
         expect(known.returncode != 0 and not os.path.exists(node.root + "/usr/sbin/clusterd"), "a machine without clusterd", known.stdout)
         node.before = changes_of(node)
 
 
 def install(world):
-    world.play("Install")
-    node = world["alpha"]
+    play_section(world, "Install")
+    node = world.alpha
     state = node.run(["systemctl", "is-enabled", "clusterd"], check=False).stdout.strip()
     expect(state == "disabled" and not node.pids("clusterd"), "installed, neither enabled nor started", state)
     verify = node.run(["systemd-analyze", "verify", "clusterd.service"])
@@ -55,7 +71,8 @@ def install(world):
 
 def same_as_from_source(world, node):
     """`cmake --install` puts the same files into the same places; what differs is what only a package needs, or doesn't."""
-    stage = world._install()
+    stage = os.path.join(world.base, "stage")
+    run(["cmake", "--install", os.path.dirname(world.bin_dir), "--prefix", "/usr"], env={"DESTDIR": stage})
     source = {os.path.join("/", os.path.relpath(os.path.join(folder, name), stage)) for folder, _, names in os.walk(stage) for name in names}
     package = {path for path in node.run(["dpkg", "-L", "clusterd"]).stdout.splitlines() if not os.path.isdir(node.root + path)}
     packed = {re.sub(r"\.gz$", "", path) for path in package if not path.startswith(BUNDLED_LIBRARIES)}
@@ -72,14 +89,16 @@ def set_up(world):
     # The package would have started nginx, but these machines already had the package's files.
     for node in world.nodes.values():
         node.systemctl("enable", "--now", "nginx")
-    for heading in ("See the plan", "Set up the pair", "Move the group"):
-        world.play(heading)
+    play_section(world, "See the plan")
+    with world.expecting(*CUT_OFF):
+        play_section(world, "Set up the pair")
+    play_section(world, "Move the group")
 
 
 def by_hand(world):
     """docs/install.md: the pair is dissolved, and set up again without `setup`, with the quorum disk that docs/tasks.md assumes."""
-    world.play("Start again", "setup.md")
-    world.play("Set up a cluster manually", "install.md")
+    play_section(world, "Start again", "setup.md")
+    play_section(world, "Set up a cluster manually", "install.md")
     both_up(world)
 
 
@@ -89,30 +108,29 @@ def pull_the_plug(world):
     blocks = blocks_of("tutorial.md", "Simulate a power cut")
     expect("--force --force" in blocks[0].commands, "the power cut comes first", blocks[0].commands)
     print(f"   alpha# {blocks[0].commands}", end="", flush=True)
-    alpha = world["alpha"]
+    alpha = world.alpha
     try:
-        world.type("alpha", blocks[0].commands)
+        world.alpha.sh(blocks[0].commands)
     except LabError:
         pass  # it died amid the command, as it should
     alpha.nspawn.wait(timeout=30)
     for block in blocks[1:3]:
-        world.try_block(block)
+        try_block(world, block)
     probe.wait_served("beta")
     result = probe.stop()
     say(f"client: {result['lost']} of {result['requests']} requests lost, blackout {result['blackout_ms']} ms")
     alpha.boot()
     for block in blocks[3:]:
-        world.try_block(block)
+        try_block(world, block)
 
 
 def upgrade(world):
     """A newer package on both nodes, while a client asks every 10 ms."""
-    for node in world.nodes.values():
-        world.put(node, 1)
+    put(world, world.newer_package)
     wait_for("the last move's connections to finish", lambda: not all(node.pids("nginx") for node in world.nodes.values()), limit=90)
     before = {name: (node.main_pid(), node.pids("clusterd-worker"), node.pids("nginx")) for name, node in world.nodes.items()}
     probe = Probe(world, SERVICE)
-    world.play("Upgrade")
+    play_section(world, "Upgrade")
     for name, node in world.nodes.items():
         main, worker, nginx = before[name]
         wait_for(f"{name}'s worker to be the new one", lambda: node.pids("clusterd-worker") not in ([], worker), limit=60)
@@ -136,38 +154,38 @@ def both_up(world):
 
 def tasks(world):
     """docs/tasks.md: a node is paused, replaced by a bare machine, the cluster gets another quorum disk while it serves, and then other times."""
-    world.play("Work on a node", "tasks.md")
-    world.type("beta", "apt-get purge -y clusterd")
+    play_section(world, "Work on a node", "tasks.md")
+    world.beta.sh("apt-get purge -y clusterd")
     probe = Probe(world, SERVICE)
-    world.play("Replace a node", "tasks.md")
+    play_section(world, "Replace a node", "tasks.md")
     both_up(world)
     served_all_along(probe.stop(), "while the other node is replaced")
     probe = Probe(world, SERVICE)
-    world.play("Replace the quorum disk", "tasks.md")
+    play_section(world, "Replace the quorum disk", "tasks.md")
     served_all_along(probe.watch(3).stop(), "while the quorum disk is replaced")
-    quorum = world["beta"].status()["quorum"]
+    quorum = world.beta.status()["quorum"]
     expect((quorum["disk"], quorum["state"]) == (ANOTHER, "ok"), f"the quorum disk {ANOTHER}, ok", quorum)
     probe = Probe(world, SERVICE)
-    world.play("Change the timing", "tasks.md")
+    play_section(world, "Change the timing", "tasks.md")
     served_all_along(probe.watch(3).stop(), "while the timing changes")
-    world.play("Change what is fixed", "tasks.md")
+    play_section(world, "Change what is fixed", "tasks.md")
     both_up(world)
     probe = Probe(world, SERVICE)
     probe.stop()
-    permit = world["beta"].status()["permit"]
+    permit = world.beta.status()["permit"]
     expect(0 < permit["remaining_ms"] <= 300, "a permit of profile fast", permit)
 
 
 def remove(world):
     """First `apt remove` and back, on one node: what the administrator made stays. Then the page's purge, and nothing does."""
-    node = world["beta"]
-    world.type("beta", "apt-get remove -y clusterd")
+    node = world.beta
+    world.beta.sh("apt-get remove -y clusterd")
     kept = [path for path in ("/etc/clusterd/key", "/etc/clusterd/cluster.xml", "/var/lib/clusterd") if not os.path.exists(node.root + path)]
     expect(not kept, "configuration, key and state stay after `apt remove`", f"{kept} are gone")
     expect(not node.pids("clusterd", "clusterd-worker", "cluster-agent"), "no process of clusterd", node.pids("clusterd", "clusterd-worker", "cluster-agent"))
-    world.type("beta", "apt-get install -y ./clusterd.deb && systemctl enable --now clusterd")
+    world.beta.sh("apt-get install -y ./clusterd.deb && systemctl enable --now clusterd")
     both_up(world)
-    world.play("Uninstall")
+    play_section(world, "Uninstall")
     for node in world.nodes.values():
         nothing_left(node)
 
@@ -193,9 +211,16 @@ STEPS = [
     ("two bare machines", bare),
     ("Install", install),
     ("One command to a running pair", set_up),
-    ("Simulate a power cut", pull_the_plug),
+    ("Simulate a power cut", pull_the_plug, "takeover"),
     ("Upgrade of both nodes", upgrade),
     ("A pair with a quorum disk, set up manually", by_hand),
     ("Tasks: work on a node, replace it, replace the quorum disk, change what is fixed", tasks),
     ("Removal and purge", remove),
 ]
+
+
+@pytest.mark.pair(stage="off")
+@pytest.mark.load(2)  # The timing `fast` needs an idle machine.
+def test_package(pair):
+    pair.add_disk(ANOTHER, "16M")
+    pair.play(STEPS)

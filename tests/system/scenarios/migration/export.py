@@ -1,46 +1,36 @@
-#!/usr/bin/python3
-"""Follows docs/export.md from a running pair with nginx, Redis and PostgreSQL to Debian's Pacemaker on three containers.
-
-  sudo tests/system/exported_pacemaker [--bin DIR]
-
-It takes about six minutes, and needs `packaging/install-deps --system --bench`.
-"""
-import argparse
+"""Follows docs/export.md from a running pair with nginx, Redis and PostgreSQL to Debian's Pacemaker on three containers."""
 import os
 import shutil
-import sys
-import tempfile
 import threading
 import urllib.request
 
-sys.dont_write_bytecode = True
+import pytest
 
-from harness import TOP  # noqa: E402
-from harness.container_world import BASE, CLIENT, NET, nginx_conf  # noqa: E402
-from harness.machine import BRIDGE, Loop, Machine  # noqa: E402
-from harness.probe import expect  # noqa: E402
-from tools import LabError, run, wait_for  # noqa: E402
+from harness.network import ADDRESSES, CLIENT, THIRD
+from harness.old_managers import WITH_PACEMAKER, boot_without_servers
+from harness.output import announce
+from harness.probe import expect
+from harness.votes import QUORUM
+from scenarios.containers.web_group import nginx_conf
+from tools import LabError, run, wait_for
 
-NODES = ("alpha", "beta", "gamma")
-WEB, DATABASE, ORDERS = f"{NET}.100", f"{NET}.101", f"{NET}.102"
-PACKAGING = os.path.join(TOP, "packaging")
-PROGRAMS = {"clusterctl": "bin", "clusterd": "sbin", "clusterd-worker": "libexec/clusterd", "clusterd-disk": "libexec/clusterd",
-            "cluster-agent": "libexec/clusterd"}
+pytestmark = [pytest.mark.load(1), pytest.mark.pair(release="bare", alike=True, stage="off", installed=WITH_PACEMAKER)]
+WEB, DATABASE, ORDERS = (f"10.0.0.{number}" for number in range(100, 103))
 SCRIPT = ["sh", "/root/cluster-pg.sh"]
 ODD_NAME = '/run/100% $HOME "x" \\n; `id`'
 MARKER = ODD_NAME.replace('"', "&quot;")
 CLUSTER = f"""<cluster name="shop">
-  <node name="alpha"> <link address="{NET}.1"/> </node>
-  <node name="beta">  <link address="{NET}.2"/> </node>
-  <quorum disk="/dev/quorum"/>
+  <node name="alpha"> <link address="{ADDRESSES['alpha']}"/> </node>
+  <node name="beta">  <link address="{ADDRESSES['beta']}"/> </node>
+  <quorum disk="{QUORUM}"/>
   <timing suspect="2s" permit="6s"/>
   <fence name="power-alpha" node="alpha" agent="fence_mock"> <param name="plug" value="alpha"/> </fence>
   <fence name="power-beta" node="beta" agent="fence_mock"> <param name="plug" value="beta"/> </fence>
-  <network name="public" interface="host0" ping="{CLIENT}"/>
+  <network name="public" interface="eth0" ping="{CLIENT}"/>
   <group name="web" preferred="alpha" failback="immediate" after="db">
     <process name="web-server" command="/usr/sbin/nginx -e stderr -p /var/lib/web/ -c nginx.conf -g 'worker_priority 1;'"
              stop-signal="QUIT" depends="web-ip 1st-marker"/>
-    <ip-address name="web-ip" address="{WEB}/24" interface="alpha=host0 beta=host0"/>
+    <ip-address name="web-ip" address="{WEB}/24" interface="alpha=eth0 beta=eth0"/>
     <script name="1st-marker" start="/usr/bin/touch '{MARKER}'" status="/usr/bin/test -e '{MARKER}'"
             stop="/bin/rm -f '{MARKER}'"/>
   </group>
@@ -49,7 +39,7 @@ CLUSTER = f"""<cluster name="shop">
     <ip-address name="db-ip" address="{DATABASE}/24" depends="db-server"/>
   </group>
   <group name="orders" preferred="alpha">
-    <postgres name="pg" cluster="15/main" password-file="/etc/clusterd/secrets/pg" slot-limit="128"/>
+    <postgres name="pg" cluster="VERSION/main" password-file="/etc/clusterd/secrets/pg" slot-limit="128"/>
     <ip-address name="orders-ip" address="{ORDERS}/24" depends="pg"/>
   </group>
 </cluster>
@@ -71,7 +61,6 @@ esac
 NEW_FENCE_DEVICE = """<primitive id="power-gamma" class="stonith" type="fence_mock"><instance_attributes id="gamma-parameters">
 <nvpair id="gamma-plug" name="plug" value="gamma"/><nvpair id="gamma-hosts" name="pcmk_host_list" value="gamma"/>
 </instance_attributes></primitive>"""
-DIAGNOSIS = "clusterctl status; crm_mon -1rfA; journalctl -p warning -n 8 --no-pager; tail -n 8 /var/log/postgresql/*.log"
 REDIS_LINES = "bind *\nprotected-mode no\nrequirepass example\nmasterauth example\n"
 
 
@@ -105,39 +94,30 @@ def serve_fence_requests(nodes, finished):
                 os.remove(request)
 
 
-def install(node):
+def install(node, version):
     """The servers and their files, which every node needs."""
-    node.make_disk()
-    node.write("/etc/hosts", "".join(f"{NET}.{number} {name}\n" for number, name in enumerate(NODES, 1)))
+    node.write("/etc/hosts",
+               "127.0.0.1 localhost\n" + "".join(f"{each.address} {each.name}\n" for each in node.pair.machines.values()))
     node.write("/usr/sbin/fence_mock", FENCE_AGENT, 0o755)
     node.write("/var/lib/web/nginx.conf", nginx_conf(node.name))
     os.mkdir(node.root + "/var/lib/web/tmp")
     node.write("/etc/clusterd/secrets/redis", "example\n", 0o600)
     node.write("/etc/clusterd/secrets/pg", "an:odd\\pass word\n", 0o600)
-    with open(node.root + "/etc/postgresql/15/main/pg_hba.conf", "a") as file:
+    with open(f"{node.root}/etc/postgresql/{version}/main/pg_hba.conf", "a") as file:
         file.write(f"host postgres shop {CLIENT}/32 trust\n")
 
 
-def start_clusterd(pair, base, programs):
-    key = os.path.join(base, "key")
-    run([os.path.join(programs, "clusterctl"), "key", "new", key])
-    for node in pair:
-        for name, folder in PROGRAMS.items():
-            run(["install", "-D", os.path.join(programs, name), f"{node.root}/usr/{folder}/{name}"])
-        for unit in ("clusterd.service", "clusterd-resources.target"):
-            shutil.copy(os.path.join(PACKAGING, unit), node.root + "/lib/systemd/system")
-        shutil.copy(key, node.root + "/etc/clusterd/key")
-        node.write("/etc/clusterd/cluster.xml", CLUSTER)
-        node.write("/etc/postgresql/15/main/start.conf", "manual\n")
-        node.boot()
-    pair[0].run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "shop"])
-    for node in pair:
-        node.systemctl("enable", "--now", "clusterd")
-    primary = wait_for("a primary", lambda: next((node for node in pair if node.has_address(ORDERS)), None), limit=240, every=1)
+def start_clusterd(pair, version):
+    boot_without_servers(pair, *pair.both)
+    for node in pair.both:
+        node.install_clusterd()
+        node.write(f"/etc/postgresql/{version}/main/start.conf", "manual\n")
+    pair.start(CLUSTER.replace("VERSION", version), "shop")
+    primary = pair.await_online("orders")
     sql(primary, "CREATE ROLE shop LOGIN; CREATE TABLE orders (id serial); GRANT ALL ON orders, orders_id_seq TO shop")
 
     def copies_are_current():
-        resources = [each for group in pair[0].status()["groups"] for each in group["resources"] if each.get("replication")]
+        resources = [each for group in pair.alpha.status()["groups"] for each in group["resources"] if each.get("replication")]
         return len(resources) == 2 and all(copy["current"] for each in resources for copy in each["replication"]["copies"])
     wait_for("current replicas", copies_are_current, limit=240, every=1)
 
@@ -151,19 +131,19 @@ def wait_for_groups(nodes, what, orders):
         orders.append(client_sql("INSERT INTO orders DEFAULT VALUES RETURNING id"))
         return owners
     owners = wait_for(what, look, limit=300, every=2)
-    print(f"{what}: web on {owners[0].name}, Redis on {owners[1].name}, PostgreSQL on {owners[2].name}", flush=True)
+    announce(f"{what}: web on {owners[0].name}, Redis on {owners[1].name}, PostgreSQL on {owners[2].name}")
     rows = client_sql("SELECT id FROM orders").split()
     expect(set(orders) <= set(rows), f"the acknowledged rows {orders}", rows)
     return owners
 
 
-def switch_over(nodes, base):
+def switch_over(nodes):
     """The steps of 'Switching over' in docs/export.md, up to the loading of the configuration."""
-    alpha, pair = nodes[0], nodes[:2]
-    print(alpha.run(["clusterctl", "export", "pacemaker", "--output", "/root/pacemaker", "--node", f"gamma={NET}.3"]).stdout)
+    alpha, both = nodes[0], nodes[:2]
+    print(alpha.run(["clusterctl", "export", "pacemaker", "--output", "/root/pacemaker", "--node", f"gamma={THIRD}"]).stdout)
     alpha.run(["crm_verify", "--verbose", "--xml-file", "/root/pacemaker/cib.xml"])
-    exported, key = alpha.root + "/root/pacemaker", os.path.join(base, "authkey")
-    run(["corosync-keygen", "--key-file", key])
+    exported, key = alpha.root + "/root/pacemaker", alpha.root + "/root/authkey"
+    alpha.sh("corosync-keygen --key-file authkey")
     for node in nodes:
         with open(node.root + "/etc/redis/redis.conf", "a") as file:
             file.write(REDIS_LINES)
@@ -173,17 +153,16 @@ def switch_over(nodes, base):
             shutil.copy(os.path.join(exported, name), os.path.join(node.root, folder))
         node.systemctl("daemon-reload")
         node.systemctl("enable", "corosync", "pacemaker")
+        node.flush()
         node.systemctl("restart", "corosync", "pacemaker")
     wait_for("three nodes", lambda: "Online: [ alpha beta gamma ]" in alpha.run(["crm_mon", "-1"]).stdout, limit=180, every=2)
     expect(alpha.run([*SCRIPT, "prepare"], check=False).returncode == 1, "the script to refuse a running server", "success")
     for group in ("web", "db", "orders"):
         alpha.run(["clusterctl", "offline", group])
-    for node in pair:
+    for node in both:
         node.systemctl("disable", "--now", "clusterd")
-    for node in pair:
-        # This is what the removal of the package runs after the files are gone.
-        shutil.copy(os.path.join(PACKAGING, "debian/postrm"), node.root + "/root")
-        node.run(["sh", "/root/postrm", "remove"])
+    for node in both:
+        node.sh("dpkg --remove clusterd")
     for node in nodes:
         print(node.run([*SCRIPT, "prepare"]).stdout, end="", flush=True)
     alpha.run(["cibadmin", "--replace", "--scope", "configuration", "--xml-file", "/root/cib.xml"])
@@ -199,21 +178,38 @@ def wait_for_replicas(nodes, primary):
     wait_for("PostgreSQL's replicas", look, limit=240, every=2)
 
 
-def play(nodes, base, programs):
-    orders = []
+def export(pair, orders):
+    """Returns the three nodes, and PostgreSQL's primary under Pacemaker."""
+    nodes = [*pair.both, pair.add_machine("gamma", installed=WITH_PACEMAKER)]
+    version = os.listdir(pair.alpha.root + "/etc/postgresql")[0]
     for node in nodes:
-        install(node)
-    start_clusterd(nodes[:2], base, programs)
+        install(node, version)
+    finished = threading.Event()
+    switch = threading.Thread(target=serve_fence_requests, args=(nodes, finished))
+    switch.start()
+    pair.callback(switch.join)
+    pair.callback(finished.set)
+    start_clusterd(pair, version)
     wait_for_groups(nodes[:2], "under clusterd", orders)
     redis(DATABASE, "SET", "order", "42")
-    nodes[2].boot()
-    switch_over(nodes, base)
+    boot_without_servers(pair, nodes[2])
+    switch_over(nodes)
     _, database, primary = wait_for_groups(nodes, "under Pacemaker", orders)
     wait_for("the web server on its preferred node", lambda: web_server() == "alpha", limit=120, every=1)
     expect("gamma" not in (database.name, primary.name), "the first primaries on old nodes", "gamma")
     nodes[0].run(["test", "-e", ODD_NAME])
     wait_for("Redis's replicas", lambda: all(redis(node.address, "GET", "order") == "42" for node in nodes), limit=120, every=1)
-    database.run(["cibadmin", "--delete", "--xml-text", '<rsc_location id="db-server__empty-gamma"/>'])
+    return nodes, primary
+
+
+def test_switch_over(pair):
+    export(pair, [])
+
+
+def test_failovers_under_pacemaker(pair):
+    orders = []
+    nodes, primary = export(pair, orders)
+    primary.run(["cibadmin", "--delete", "--xml-text", '<rsc_location id="db-server__empty-gamma"/>'])
     print(nodes[2].run([*SCRIPT, "copy"], timeout=180).stdout)
     wait_for_replicas(nodes, primary)
     wait_for_groups(nodes, "with three copies", orders)
@@ -231,46 +227,3 @@ def play(nodes, base, programs):
     second.run(["crm_standby", "--update", "on"])
     wait_for_groups([node for node in nodes if node is not second], f"with {second.name} in standby", orders)
     expect(redis(DATABASE, "GET", "order") == "42", "the order on Redis's primary", "nothing")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", default=os.path.join(TOP, "build/release/bin"))
-    parser.add_argument("--isolated", action="store_true", help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    if not options.isolated:
-        os.execvp("unshare", ["unshare", "--mount", "--net", "--propagation", "private", *sys.orig_argv, "--isolated"])
-    run(["ip", "-batch", "-"], input=f"link set lo up\nlink add {BRIDGE} address 02:79:00:00:00:fe type bridge mcast_snooping 0\n"
-        f"address add {CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
-    with tempfile.TemporaryDirectory(dir=BASE, prefix="clusterd-export-") as base:
-        run(["mount", "-t", "tmpfs", "-o", "mode=755", "export", base])
-        image = os.path.join(base, "quorum.img")
-        run(["truncate", "--size", "16M", image])
-        disks = [Loop(image) for _ in NODES]
-        nodes = [Machine(base, f"clusterd-export-{os.getpid()}", name, number, disks[number - 1].device)
-                 for number, name in enumerate(NODES, 1)]
-        finished = threading.Event()
-        switch = threading.Thread(target=serve_fence_requests, args=(nodes, finished))
-        switch.start()
-        try:
-            play(nodes, base, os.path.abspath(options.bin))
-        except LabError:
-            for node in filter(Machine.on, nodes):
-                print(node.run(["sh", "-c", DIAGNOSIS], check=False).stdout)
-            raise
-        finally:
-            finished.set()
-            switch.join()
-            for node in nodes:
-                node.down()
-            for disk in disks:
-                disk.close()
-            run(["umount", "--lazy", base])
-    print("The exported configuration has failed over under Pacemaker.")
-
-
-if __name__ == "__main__":
-    try:
-        main()
-    except LabError as failure:
-        sys.exit(f"exported_pacemaker: {failure}")

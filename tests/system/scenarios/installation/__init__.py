@@ -1,0 +1,1 @@
+"""The package, the tutorial, `clusterctl setup` and the replacement of a node."""

@@ -1,0 +1,1 @@
+"""From keepalived and Pacemaker to clusterd, and back."""

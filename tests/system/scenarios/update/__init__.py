@@ -1,0 +1,1 @@
+"""`clusterctl update` with apt."""
