@@ -36,6 +36,7 @@ jobs:
           name: logs
           path: |
             build/reports
+            build/logs
             build/release/*-logs
 
   long-suites:
