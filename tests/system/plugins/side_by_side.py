@@ -101,9 +101,9 @@ def pytest_report_teststatus(report):
 
 def publish(child):
     report = child.report()
+    child.item.ihook.pytest_runtest_logreport(report=report)
     print(f"{report.outcome.upper() if report.failed else report.outcome:<8}{report.duration:5.0f} s, "
           f"processor {report.processor:4.0f} s  {report.nodeid}", flush=True)
-    child.item.ihook.pytest_runtest_logreport(report=report)
 
 
 def pytest_runtestloop(session):
