@@ -52,7 +52,7 @@ class Lab:
 
     @staticmethod
     def _writable_cgroup():
-        mount = cgroup2_mount()
+        mount = os.environ.get("CLUSTERD_LAB_CGROUP") or cgroup2_mount()
         return mount if mount and os.access(mount, os.W_OK) and os.access(os.path.join(mount, "cgroup.procs"), os.W_OK) else None
 
     # ---- kept between calls of lab.py

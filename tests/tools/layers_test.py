@@ -97,10 +97,10 @@ class Layers(unittest.TestCase):
 
     def test_the_harness_imports_no_scenario(self):
         system = ROOT / "tests/system"
-        self.assertEqual([path.name for path in system.glob("*.py")], ["containers.py"], "Modules belong in harness or scenarios.")
+        self.assertEqual([path.name for path in system.glob("*.py")], [], "Modules belong in harness, plugins or scenarios.")
         imports = [(path.name, name) for path in (system / "harness").rglob("*.py") for name in packages_imported(path)]
         self.assertIn(("probe.py", "harness"), imports)
-        self.assertEqual([(file, name) for file, name in imports if name in ("scenarios", "containers", "..")], [])
+        self.assertEqual([(file, name) for file, name in imports if name in ("scenarios", "plugins", "..")], [])
 
     def test_upward_and_sideways_includes_are_found(self):
         self.assertTrue(violation("clusterd/core/model/ids.hpp", "clusterd/wire/bytes.hpp"))

@@ -10,7 +10,8 @@ from tools import LabError
 # All but the first two are kinds of clusterd's events.
 KINDS = ("two-owners", "crash", "restarted", "restarts-used-up", "failover", "healthier-node", "takeover", "permit-ended",
          "taken-over-while-running")
-CRASH = re.compile(r"clusterd-worker process .*; restarting the process|^clusterd\.service: Main process exited, code=(killed|dumped)")
+CRASH = re.compile(r"clusterd-worker process .*; restarting the process|"
+                   r"^clusterd\.service: Main process exited, code=(killed|dumped)")
 JOURNAL_QUERY = ["-q", "--all", "-o", "json", "--output-fields=MESSAGE,CLUSTER_KIND,_SOURCE_REALTIME_TIMESTAMP",
                  "SYSLOG_IDENTIFIER=clusterd", "+", "UNIT=clusterd.service"]
 CLOCK_DIFFERENCE_S = 2

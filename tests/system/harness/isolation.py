@@ -4,6 +4,7 @@ import ctypes
 import os
 import pathlib
 
+from spent import count_processor_with
 from tools import cgroup2_mount, remove_cgroup, run, start_time, wait_for
 
 BASE, PREFIX = "/var/tmp", "clusterd-system-"
@@ -62,9 +63,11 @@ def own_cgroup(name):
     for controller in (top / name / "cgroup.controllers").read_text().split():
         (top / name / "cgroup.subtree_control").write_text("+" + controller)
     (top / name / "test/cgroup.procs").write_text("0")
+    count_processor_with(lambda: processor_seconds(name))
     try:
         yield
     finally:
+        count_processor_with(None)
         (former / "cgroup.procs").write_text("0")
         wait_for("the pair's processes to end", lambda: remove_cgroups(name), limit=60)
 

@@ -54,8 +54,9 @@ class OwnerWatch(threading.Thread):
     def _addresses_on_both(self, asker):
         nodes = {bytes.fromhex(node.mac.replace(":", "")): node for node in list(self.nodes.values())}
         for address in self.addresses:
+            source = address[:3] + bytes([asker])
             with contextlib.suppress(OSError):  # A scenario may turn the switch off.
-                os.write(self.port, b"\xff" * 6 + OWN_MAC + ARP + b"\1" + OWN_MAC + address[:3] + bytes([asker, *[0] * 6]) + address)
+                os.write(self.port, b"\xff" * 6 + OWN_MAC + ARP + b"\1" + OWN_MAC + source + bytes(6) + address)
         holders, end = {}, time.monotonic() + ROUND_S
         while self.is_wanted and (left := end - time.monotonic()) > 0 and select.select([self.port], [], [], left)[0]:
             frame = os.read(self.port, 65536)

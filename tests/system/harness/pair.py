@@ -97,8 +97,6 @@ class Pair(contextlib.ExitStack):
         self.download(*options.available)
         self.base = self.enter_context(isolation.isolated())
         self.run_name = os.path.basename(self.base)
-        spent.count_processor_with(functools.partial(isolation.processor_seconds, self.run_name))
-        self.callback(spent.count_processor_with, None)
         self.loops = self.enter_context(contextlib.ExitStack())
         make_switch()
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{self.base}/id"])

@@ -17,7 +17,7 @@ def commit_name():
         return None
     new_files = filter(None, git("ls-files", "-z", "--others", "--exclude-standard").split("\0"))
     changes = git("diff", "--binary", "HEAD") + "".join(name + git("hash-object", "--", name) for name in new_files)
-    return git("rev-parse", "--short=12", "HEAD") + (f"-modified-{hashlib.sha256(changes.encode()).hexdigest()[:8]}" * bool(changes))
+    return git("rev-parse", "--short=12", "HEAD") + f"-modified-{hashlib.sha256(changes.encode()).hexdigest()[:8]}" * bool(changes)
 
 
 def digest_of_programs(bin_dir):

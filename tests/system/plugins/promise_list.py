@@ -44,8 +44,8 @@ def row(promise, item):
     """CI's machine has Debian 12, and so have the nodes that take its release."""
     options, mark = Options(**options_of(item)), item.get_closest_marker("system")
     links = ", ".join(f"[{pathlib.Path(page).stem}]({page})" for page in promise.pages)
-    cells = (promise.says, links, "13" if options.release == "trixie" else "12", mark.args[0] if mark else MACHINES[options.machines],
-             "no" if promise.when == "all" else "yes")
+    cells = (promise.says, links, "13" if options.release == "trixie" else "12",
+             mark.args[0] if mark else MACHINES[options.machines], "no" if promise.when == "all" else "yes")
     return f"| {' | '.join(cells)} |\n"
 
 

@@ -53,11 +53,12 @@ class PromisesRun:
     def pytest_collection_modifyitems(self, items):
         """The most used come first. Among them, the heavy and long ones start first, so that the others fill the gaps."""
         found = by_name(items, self.promises)
-        order = sorted(self.promises, key=lambda each: (each.when == "all", -max(load_of(found[each.scenario]), 0.9), -each.seconds))
+        order = sorted(self.promises,
+                       key=lambda each: (each.when == "all", -max(load_of(found[each.scenario]), 0.9), -each.seconds))
         items[:] = [found[name] for name in dict.fromkeys(each.scenario for each in order) if name not in self.earlier]
 
     def pytest_report_collectionfinish(self, items):
-        return f"{len(items)} scenarios are left for {len(self.promises)} promises. After an interruption, the same command goes on."
+        return f"{len(items)} scenarios are left for {len(self.promises)} promises. The same command continues a run."
 
     def pytest_runtest_logreport(self, report):
         if not self.ledger.is_current():

@@ -8,7 +8,7 @@ import pytest
 
 from harness import TOP
 from harness.isolation import downloading, isolated
-from tools import Skip, dies_with_us, run
+from tools import Skip, cgroup2_mount, dies_with_us, run
 
 pytestmark = [pytest.mark.system("Namespaces"), pytest.mark.load(0.4)]
 LAB = [sys.executable, "-B", f"{TOP}/tests/lab/lab.py"]
@@ -39,8 +39,9 @@ DATABASES = ("postgres_random_faults", "mariadb_random_faults", "redis_random_fa
 def call(bin_dir):
     """Runs a program of the lab, with its files in memory. The tmpfs of kernels before 6.6 lacks the direct I/O for that."""
     with isolated() as base:
-        is_direct = run(["dd", "if=/dev/zero", f"of={base}/direct", "bs=4096", "count=1", "oflag=direct"], check=False).returncode == 0
-        environment = os.environ | {"CLUSTERD_LAB_DIR": base if is_direct else "/tmp", "CLUSTERD_OPENSEARCH": OPENSEARCH}
+        direct = run(["dd", "if=/dev/zero", f"of={base}/direct", "bs=4096", "count=1", "oflag=direct"], check=False)
+        environment = os.environ | {"CLUSTERD_LAB_DIR": "/tmp" if direct.returncode else base, "CLUSTERD_OPENSEARCH": OPENSEARCH,
+                                    "CLUSTERD_LAB_CGROUP": f"{cgroup2_mount()}/{os.path.basename(base)}"}
 
         def call(*command):
             code = subprocess.call([*command, "--bin", bin_dir], env=environment, preexec_fn=dies_with_us)
@@ -93,12 +94,12 @@ def test_domain_controllers(lab):
     lab("recipe_domain_controllers")
 
 
-@pytest.mark.load(1.5)
+@pytest.mark.load(1)
 def test_search_server(lab):
     if not os.path.isdir(OPENSEARCH):
         if not shutil.which("micromamba"):
             raise Skip("micromamba is missing, which installs OpenSearch from conda-forge")
         with downloading():
-            subprocess.run(["micromamba", "create", "-y", "-p", OPENSEARCH, "--override-channels", "-c", "conda-forge", "opensearch"],
-                           check=True)
+            subprocess.run(["micromamba", "create", "-y", "-p", OPENSEARCH, "--override-channels", "-c", "conda-forge",
+                            "opensearch"], check=True)
     lab("recipe_search_server")
