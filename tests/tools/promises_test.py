@@ -39,6 +39,14 @@ class List(unittest.TestCase):
         pages = [str(path.relative_to(docs)) for folder in ("types", "recipes") for path in (docs / folder).glob("*.md")]
         self.assertEqual({*jobs, *pages} - named, set())
 
+    def test_the_suites_name_only_scenarios_that_exist(self):
+        known = subprocess.check_output([TOP / "tests/system/run", "--collect-only", "-q"], text=True).splitlines()
+        commands = re.findall(r"(?m)^  system .*", (TOP / "tests/suites.txt").read_text())
+        script = 'system() { while [[ $1 == [a-z]* ]]; do echo "$1"; shift; done; }\n' + "\n".join(commands)
+        named = subprocess.check_output(["bash", "-fc", script], text=True).split()
+        self.assertGreaterEqual(len(named), len(commands))
+        self.assertEqual([name for name in named if not any(re.match(re.escape(name) + r"(?!\w)", each) for each in known)], [])
+
     def test_the_table_of_the_manual_is_current(self):
         done = subprocess.run([TOP / "tests/system/run", "--table", "check"], capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -20,8 +20,7 @@ class Run(unittest.TestCase):
         self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
         self.addCleanup(shutil.rmtree, self.tree)
         for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync", "tests/servers/with",
-                     "tests/system/containers.sh", "tests/system/first_year", "tests/system/update_apt", "tests/uml/run",
-                     "tests/system/protect"):
+                     "tests/system/run", "tests/system/update_apt"):
             self.script(name, "exit 0")
         self.script("tests/tools/build-older", 'echo "$PWD/bin/$1"')
         for name in ("tests/run", "tests/suites.txt", "tests/tools/summary.py"):
@@ -33,7 +32,7 @@ class Run(unittest.TestCase):
             "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
             "buildPresets": [{"name": name, "configurePreset": name} for name in trees]}))
         self.tests = {"unit/fine": "true", "lab/fine": "true", "upgrade/fine": "true", "asan/fine": "true",
-                      "sim/fine": "true", "mutants/fine": "true", "first-week/fine": "true", "servers/fine": "true",
+                      "sim/fine": "true", "mutants/fine": "true", "servers/fine": "true",
                       "long/bad": "false"}
 
     def script(self, name, command):
@@ -70,7 +69,7 @@ class Run(unittest.TestCase):
 
     @needs_root
     def test_the_basic_suites_and_those_of_ci_run_each_test_once(self):
-        self.assert_passes(self.run_script(ci="true"), "\n2 passed, 0 failed, 0 skipped\n")
+        self.assert_passes(self.run_script(ci="true"), "\n1 passed, 0 failed, 0 skipped\n")
         self.assertFalse((self.tree / "build/release/older").is_symlink())
         self.assert_passes(self.run_script("--ci", ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
 
@@ -88,7 +87,13 @@ class Run(unittest.TestCase):
     @needs_root
     def test_two_owners_seen_once_fail_the_run(self):
         self.tests["lab/once"] = FAILS_ONCE
-        self.assert_fails(self.run_script(), "FAILED: lab/once")
+        self.assert_fails(self.run_script("--ci"), "FAILED: lab/once")
+
+    @needs_root
+    def test_a_broken_promise_fails_the_run(self):
+        self.script("tests/system/run", 'echo "asked for $*"; exit 1')
+        for options, asked in (([], "basic --bin"), (["--ci"], "ci --bin"), (["--promises", "--afresh"], "all --afresh")):
+            self.assert_fails(self.run_script(*options), "asked for --promises " + asked)
 
     @needs_root
     def test_a_sanitizer_report_seen_once_fails_the_run(self):
