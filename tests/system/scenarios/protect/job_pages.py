@@ -105,7 +105,7 @@ def letter_follows(pair, user):
     assert "Saved." in client("get letter -")
 
 
-@pytest.mark.pair(machines="qemu", storage="mirror", installed=SAMBA, on_workstation=("smbclient",), alike=True, stage="off")
+@pytest.mark.pair(machines="uml", storage="mirror", installed=SAMBA, on_workstation=("smbclient",), alike=True, stage="off")
 def test_file_server(pair):
     """apt is too slow under emulation, so both nodes have the packages beforehand."""
     run(["systemctl", "--root", pair.beta.root, "disable", "smbd", "nmbd"])

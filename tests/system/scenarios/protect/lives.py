@@ -16,7 +16,7 @@ def case(name, *kinds, **options):
     """Applications that use the same unit or account cannot share a pair."""
     options = options_for(*kinds) | {"shared_disks": len(kinds)} | options
     if options.get("storage") == "mirror":  # apt is too slow under emulation.
-        options |= {"machines": "qemu", "installed": options["on_alpha"], "on_alpha": (), "short_timers": False}
+        options |= {"machines": "uml", "installed": options["on_alpha"], "on_alpha": (), "short_timers": False}
     return pytest.param(kinds, id=name, marks=pytest.mark.pair(**options))
 
 
