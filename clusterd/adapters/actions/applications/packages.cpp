@@ -73,8 +73,10 @@ Installation simulate_installation(std::vector<NeededPackage> const& packages, s
     installation.preview = {
         .installed = transaction->installed, .upgraded = transaction->upgraded, .removed = transaction->removed};
     for (auto const& [name, version] : transaction->versions) versions[name] = version;
+    // The transaction does not list a package that only has pending triggers.
     for (NeededPackage const& package : packages)
-        if (versions[package.name] != package.version) installation.preview.other_versions.push_back(package.name);
+        if (versions.contains(package.name) && versions[package.name] != package.version)
+            installation.preview.other_versions.push_back(package.name);
     return installation;
 }
 
