@@ -5,10 +5,10 @@ import urllib.request
 from harness.probe import expect
 
 
-def fetch(address, path, form=None):
+def fetch(address, path, form=None, timeout=60):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     data = urllib.parse.urlencode(form).encode() if form else None
-    with opener.open(urllib.request.Request(f"http://{address}{path}", data), timeout=60) as response:
+    with opener.open(urllib.request.Request(f"http://{address}{path}", data), timeout=timeout) as response:
         return response.read().decode()
 
 

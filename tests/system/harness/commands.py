@@ -38,7 +38,8 @@ class Commands:
 
     def install_clusterd(self):
         with spending("dpkg"):
-            self.run(["dpkg", "--no-triggers", "--force-unsafe-io", "--install", "/root/clusterd.deb"], timeout=300)
+            triggers = "--triggers" if self.system.pool else "--no-triggers"  # Those of this machine's many packages are slow.
+            self.run(["dpkg", triggers, "--force-unsafe-io", "--install", "/root/clusterd.deb"], timeout=300)
             if self.system.pool:
                 self.run(["apt-get", "update"], timeout=300)
         self.flush()

@@ -41,7 +41,7 @@ class OwnUnit(Application):
             node.sh("useradd -s /usr/sbin/nologin clerk")  # It has another ID on each node, and no files yet.
 
     def write(self, word):
-        fetch(self.address + ":8080", "/" + word)
+        fetch(self.address + ":8080", "/" + word, timeout=15)
 
     def read(self):
         return fetch(self.address + ":8080", "/")
