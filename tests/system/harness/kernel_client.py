@@ -3,7 +3,6 @@
 As a program, this runs a command on the client with the given address."""
 import os
 import pathlib
-import resource
 import shlex
 import shutil
 import socket
@@ -13,8 +12,9 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent))
 
-from harness.machine import BRIDGE  # noqa: E402
-from tools import PATH, LabError, children, dies_with_us, end_process, environment, identity, run, wait_for  # noqa: E402
+from harness.emulators import UserModeLinux, plug_in, require_programs  # noqa: E402
+from harness.network import BRIDGE  # noqa: E402
+from tools import LabError, children, dies_with_us, end_process, environment, identity, wait_for  # noqa: E402
 
 
 def ask(address, script, timeout):
@@ -47,12 +47,15 @@ class Program:
 
 class KernelClient:
     """The directory `shared` is /host in the client. All its other changes are lost when it is switched off."""
+    memory = "512M"
 
-    def __init__(self, base, name="client", number=14):
-        self.name, self.number, self.address = name, number, f"10.0.0.{number}"
-        self.directory = pathlib.Path(base, name)
+    def __init__(self, pair, name="client", number=4):
+        """Its address is 10.0.0.(10 + number), as for the pair's other machines."""
+        self.name, self.number, self.address = name, number, f"10.0.0.{10 + number}"
+        self.directory = pathlib.Path(pair.base, name)
         self.shared, self.console = self.directory / "shared", self.directory / "console.log"
         self.kernel = None
+        pair.callback(self.power_cut)
 
     def on(self):
         return self.kernel is not None and self.kernel.poll() is None
@@ -61,43 +64,27 @@ class KernelClient:
         """It does nothing if the client is on."""
         if self.on():
             return
-        if missing := [name for name in ("linux.uml", "mount.cifs", "mount.nfs4") if not shutil.which(name, path=PATH)]:
-            raise LabError(f"not installed: {', '.join(missing)} (run 'sudo packaging/install-deps --system')")
         self.shared.mkdir(parents=True, exist_ok=True)
-        shutil.copy(HERE.parents[1] / "uml/obey.py", self.shared)
+        shutil.copy(HERE / "obey.py", self.shared)
         self._power_on()
         wait_for(f"{self.name} to have booted", lambda: not self.on() or self.run(["true"]), limit=180, every=0.3)
         if not self.on():
             raise LabError(f"{self.name} did not boot:\n{self.console.read_text()[-3000:]}")
 
     def _power_on(self):
-        def before():
-            dies_with_us()
-            resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-            resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-            processors = sorted(os.sched_getaffinity(0))
-            os.sched_setaffinity(0, [processors[os.getpid() % len(processors)]])  # System calls are much faster on one.
         tap = "tap-" + self.name
-        run(["ip", "link", "delete", tap], check=False)
-        run(["ip", "-batch", "-"], input=f"tuntap add {tap} mode tap\nlink set {tap} master {BRIDGE} up\n")
+        plug_in(tap, BRIDGE)
+        command = UserModeLinux(self).command(HERE / "kernel_client_init", [(tap, f"02:79:00:00:00:{self.number:02x}")])
         with self.console.open("ab") as console:
             self.kernel = subprocess.Popen(
-                ["unshare", "--pid", "--fork", "--kill-child", "setsid", "--fork", "--wait", "linux.uml", "mem=512M", "ro",
-                 "root=/dev/root", "rootfstype=hostfs", f"init={HERE}/kernel_client_init", "con=null", "con0=null,fd:1",
-                 "ssl=null", f"eth0=tuntap,{tap},02:79:00:00:00:{self.number:02x}", f"uml_dir={self.directory}",
-                 f"NAME={self.name}", f"ADDRESS={self.address}", f"SHARED={self.shared}"],
-                stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=before,
-                env=environment({"TMPDIR": str(self.directory)}))
+                [*command, f"NAME={self.name}", f"ADDRESS={self.address}", f"SHARED={self.shared}"],
+                stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=dies_with_us, env=environment())
 
     def power_cut(self):
         if self.on():
             for child in children(self.kernel.pid) or [self.kernel.pid]:
                 end_process(identity(child))
             self.kernel.wait(timeout=60)
-
-    def down(self):
-        self.power_cut()
-        return True
 
     def shell(self, script, timeout=300):
         return self.run(["eval", script], timeout=timeout).stdout
@@ -117,6 +104,7 @@ class KernelClient:
         return Program(self, name, arguments)
 
     def mount(self, kind, source, path, options):
+        require_programs("--system", f"mount.{kind}")
         self.shell(f"mkdir -p {shlex.quote(path)}; {shlex.join(['mount', '-t', kind, '-o', options, source, path])}")
 
     def entrance(self):

@@ -1,128 +1,201 @@
-"""A machine that begins as a container, and can get a kernel of its own: User-Mode Linux, which has DRBD.
+"""A bare Debian that boots its own kernel, under User-Mode Linux or QEMU. Commands reach it through one ssh connection.
 
-It then has a real ext4 disk, and a power cut loses its page cache. Commands reach it through one ssh connection."""
+Before its first boot, `root` has its files, and commands run there without a network, which is much faster."""
+import json
 import os
-import resource
+import pathlib
 import shlex
+import string
 import subprocess
+import time
 
-from harness.machine import BRIDGE, Machine
+from harness.bare_root import TOOL
+from harness.emulators import Qemu, UserModeLinux, plug_in
+from harness.incidents import events_in_journal
+from harness.machine import Machine
 from harness.network import ROUTER
-from harness.votes import QUORUM
-from tools import LabError, children, dies_with_us, environment, identity, run, wait_for
+from harness.roots import REPOSITORY
+from tools import LabError, dies_with_us, environment, identity, run, wait_for
 
-PACKAGES = ("drbd-utils", "e2fsprogs", "kmod")
-MODULES = "/usr/lib/uml/modules"
-# Starting a program is slow under emulation, so this stands in for udev and networkd.
-DEVICES_UNIT = f"""[Unit]
+FIRST_PROCESS = "/usr/sbin/first-process"
+# Their output is in /host at once, so it outlasts a power cut. The priority reports an unmount before the peer can hear of it.
+REPORTERS = {"journal": "journalctl --follow --boot --no-tail --all -q -o json "
+                        "--output-fields=MESSAGE,CLUSTER_KIND,_SOURCE_REALTIME_TIMESTAMP,SYSLOG_IDENTIFIER,UNIT",
+             "mounts": "nice -n -20 stdbuf -oL findmnt --poll --raw --noheadings -o ACTION,TARGET,MAJ:MIN,FS-OPTIONS,SOURCE"}
+REPORTER_UNIT = """[Unit]
 DefaultDependencies=no
-Before=sysinit.target
+After=systemd-journal-flush.service
 [Service]
-Type=oneshot
-ExecStart=sh -ec 'ip link set eth0 up; ip address add {{0}}/24 dev eth0; ip route add default via {ROUTER}; \\
-  mkdir -p {os.path.dirname(QUORUM)}; ln -s /dev/ubdb {QUORUM}; mount -t hostfs -o {{1}} none {{2}}'
+ExecStart={1}
+StandardOutput=append:/host/{0}
+StandardError=journal
+Restart=always
+CPUWeight=10000
 [Install]
 WantedBy=sysinit.target
 """
 UNUSED_UNITS = ("getty@.service getty-static.service serial-getty@.service systemd-logind.service systemd-networkd.service "
                 "systemd-networkd.socket systemd-networkd-wait-online.service dev-mqueue.mount modprobe@.service "
-                "e2scrub_reap.service").split()
+                "e2scrub_reap.service ldconfig.service apt-daily.timer apt-daily-upgrade.timer").split()
 
 
 class KernelMachine(Machine):
-    has_kernel, connection = False, None
+    """The directory `shared` is /host in it. The script `at_boot` runs before systemd. `devices` has images and directories."""
+    packages, timing, installs_before_boot = ("drbd-utils", "e2fsprogs", "kmod"), "15s", True
+    memory, at_boot, is_new, connection = "768M", "", True, None
 
-    def get_kernel(self, folder, repository):
-        """`folder` has the site's ssh key and quorum disk, and gets this machine's disk.
-
-        `repository` is a path of the host, and its mount point."""
-        self.write("/etc/systemd/system/eth0.service", DEVICES_UNIT.format(self.address, *repository))
+    def make_disk(self, packages, is_different):
+        if not self.system.pool:
+            raise LabError("A machine with its own kernel needs a bare release.")
+        self.emulator = (Qemu if self.pair.options.machines == "qemu" else UserModeLinux)(self)
+        self.usual_warnings += self.emulator.usual_warnings
+        super().make_disk(packages, is_different)
+        self.devices["/usr/lib/modules"] = self.emulator.modules
+        self.shared = pathlib.Path(self.directory, "shared")
+        for each in (self.shared, self.root + "/host"):
+            os.mkdir(each)
+        mount = self.emulator.mount_command(str(self.shared), "/host", "rw")
+        self.write(FIRST_PROCESS, f"#!/bin/bash -e\nexport PATH=/usr/sbin:/usr/bin\n{mount}\n. /host/boot\n", 0o755)
         self.write("/etc/systemd/system/clusterd.service.d/emulated.conf", "[Service]\nWatchdogSec=0\n")
         self.write("/etc/drbd.d/global_common.conf", "global { usage-count no; cmd-timeout-short 120; }\n")
-        self.systemctl("reenable", "eth0.service")
-        self.systemctl("mask", *UNUSED_UNITS)
-        self.power_off()
-        self.down()
-        run(["cp", "-a", MODULES, self.root + "/usr/lib/"])
-        self.image, self.key, self.quorum = f"{folder}/{self.name}.img", f"{folder}/id", f"{folder}/{os.path.basename(QUORUM)}"
-        run(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", "-d", self.root, self.image, "8G"], timeout=600)
-        self.has_kernel = True
+        for name, command in REPORTERS.items():
+            (self.shared / name).touch()
+            self.write(f"/etc/systemd/system/report-{name}.service", REPORTER_UNIT.format(name, command))
+        run(["systemctl", "--root", self.root, "enable", *(f"report-{name}" for name in REPORTERS)])
+        run(["systemctl", "--root", self.root, "mask", *UNUSED_UNITS])
+
+    def add_own_disk(self, path, size):
+        """Only this machine has it, from its next boot."""
+        self.devices[path] = f"{self.directory}/{os.path.basename(path)}.img"
+        run(["truncate", "--size", size, self.devices[path]])
+
+    def write(self, path, text, mode=0o644):
+        if self.is_new:
+            return super().write(path, text, mode)
+        script = 'test ! -L "$0" || rm "$0"; test -e "$0" || install -D -m $1 /dev/null "$0"; dd of="$0" conv=fsync'
+        self.run(["sh", "-ec", script, path, f"{mode:o}"], input=text)
+
+    def flush(self):
+        if self.is_new:
+            super().flush()
+        elif self.on():
+            self.run(["sync", "--file-system", "/"], timeout=300)
+
+    # ---- on and off
+
+    def _boot_script(self, disks, folders):
+        """Starting a program is slow under emulation, so this stands in for udev and networkd."""
+        return "\n".join([
+            "mount -t proc proc /proc; mount -t sysfs sys /sys; [[ -e /dev/kmsg ]] || mount -t devtmpfs dev /dev",
+            shlex.join(["mkdir", "-p", *folders, *map(os.path.dirname, disks)]),
+            *(f"ln -s {self.emulator.disk_prefix}{letter} {path}" for letter, path in zip(string.ascii_lowercase[1:], disks)),
+            *(self.emulator.mount_command(folder, place, "ro") for place, folder in folders.items()),
+            f"ip -batch - <<<'link set eth0 up\naddress add {self.address}/24 dev eth0\nroute add default via {ROUTER}'",
+            "modprobe loop", self.at_boot, "exec /lib/systemd/systemd --show-status=no\n"])
 
     def power_on(self):
-        def before():
-            dies_with_us()
-            resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-            processors = sorted(os.sched_getaffinity(0))
-            os.sched_setaffinity(0, [processors[self.number % len(processors)]])  # System calls are much faster on one.
-        tap = "tap-" + self.name
-        run(["ip", "link", "delete", tap], check=False)
-        run(["ip", "-batch", "-"], input=f"tuntap add {tap} mode tap\nlink set {tap} master {BRIDGE} up\n")
+        self.down()
+        if self.is_new:
+            self.flush()
+            self.disk.stop()
+            self.disk.release()
+            self.is_new = False
+        folders = {place: source for place, source in self.devices.items() if os.path.isdir(source)}
+        disks = {path: self.pair.disks.get(path, source) for path, source in self.devices.items() if path not in folders}
+        (self.shared / "boot").write_text(self._boot_script(disks, folders))
+        (self.shared / "mounts").write_text("")
+        self.earlier_entries = len(self._reported("journal"))
+        for port, switch in zip(self.ports(), self.switches):
+            plug_in(port, switch)
+        cards = [(port, f"{self.mac[:12]}{index:02x}{self.mac[14:]}") for index, port in enumerate(self.ports())]
+        images = [self.disk.image, *disks.values()]
         with open(self.console, "ab") as console:
             self.nspawn = subprocess.Popen(
-                ["unshare", "--pid", "--fork", "--kill-child", "setsid", "--fork", "--wait", "linux.uml", "mem=768M", "rw",
-                 "root=/dev/ubda", f"ubd0={self.image}", f"ubd1c={self.quorum}", f"eth0=tuntap,{tap},{self.mac}", "con=null",
-                 "con0=null,fd:1", "ssl=null", f"uml_dir={self.directory}"],
-                stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=before,
-                env=environment({"TMPDIR": self.directory}))
-        self.init = identity(wait_for(f"{self.name}'s kernel", lambda: children(self.nspawn.pid)[0]))
+                self.emulator.command(FIRST_PROCESS, cards, images, [str(self.shared), *folders.values()]), env=environment(),
+                stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=self.enter_cgroups, start_new_session=True)
+        self.init = identity(self.nspawn.pid)
 
-    def boot(self):
-        if not self.has_kernel:
-            return super().boot()
+    def await_boot(self):
+        def has_booted():
+            return any('"UNIT":"multi-user.target"' in line for line in self._reported("journal")[self.earlier_entries:])
+        wait_for(f"{self.name} to have booted", lambda: not self.on() or (has_booted() and self._connect()), limit=400, every=0.3)
         if not self.on():
-            self.power_on()
-        wait_for(f"{self.name} to have booted", lambda: not self.on() or self._connect(), limit=300, every=1)
-        if not self.on():
-            raise LabError(f"{self.name} did not boot: {self.console_tail()}")
+            raise LabError(f"{self.name} did not boot: {self.console_tail(60)}")
+        self.systemctl("is-active", "report-mounts")
+
+    def payload(self):
+        return os.path.dirname(super().payload())
+
+    def lose_power(self):
+        self.down()
+        self.unplug()
+        self.collect_events()
+
+    def power_off(self):
+        self.systemctl("poweroff", check=False)
+        self.nspawn.wait(timeout=300)
+        self.down()
+
+    def down(self):
+        super().down()
+        if self.connection:
+            self.connection.terminate()
+            self.connection.wait()
+
+    # ---- in it
 
     def _ssh(self):
-        return ["ssh", "-F", "/dev/null", "-i", self.key, "-S", f"{self.directory}/ssh", "-oBatchMode=yes", "-oConnectTimeout=20",
-                "-oStrictHostKeyChecking=accept-new", f"-oUserKnownHostsFile={self.directory}/known_hosts", "-oLogLevel=ERROR",
-                f"root@{self.address}"]
+        return ["ssh", "-F", "/dev/null", "-i", f"{self.pair.base}/id", "-S", f"{self.directory}/ssh", "-oBatchMode=yes",
+                "-oConnectTimeout=60", "-oStrictHostKeyChecking=accept-new", f"-oUserKnownHostsFile={self.directory}/known_hosts",
+                "-oLogLevel=ERROR", "-oKexAlgorithms=curve25519-sha256", f"root@{self.address}"]
 
     def _connect(self):
         if not self.connection or self.connection.poll() is not None:
             self.connection = subprocess.Popen([*self._ssh(), "-MN"], stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                                preexec_fn=dies_with_us)
-        return os.path.exists(f"{self.directory}/ssh") and self.systemctl("is-active", "multi-user.target")
+        return os.path.exists(f"{self.directory}/ssh")
 
-    def _disconnect(self):
-        if self.connection:
-            self.connection.terminate()
-            self.connection.wait()
-
-    def entrance(self):
-        if not self.has_kernel:
-            return super().entrance()
-        return ["nsenter", "-t", str(os.getpid()), "-m", "-n", "--", *self._ssh()]
+    def entrance(self, *ssh_options):
+        return ["nsenter", "-t", str(os.getpid()), "-m", "-n", "--", "bash", "-c",
+                f'exec {shlex.join([*self._ssh(), *ssh_options])} "LANG=C.UTF-8 exec ${{*@Q}}"', self.name]
 
     def terminal_command(self, arguments):
-        if not self.has_kernel:
-            return super().terminal_command(arguments)
-        *ssh, host = self._ssh()
-        return [*ssh, "-qtt", host, "LANG=C.UTF-8 " + shlex.join(arguments)]
+        return [*self.entrance("-qtt"), *arguments]
 
     def run(self, arguments, **options):
-        if not self.has_kernel or not self.on():
+        if self.is_new:
+            return run(["unshare", "--net", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc", TOOL, "run",
+                        "--bind", f"{self.system.pool}:{REPOSITORY}", self.root, *arguments], **options)
+        try:
             return super().run(arguments, **options)
-        return run([*self._ssh(), "LANG=C.UTF-8 " + shlex.join(map(str, arguments))], **options)
+        except LabError as error:
+            raise LabError(str(error).replace(" ".join(self.entrance()), self.name + ":")) from None
 
-    def write(self, path, text, mode=0o644):
-        if not self.has_kernel:
-            return super().write(path, text, mode)
-        self.run(["install", "-D", "-m", f"{mode:o}", "/dev/stdin", path], input=text)
+    def _reported(self, name):
+        return (self.shared / name).read_text(errors="replace").split("\n")[:-1]
 
-    def power_cut(self):
-        super().power_cut()
-        self._disconnect()
+    def _journal_entries(self):
+        """A power cut can leave half a line."""
+        for line in self._reported("journal"):
+            try:
+                yield json.loads(line)
+            except ValueError:
+                continue
 
-    def power_off(self):
-        if not self.has_kernel:
-            return super().power_off()
-        self.systemctl("poweroff", check=False)
-        self._disconnect()
-        self.nspawn.wait(timeout=300)
+    def whole_log(self):
+        return "".join(f"{time.strftime('%T', time.localtime(int(entry['__REALTIME_TIMESTAMP']) / 1e6))} "
+                       f"{entry.get('SYSLOG_IDENTIFIER')}: {entry.get('MESSAGE')}\n" for entry in self._journal_entries())
 
-    def down(self):
-        self._disconnect()
-        return super().down()
+    def events(self):
+        return list(events_in_journal("\n".join(
+            json.dumps(entry) for entry in self._journal_entries()
+            if entry.get("SYSLOG_IDENTIFIER") == "clusterd" or entry.get("UNIT") == "clusterd.service")))
+
+    def mounted_shared_disks(self):
+        """The writable mount points of mirrors and of all further disks, except those that `at_boot` has mounted."""
+        own, places = ("/dev/root", "/dev/loop", self.emulator.disk_prefix + "a"), set()
+        for action, place, number, options, source in (line.split(" ") for line in self._reported("mounts") if line):
+            places.discard(place)
+            if action != "umount" and options.startswith("rw") and not number.startswith("0:") and not source.startswith(own):
+                places.add(place)
+        return places if self.on() else set()

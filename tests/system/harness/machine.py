@@ -39,6 +39,7 @@ class Loop:
 
 class Machine(Commands):
     packages = ()  # what this kind of machine needs on a bare Debian
+    installs_before_boot = False
     timing = os.environ.get("CLUSTERD_SETUP_TIMING", "3s")  # keeps the pair stable on a busy machine; the benchmarks set "default"
     usual_warnings = ("quorum-slow", "cpu-starved")  # the machine of the test causes these, so they count as "all well"
 

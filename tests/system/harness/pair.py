@@ -78,10 +78,12 @@ class Pair(contextlib.ExitStack):
             with spent.spending("preparing the disks"):
                 self._build()
             stage = STAGES.index(self.options.stage)
-            if stage >= STAGES.index("booted"):
+            if stage >= STAGES.index("booted") and not self.kind.installs_before_boot:
                 self.boot()
             for node in self.both if stage >= STAGES.index("installed") else ():
                 node.install_clusterd()
+            if stage >= STAGES.index("booted") and self.kind.installs_before_boot:
+                self.boot()
             if stage >= STAGES.index("paired"):
                 self.setup()
         except BaseException:

@@ -1,4 +1,4 @@
-"""Runs in each machine of machines.py. A connection sends a script, and gets its exit status and its output."""
+"""Runs in the machine of kernel_client.py. A connection sends a script, and gets its exit status and its output."""
 import _thread
 import os
 import socket
