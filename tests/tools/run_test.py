@@ -140,7 +140,7 @@ class Run(unittest.TestCase):
         self.assert_fails(self.run_script("upgrade"), "FAILED: upgrade")
 
     def test_the_suites_name_only_scripts_that_exist(self):
-        text = re.sub(r"\bvm (?=\w)", "tests/vm/", "\n".join(re.findall(r"(?m)^  .*", (TOP / "tests/suites.txt").read_text())))
+        text = "\n".join(re.findall(r"(?m)^  .*", (TOP / "tests/suites.txt").read_text()))
         for path in re.findall(r"(?<= )(?:tests|packaging)/[\w./-]+", text):
             self.assertTrue(os.access(TOP / path, os.R_OK if f"--from {path}" in text else os.X_OK), path)
 

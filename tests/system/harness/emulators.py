@@ -51,10 +51,10 @@ class UserModeLinux:
     usual_warnings = ("start-warning", "address-gate")  # The kernel lacks SCHED_RR and a part of nftables.
 
     def __init__(self, machine):
-        require_programs("--system", "linux.uml", "cc")
-        source = pathlib.Path(__file__).with_name("uml_xstate.c")
+        require_programs("--system", "linux.uml", "c++")
+        source = pathlib.Path(__file__).with_name("uml_xstate.cpp")
         folder = cached("uml-" + digest([source.read_text()]),
-                        lambda draft: run(["cc", "-O2", "-shared", "-fPIC", "-Wl,-z,now", "-o", draft / "xstate.so", source]))
+                        lambda draft: run(["c++", "-O2", "-shared", "-fPIC", "-Wl,-z,now", "-o", draft / "xstate.so", source]))
         self.machine, self.library = machine, folder / "xstate.so"
 
     @staticmethod
@@ -88,11 +88,11 @@ class Qemu:
 
     @staticmethod
     def mount_command(folder, place, access):
-        return f"mount -t 9p -o {access},msize=512000,cache={'loose' if access == 'ro' else 'none'} {digest([folder])} {place}"
+        return f"mount -t 9p -o {access},msize=512000,cache={'loose' if access == 'ro' else 'none'} t{digest([folder])} {place}"
 
     def command(self, first_process, cards, images, folders):
         devices = [f"-drive file={image},format=raw,if=virtio,cache=unsafe,discard=unmap,file.locking=off" for image in images]
-        devices += [f"-virtfs local,path={folder},mount_tag={digest([folder])},security_model=none" for folder in folders]
+        devices += [f"-virtfs local,path={folder},mount_tag=t{digest([folder])},security_model=none" for folder in folders]
         devices += [f"-nic tap,ifname={tap},script=no,downscript=no,model=virtio-net-pci,mac={mac}" for tap, mac in cards]
         return ["qemu-system-x86_64", "-accel", "tcg", "-cpu", "qemu64", "-m", self.machine.memory, "-nodefaults", "-no-reboot",
                 "-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci", "-kernel", self.kernel / "vmlinuz",

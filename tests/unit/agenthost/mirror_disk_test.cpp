@@ -1,4 +1,4 @@
-// The disk below a mirror, with loop devices and the real drbdmeta and drbdadm. tests/vm/file_server has DRBD's kernel module.
+// The disk below a mirror, with loop devices and the real drbdmeta and drbdadm. The suite vm-file-server has DRBD's kernel module.
 #include "clusterd/programs/agent/mirrors/backing_disk.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/mirrors/preconditions.hpp"

@@ -1,4 +1,4 @@
-// The file below a mirror, with real loop devices. tests/uml has DRBD's kernel module.
+// The file below a mirror, with real loop devices. The suite drbd has DRBD's kernel module.
 #include "clusterd/programs/agent/mirrors/backing_disk.hpp"
 #include "clusterd/programs/agent/mirrors/backing_file.hpp"
 #include "resources/common/inspection_tools.hpp"

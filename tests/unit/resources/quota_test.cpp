@@ -1,4 +1,4 @@
-// tests/uml/quotas.py has real quotas, which need a kernel that supports them.
+// The suite shared-disks has real quotas, which need a kernel that supports them.
 #include "resources/storage/quota.hpp"
 
 #include <gtest/gtest.h>

@@ -124,7 +124,7 @@ class FileServer(Example):
 
 
 class Mirror(Example):
-    """A shared disk stands in for DRBD, and a quorum disk for the witness. tests/vm runs DRBD itself."""
+    """A shared disk stands in for DRBD, and a quorum disk for the witness. scenarios/kernels runs DRBD itself."""
     group, content = "files", "/srv/files"
     question = staticmethod(smb("files-share"))
 
@@ -142,7 +142,7 @@ class Mirror(Example):
 
 
 class Disk(Example):
-    """The permit stands in for the reservation. tests/vm reserves a real SCSI disk."""
+    """The permit stands in for the reservation. scenarios/kernels reserves a real SCSI disk."""
     group, content = "db", "/srv/db"
     question = postgres("10.0.0.101")
     main = ("postgresql@15-main.service", "db-server")

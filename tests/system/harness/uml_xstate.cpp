@@ -4,17 +4,18 @@
 // area. This fills the rest with zeros, which is the state of the AMX registers in a process that has not asked for them.
 #include <elf.h>
 #include <linux/ptrace.h>
-#include <string.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
-long ptrace(int request, pid_t pid, void* address, void* data) {
+#include <cstring>
+
+extern "C" long ptrace(int request, pid_t pid, void* address, void* data) {
     static char area[1 << 16];  // The host reads only what it needs. The guest kernel has one thread, and small stacks.
-    struct iovec whole = {area, sizeof area};
-    if (request == PTRACE_SETREGSET && address == (void*)NT_X86_XSTATE) {
-        struct iovec const* given = data;
-        memcpy(area, given->iov_base, given->iov_len);
+    iovec whole = {area, sizeof area};
+    if (request == PTRACE_SETREGSET && reinterpret_cast<long>(address) == NT_X86_XSTATE) {
+        auto const* given = static_cast<iovec const*>(data);
+        std::memcpy(area, given->iov_base, given->iov_len);
         data = &whole;
     }
     if (request < PTRACE_PEEKTEXT || request > PTRACE_PEEKUSR) return syscall(SYS_ptrace, request, pid, address, data);

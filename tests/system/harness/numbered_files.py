@@ -1,7 +1,7 @@
-"""The client of tests/vm/file_server.
+"""A client of a share.
 
-file_server_client.py write DIRECTORY LOG     writes numbered files until LOG.stop exists, and logs each acknowledged one
-file_server_client.py verify DIRECTORY LOG    fails unless every logged file has its content
+numbered_files.py write DIRECTORY LOG     writes numbered files until LOG.stop exists, and logs each acknowledged one
+numbered_files.py verify DIRECTORY LOG    fails unless every logged file has its content
 """
 
 import os

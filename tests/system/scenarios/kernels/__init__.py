@@ -1,0 +1,1 @@
+"""What needs a kernel of its own: DRBD, SCSI, device-mapper, quotas, IPVS, watchdogs and AppArmor."""
