@@ -13,6 +13,7 @@ REPOSITORY = "/mnt/debs"
 APT_SOURCES = f"deb [trusted=yes] file:{REPOSITORY} ./\n"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
 OFFLINE_INSTALL = f"""hostname "$0"; printf '127.0.0.1 localhost\\n127.0.1.1 %s\\n' "$0" >/etc/hosts
+exec >&2; ip link set lo up; : >/etc/resolv.conf
 printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 apt-get update; {INSTALL} "$@"; rm /usr/sbin/policy-rc.d"""
 
