@@ -23,8 +23,8 @@ PRACTICE = """<group name="practice" preferred="alpha">
   </group>
   <group name="crashing" preferred="alpha" start="manual"> <dummy name="server" crash-after="10s"/> </group>"""
 POOL = """
-  <fence name="fence-alpha" node="alpha" agent="fence_dummy"><param name="status_file" value="/srv/site/alpha"/></fence>
-  <fence name="fence-beta" node="beta" agent="fence_dummy"><param name="status_file" value="/srv/site/beta"/></fence>
+  <fence name="fence-alpha" node="alpha" agent="fence_dummy" action="off"><param name="status_file" value="/srv/site/alpha"/></fence>
+  <fence name="fence-beta" node="beta" agent="fence_dummy" action="off"><param name="status_file" value="/srv/site/beta"/></fence>
   <group name="files" preferred="alpha">
     <zfs name="tank" pool="tank" device-directory="/srv/site/disks" protection="fence"/>
   </group>"""

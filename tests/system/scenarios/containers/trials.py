@@ -240,7 +240,7 @@ def configuration_tests(pair):
              "postgres": (f"postgresql@{version}-main", f"/etc/postgresql/{version}/main/postgresql.conf", "mistyped = 1"),
              "mariadb": ("mariadb", "/etc/mysql/mariadb.cnf", "[mysqld]\nmistyped = 1")}
     apply(pair, storage("/srv/shared") + "".join(f'<service name="{name}" unit="{each[0]}.service" depends="data"/>'
-                                                  for name, each in units.items()))
+                                                 for name, each in units.items()))
     found = try_now(pair)
     weaker = {"nginx": "started", "samba": "started", "postgres": "configuration-tested", "mariadb": "configuration-tested"}
     expect({name: found[name]["outcome"] for name in units} == weaker, weaker, found)

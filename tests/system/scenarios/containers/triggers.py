@@ -125,10 +125,10 @@ def timer_without_its_service(pair):
     wait_for("the reason", lambda: "orphan.service, which is not installed" in (resource(alpha, "orphan")["message"] or ""),
              limit=60, every=0.5)
     say(resource(alpha, "orphan")["message"])
+    apply(alpha, "")
 
 
 def removed(pair):
-    apply(pair.alpha, "")
     for node in pair.both:
         for name in UNITS:
             for root in ("/etc", "/run"):
@@ -143,8 +143,8 @@ STEPS = [
     ("a move stops the services that they have started", move),
     ("systemctl reboot of their owner", reboot),
     ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires, *FROZEN),
-    ("a timer whose service is not installed", timer_without_its_service),
-    ("the resources are removed, and their drop-ins with them", removed),
+    ("a timer whose service is not installed", timer_without_its_service, "restarts-used-up", "failover"),
+    ("the removed resources leave no drop-ins", removed),
 ]
 
 
