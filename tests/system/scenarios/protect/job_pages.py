@@ -6,7 +6,6 @@ from harness.domain_machine import ADMINISTRATOR, WORKGROUP, start_domain
 from harness.network import SERVICE
 from harness.page_player import CONFIRMATIONS, Page, play
 from harness.protect_steps import audit, install, patiently, settle, store
-from tools import run
 
 from .own_unit import SHOP, OwnUnit
 from .web import WordPress
@@ -108,10 +107,10 @@ def letter_follows(pair, user):
 @pytest.mark.pair(machines="uml", storage="mirror", installed=SAMBA, on_workstation=("smbclient",), alike=True, stage="off")
 def test_file_server(pair):
     """apt is too slow under emulation, so both nodes have the packages beforehand."""
-    run(["systemctl", "--root", pair.beta.root, "disable", "smbd", "nmbd"])
-    pair.boot()
+    pair.beta.sh("systemctl disable smbd nmbd")
     for node in pair.both:
         node.install_clusterd()
+    pair.boot()
     pair.setup("--group", "files")
     follow(pair, [block for block in Page("file-server.md").blocks if block.heading != JOINING], NEW_USER)
     letter_follows(pair, "dora")

@@ -15,7 +15,8 @@ class NewShare(Samba):
     def configure(self):
         self.beta.sh("userdel other1000; groupdel -f other1000 || true")  # On a shared disk, dora needs her own ID.
         self.alpha.sh(f"{USERS}install -d -g staff -m 2770 /srv/office\n"
-                      "printf '[office]\\n  path = /srv/office\\n  read only = no\\n' >> /etc/samba/smb.conf; systemctl restart smbd")
+                      "printf '[office]\\n  path = /srv/office\\n  read only = no\\n' >> /etc/samba/smb.conf\n"
+                      "systemctl restart smbd")
 
     def add(self, path, *options, code=0):
         return self.alpha.clusterctl("add", "share", path, "--protocol", "smb", "--address", self.service_address, *self.options,

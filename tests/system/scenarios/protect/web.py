@@ -29,7 +29,8 @@ class WordPress(Application):
         self.alpha.write("/etc/cron.d/blog", "* * * * * www-data touch /var/lib/wordpress/wp-content/job-on-$(hostname)\n")
         self.alpha.sh("systemctl enable --now mariadb cron; a2ensite blog; systemctl restart apache2\n"
                       "chown www-data: /var/lib/wordpress/wp-content\n"
-                      "mariadb -e \"create database wordpress; grant all on wordpress.* to wordpress@localhost identified by 'secret'\"")
+                      "mariadb -e \"create database wordpress;\n"
+                      "grant all on wordpress.* to wordpress@localhost identified by 'secret'\"")
         fetch(self.address, "/blog/wp-admin/install.php?step=2",
               {"weblog_title": "Blog", "user_name": "ann", "admin_password": "secret", "admin_password2": "secret", "pw_weak": "1",
                "admin_email": "ann@site.test"})
