@@ -6,6 +6,7 @@ from harness.domain_machine import ADMINISTRATOR, WORKGROUP, start_domain
 from harness.network import SERVICE
 from harness.page_player import CONFIRMATIONS, Page, play
 from harness.protect_steps import audit, install, patiently, settle, store
+from harness.setup_steps import CUT_OFF
 
 from .own_unit import SHOP, OwnUnit
 from .web import WordPress
@@ -40,6 +41,7 @@ def edit_configuration(node, script, text=""):
     node.clusterctl("show config")
 
 
+@pytest.mark.load(0.8)
 @pytest.mark.pair(**options_for(WordPress), stage="paired")
 def test_web_application(pair):
     page, app = Page("web-application.md"), WordPress(pair, SECOND_ADDRESS)
@@ -89,7 +91,9 @@ def test_proxy(pair):
 def test_database(pair):
     page = Page("recipes/postgresql.md")
     pair.alpha.sh("runuser -u postgres -- psql -c \"create table words as select 'before-the-cluster'\"")
-    follow(pair, page.blocks)
+    with pair.expecting(*CUT_OFF):  # Setup tests a failover.
+        follow(pair, page.blocks[:2])
+    follow(pair, page.blocks[2:])
     assert pair.beta.sh("runuser -u postgres -- psql -Atc 'select *, pg_is_in_recovery() from words'") == "before-the-cluster|f\n"
     everyday(pair, page, "reload postgres-db", "remove postgres --hand-back")
 
@@ -104,6 +108,7 @@ def letter_follows(pair, user):
     assert "Saved." in client("get letter -")
 
 
+@pytest.mark.load(1)
 @pytest.mark.pair(machines="uml", storage="mirror", installed=SAMBA, on_workstation=("smbclient",), alike=True, stage="off")
 def test_file_server(pair):
     """apt is too slow under emulation, so both nodes have the packages beforehand."""

@@ -134,8 +134,9 @@ def reboots(pair, apps):
     announce("Both nodes reboot")
     for node in pair.both:
         node.power_off()
-    pair.boot()
-    go_on(apps, "after-the-reboots")
+    with pair.expecting("takeover"):  # The node that is up first does not wait for the other.
+        pair.boot()
+        go_on(apps, "after-the-reboots")
     settle(pair.alpha)
     await_all_well(pair)
     pair.alpha.clusterctl("status")
