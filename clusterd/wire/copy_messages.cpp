@@ -18,7 +18,7 @@ BOOST_DESCRIBE_STRUCT(OrderOutcome, (), (outcome, message))
 BOOST_DESCRIBE_STRUCT(KeptFolder, (), (path, contents))
 BOOST_DESCRIBE_STRUCT(CopyCondition, (), (known, is_behind, kept, uncopied, missing_accounts))
 BOOST_DESCRIBE_ENUM(CopyNews, prepared, unusable, sent, nothing_to_send, received, failed, delayed, preserved, emptied, disturbed,
-                    condition, done)
+                    condition, done, stopped)
 BOOST_DESCRIBE_STRUCT(CopyNote, (), (news, group, resource, serial, is_closed, at_ns, wall_ms, count, text, condition))
 BOOST_DESCRIBE_STRUCT(LeaseRequest, (), (resource, remaining_ms, patience_ms))
 BOOST_DESCRIBE_STRUCT(LeaseAnswer, (), (error, lease_ms))

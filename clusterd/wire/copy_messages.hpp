@@ -127,6 +127,7 @@ enum class CopyNews : std::uint8_t {
     disturbed,        // Another program has changed the path `text` on the standby.
     condition,        // The resource has a new `condition`.
     done,             // The order with the id `count` has ended. `text` is its error.
+    stopped,          // The job has recorded a stop that no last copy follows.
 };
 
 struct CopyNote {

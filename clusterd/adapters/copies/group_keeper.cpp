@@ -148,8 +148,10 @@ void GroupKeeper::follow(CopySituation next) {
     bool const awaits_peer = situation_.of_peer && situation_.of_peer->is_awaited;
     for (CopiedDirectory const& directory : group_.directories) {
         if (!lists(situation_, directory)) prepared_.erase(directory.resource);
-        if (lists(previous, directory) && !is_in_use(directory) && situation_.part == CopyPart::none)
-            history_.note_stop(data_home_name(directory.path));
+        if (lists(previous, directory) && !lists(situation_, directory) && situation_.part == CopyPart::none) {
+            if (!is_in_use(directory)) history_.note_stop(data_home_name(directory.path));
+            tell({.news = CopyNews::stopped, .resource = directory.resource, .serial = situation_.serial});
+        }
         if (lists(situation_, directory) && situation_.serial != previous.serial && !awaits_peer) prepare(directory);
     }
     rounds_.hurry();

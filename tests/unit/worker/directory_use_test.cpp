@@ -120,6 +120,16 @@ TEST_F(CopiedDirectoryUse, AMarkThatIsBeingWithdrawnDoesNotEndAStop) {
     EXPECT_TRUE(answer);
 }
 
+TEST_F(CopiedDirectoryUse, AStopWithoutAPeerWaitsUntilItIsRecorded) {
+    start(true);
+    facts.has_peer = false;
+    stop();
+    commit_mark();
+    EXPECT_FALSE(answer);
+    note(CopyNews::stopped);
+    EXPECT_TRUE(answer);
+}
+
 TEST_F(CopiedDirectoryUse, AStopWithoutAPermitDoesNotWait) {
     start(true);
     facts.has_permit = false;

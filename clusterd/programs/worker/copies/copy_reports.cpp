@@ -46,6 +46,7 @@ std::optional<effect::RecordEvent> CopyReports::take(Now now, CopyNote const& no
         case CopyNews::prepared:
         case CopyNews::unusable:
         case CopyNews::done:
+        case CopyNews::stopped:
             break;
     }
     return std::nullopt;

@@ -46,6 +46,7 @@ void DirectoryUse::finish(CopyFacts const& facts, std::int64_t serial, LeaseRequ
     Instant const until = facts.now + std::min<Duration>(last_copy_patience, std::chrono::milliseconds(request.patience_ms / 2));
     last_copy_until_ = phase_ == Phase::finishing ? std::min(last_copy_until_, until) : until;
     if (phase_ == Phase::finishing) return;
+    awaits_stop_record_ = phase_ == Phase::running && !facts.has_peer;
     phase_ = Phase::finishing;
     serial_ = serial;
     mark_requested_ = long_ago;
@@ -53,6 +54,7 @@ void DirectoryUse::finish(CopyFacts const& facts, std::int64_t serial, LeaseRequ
 
 void DirectoryUse::take(CopyFacts const& facts, CopyNote const& note) {
     if (note.serial < serial_) return;
+    if (note.news == CopyNews::stopped) awaits_stop_record_ = false;
     if (note.news == CopyNews::sent) return take_moment(facts, note);
     if (phase_ == Phase::preparing && note.news == CopyNews::unusable) return end(note.text);
     if (phase_ == Phase::preparing && note.news == CopyNews::prepared) {
@@ -104,6 +106,9 @@ Instant DirectoryUse::advance_running(CopyFacts const& facts) {
 Instant DirectoryUse::advance_finishing(CopyFacts const& facts) {
     bool const is_failover = !facts.has_permit || (facts.storage_is_abandoned && facts.now >= last_copy_until_);
     if (is_equal_ || is_failover || bound_.is_covered_by(mark_in(facts))) {
+        // clusterd may exit next. Without the job's record of this stop, the standby would preserve files as after a power cut.
+        if (awaits_stop_record_ && !is_failover && !facts.has_peer && facts.now < last_copy_until_)
+            return facts.now + recheck_after;
         end();
         return forever;
     }

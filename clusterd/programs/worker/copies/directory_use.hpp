@@ -64,6 +64,7 @@ private:
     std::int64_t serial_ = 0;  // Earlier notes are about an earlier phase.
     Reply reply_;
     bool is_equal_ = false;  // The peer has everything, and the services have stopped.
+    bool awaits_stop_record_ = false;
     Instant last_copy_until_ = long_ago, mark_requested_ = long_ago;
 };
 
