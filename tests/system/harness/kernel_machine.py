@@ -37,6 +37,8 @@ WantedBy=sysinit.target
 UNUSED_UNITS = ("getty@.service getty-static.service serial-getty@.service systemd-logind.service systemd-networkd.service "
                 "systemd-networkd.socket systemd-networkd-wait-online.service dev-mqueue.mount modprobe@.service "
                 "e2scrub_reap.service ldconfig.service apt-daily.timer apt-daily-upgrade.timer").split()
+# Each one would slow down every reload of systemd.
+UNUSED_GENERATORS = "cryptsetup debug getty gpt-auto hibernate-resume integritysetup rc-local run system-update veritysetup".split()
 
 
 class KernelMachine(Machine):
@@ -58,6 +60,8 @@ class KernelMachine(Machine):
         self.write(FIRST_PROCESS, f"#!/bin/bash -e\nexport PATH=/usr/sbin:/usr/bin\n{mount}\n. /host/boot\n", 0o755)
         self.write("/etc/systemd/system/clusterd.service.d/emulated.conf", "[Service]\nWatchdogSec=0\n")
         self.write("/etc/drbd.d/global_common.conf", "global { usage-count no; cmd-timeout-short 120; }\n")
+        for name in UNUSED_GENERATORS:
+            self.write(f"/etc/systemd/system-generators/systemd-{name}-generator", "")
         for name, command in REPORTERS.items():
             (self.shared / name).touch()
             self.write(f"/etc/systemd/system/report-{name}.service", REPORTER_UNIT.format(name, command))

@@ -49,7 +49,6 @@ def test_recipe_with_a_watchdog(pair):
     install_and_boot(pair)
     group = re.search(r"<group.*?</group>", pathlib.Path(TOP, "docs/recipes/load-balancer.md").read_text(), re.S)[0]
     start(pair, f'<watchdog device="{alpha.sh("echo -n /dev/watchdog?")}"/>{group}')
-    pair.await_online("front", on=alpha)
     await_shares(8, 4, 0)
     for address, shares in zip(SERVERS, ((0, 12, 0), (0, 0, 12))):
         servers.sh(f"rm /srv/{address}/healthz")

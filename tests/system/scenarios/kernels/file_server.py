@@ -21,7 +21,6 @@ def furnish(node, *unused_units):
     node.add_own_disk(SMALL, "16M")
     node.add_own_disk(SPARE, "64M")
     node.write("/etc/samba/smb.conf", "[global]\nmap to guest = bad user\nload printers = no\ninclude = /run/samba/clusterd.conf\n")
-    node.write("/etc/nfs.conf", "[nfsd]\ngrace-time=10\n")
     node.systemctl("mask", "nmbd", "samba-ad-dc", *unused_units)
 
 
@@ -32,10 +31,10 @@ def mount(client, protocol):
 
 def serve(pair, owner, protocols):
     """Returns the client, which writes to each share."""
+    owner.clusterctl(f"add address {SERVICE}")
     for protocol in protocols:
         owner.sh(f"mkdir -m 777 /mnt/files/{protocol}")
-        owner.clusterctl(f"add share /mnt/files/{protocol} --protocol {protocol} --set {SHARES[protocol][0]}")
-    owner.clusterctl(f"add address {SERVICE}")
+        owner.clusterctl(f"add share /mnt/files/{protocol} --protocol {protocol} --set {SHARES[protocol][0]} --yes")
     client = KernelClient(pair)
     client.boot()
     wait_for("the address", lambda: owner.has_address(SERVICE), 300, 1)

@@ -5,8 +5,9 @@ import re
 from harness import TOP
 from harness.emulators import require_programs
 from harness.network import SERVICE
+from harness.protect_steps import settle
 from scenarios.kernels.iscsi_array import WITH_INITIATORS, connect_array, lun
-from scenarios.kernels.steps import app, await_owner, install_and_boot, move, start, succeeds
+from scenarios.kernels.steps import app, await_owner, install_and_boot, start, succeeds
 from tools import wait_for
 
 pytestmark = WITH_INITIATORS
@@ -39,7 +40,7 @@ def expect_locked_out(node):
     """The last sectors are unused."""
     assert node.sh("ls /dev/mapper").split() == ["control"]
     for number in range(3):
-        assert "Write Exclusive, registrants only" in node.sh(f"sg_turs {lun(number)} || true; sg_persist -r {lun(number)}")
+        assert "Write Exclusive, registrants only" in node.sh(f"sg_turs -n 4 {lun(number)} || true; sg_persist -r {lun(number)}")
         assert not succeeds(node, f"dd if=/dev/zero of={lun(number)} seek={320 * 2048 - 1} count=1 oflag=direct conv=nocreat")
     assert "reservation conflict" in node.sh("dmesg")
 
@@ -68,8 +69,9 @@ def test_failover(pair):
         assert word in client.shell("dd if=/dev/sda count=1 iflag=direct")
 
     store(alpha)
+    settle(beta)
     for group in ("app", "records", "san"):
-        move(beta, group)
+        beta.clusterctl(f"move {group} beta")
     expect_data(beta)
     expect_locked_out(alpha)
     store(beta)

@@ -43,7 +43,7 @@ def start(pair, elements, permit_s=15):
     pair.start(CONFIGURATION.format(quorum=QUORUM, heartbeat=permit // 16, suspect=permit // 3, permit=permit, kill=permit // 8,
                                     elements=elements), "site")
     for group in re.findall(r'<group name="(.*?)"', elements):
-        await_owner(pair.alpha, group)
+        pair.await_online(group, on=pair.alpha, limit=300)
 
 
 def await_owner(node, name="app"):
