@@ -1,5 +1,6 @@
 // The driver and the readiness check of <luks>. See docs/types/luks.md.
 #include "clusterd/platform/os/mount_table.hpp"
+#include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_driver.hpp"
 #include "resources/storage/missing_device.hpp"
@@ -128,7 +129,9 @@ void check_luks_readiness(ReadinessCheck& check) {
     if (!check.found.lacks.empty() || node.starts_with("drbd") || (node.empty() && check.request.provided)) return;
     if (node.empty())
         check.fail(device + " is not a block device on this node", "check that the disk is connected and has the same name here");
-    else if (!inspect_with_tool({"cryptsetup", "isLuks", "--", device}))
+    else if (int const status = run_for_inspection({"cryptsetup", "isLuks", "--", device}).exit_code; status < 0)
+        check.fail("cryptsetup could not read " + device + " in time", "check the node's load, and see dmesg for disk errors");
+    else if (status != 0)
         check.fail(device + " holds no LUKS volume", "check the device's name with blkid " + device);
 }
 

@@ -2,6 +2,8 @@
 import pathlib
 import re
 
+import pytest
+
 from harness import TOP
 from harness.emulators import require_programs
 from harness.network import SERVICE
@@ -45,6 +47,7 @@ def expect_locked_out(node):
     assert "reservation conflict" in node.sh("dmesg")
 
 
+@pytest.mark.load(1.5)  # The standby's check gives LVM only a few seconds.
 def test_failover(pair):
     require_programs("--vm", "iscsid")
     alpha, beta = pair.both
