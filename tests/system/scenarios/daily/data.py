@@ -11,6 +11,7 @@ from harness.network import ADDRESSES, SERVICE
 from harness.output import announce
 from harness.probe import expect
 from harness.protect_steps import patiently, settle
+from harness.setup_steps import FAILED_START
 from tools import wait_for
 
 pytestmark = pytest.mark.pair(release="bare", installed=("mosquitto",), short_timers=True)
@@ -145,7 +146,7 @@ def failed_adoption(broker):
     for node in broker.pair.both:
         node.write(drop_in, f"[Service]\nExecStartPre=/bin/sh -c '! mountpoint -q {PATH} || ! touch {PATH}/late'\n")
         node.systemctl("daemon-reload")
-    with broker.pair.expecting("restarted", "restarts-used-up", "failover"):
+    with broker.pair.expecting(*FAILED_START):
         assert "ordinary directory" in broker.clusterctl("add", "data", PATH, "--storage", broker.storage, code=1)
     for node in broker.pair.both:
         node.run(["sh", "-ec", f"rm {drop_in}; systemctl daemon-reload"])

@@ -1,4 +1,6 @@
-"""Plays the faults of faults.py one after the other, and judges each by what the clients saw."""
+"""Plays the faults of faults.py one after the other, and judges each by what the clients saw.
+
+After each fault, every row that a database has acknowledged must exist, and no resource may be counted as failed."""
 import json
 import time
 

@@ -7,6 +7,7 @@ from harness.manual import lacks
 from harness.network import ADDRESSES
 from harness.output import say
 from harness.probe import expect
+from harness.setup_steps import CUT_OFF
 from harness.votes import QUORUM
 from tools import wait_for
 
@@ -38,7 +39,8 @@ def play(db):
         options += " --no-test"
     else:
         plan_as_service(db)
-    db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + options))
+    with db.pair.expecting(*() if db.is_short else CUT_OFF):
+        db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + options))
     db.writer.await_write()
     say(f"The application's outages: {[round(each, 1) for each in db.writer.outages]} s")
     expect(db.is_short or len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)

@@ -19,6 +19,7 @@ def test_plain_samba_loses_files(pair):
     server.sh("sync --file-system /srv")
     writer.await_saves(50)
     writer.stop()
+    client.run(["umount", "/mnt/plain"])
     server.power_cut()
     server.boot()
     server.sh(mount)

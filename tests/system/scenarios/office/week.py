@@ -1,5 +1,7 @@
 """An office's week on a pair of bare machines, with an administrator's commands and the kernel's cifs and NFS clients. What each
-day has set up must still hold after every later move, power cut and replaced node."""
+day has set up must still hold after every later move, power cut and replaced node.
+
+All week, a writer saves and renames documents without fsync. In the end, each document whose save succeeded must be intact."""
 import pytest
 
 from harness.output import announce
@@ -37,6 +39,7 @@ def test_shared_disk(pair):
 @pytest.mark.load(2)
 @pytest.mark.pair(machines="uml", storage="mirror", short_timers=False, installed=sum(PACKAGES.values(), ("nfs-kernel-server",)))
 def test_mirror(pair):
+    """It needs an idle machine. On a busy one, Samba's checks are so slow that clusterd restarts the shares."""
     play(pair, DAYS.values())
 
 
