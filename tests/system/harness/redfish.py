@@ -35,17 +35,17 @@ class Request(http.server.BaseHTTPRequestHandler):
         node = self.server.nodes[self.path.split("/")[-1]]
         if self.headers["Authorization"] != "Basic " + base64.b64encode(f"cluster:{PASSWORD}".encode()).decode():
             return self.respond(401, {})
-        state = "Off" if node.init in self.server.switched_off else "On"  # Each boot has another `init`.
+        state = "Off" if node.nspawn in self.server.switched_off else "On"  # Each boot has another process.
         self.respond(200, {"PowerState": state, "Actions": {"#ComputerSystem.Reset": {"target": self.path}}})
 
     def do_POST(self):
         node = self.server.nodes[self.path.split("/")[-1]]
         if json.loads(self.rfile.read(int(self.headers["Content-Length"])))["ResetType"] == "On":
-            self.server.switched_off.discard(node.init)
+            self.server.switched_off.discard(node.nspawn)
         else:
             self.server.fenced.append(node.name)
             node.power_cut()
-            self.server.switched_off.add(node.init)
+            self.server.switched_off.add(node.nspawn)
         self.respond(200, {})
 
     def log_message(self, *_):

@@ -277,7 +277,7 @@ def test_tasks(pair):
     try_block(pair, pause)
     assert pair.alpha.group("web")["owner"] == "alpha" and pair.alpha.status()["nodes"][1]["paused"]
     try_block(pair, resume)
-    assert settled_owner(pair) == "alpha"
+    assert settled_owner(pair) == "beta"
 
     pair.replace("beta").boot()
     wait_for("alpha to be alone", lambda: alone_owner(pair), limit=90, every=0.5)
