@@ -112,6 +112,7 @@ def start_pacemaker(pair):
     alpha.write("/root/site/index.html", "site\n")
     alpha.run(["mkfs.ext4", "-q", "-d", "/root/site", DISK])
     for node in pair.both:
+        node.apt_install("kmod")  # The agent Filesystem demands it.
         node.write("/etc/corosync/corosync.conf", COROSYNC)
         node.write("/etc/site.conf", NGINX)
         node.write("/etc/systemd/system/site.service", UNIT)

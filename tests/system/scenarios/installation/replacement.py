@@ -269,7 +269,7 @@ def test_replace_with_data(pair):
 
 @pytest.mark.pair(stage="off", release="bare", installed=("nginx",), available=("nginx-light",))
 def test_tasks(pair):
-    """The commands of docs/tasks.md. The new timing is `vm`, because `fast` needs an idle machine; package.py has that."""
+    """The commands of docs/tasks.md. The new timing is slow, because `fast` needs an idle machine; package.py has that."""
     boot_with_another_disk(pair)
     pair.setup("--service", "nginx", "--name", "shop", "--group", "web")
     pair.alpha.clusterctl("move web --to beta")
@@ -288,7 +288,8 @@ def test_tasks(pair):
         play_section(pair, "Replace the quorum disk", "tasks.md")
         wait_for("the new disk", lambda: all(ANOTHER in read(node, CONFIGURATION) for node in pair.both), every=0.5)
         pair.alpha.sh(f"sed -i '/<timing/d' {CONFIGURATION}")
-        show(pair.alpha.sh(blocks_of("tasks.md", "Change the timing")[0].commands.replace("fast", "vm")))
+        commands = blocks_of("tasks.md", "Change the timing")[0].commands
+        show(pair.alpha.sh(commands.replace('profile="fast"', 'suspect="2s" permit="6s"')))
         wait_for("the longer permit", lambda: pair.beta.status()["permit"]["remaining_ms"] > 3000, limit=60, every=0.5)
     play_section(pair, "Change what is fixed", "tasks.md")
     assert settled_owner(pair) == "alpha"

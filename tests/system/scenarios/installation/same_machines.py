@@ -9,6 +9,7 @@ import pytest
 
 from harness.network import CLIENT
 from harness.probe import expect
+from harness.protect_steps import complaints
 from harness.setup_steps import BASIC, CUT_OFF, FAILED_START, enter
 from harness.votes import QUORUM
 from tools import run, wait_for
@@ -55,7 +56,7 @@ def no_problem(pair):
     """The share is on no filesystem of the cluster, so the advice on that remains."""
     def look():
         text = pair.alpha.run(["clusterctl", "status"], check=False).stdout
-        problems = [line for line in text.splitlines() if line.startswith("!") and "warning: <file-share" not in line]
+        problems = [each for each in complaints(pair.alpha) if "warning: <file-share" not in each]
         expect(not problems and "beta: current" in text, "a current replica and no problem", text)
         return True
     wait_for("status to show no problem", look, limit=120, every=2)
