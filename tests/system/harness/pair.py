@@ -78,12 +78,10 @@ class Pair(contextlib.ExitStack):
             with spent.spending("preparing the disks"):
                 self._build()
             stage = STAGES.index(self.options.stage)
-            if stage >= STAGES.index("booted") and not self.kind.installs_before_boot:
+            if stage == STAGES.index("booted"):
                 self.boot()
-            for node in self.both if stage >= STAGES.index("installed") else ():
-                node.install_clusterd()
-            if stage >= STAGES.index("booted") and self.kind.installs_before_boot:
-                self.boot()
+            if stage >= STAGES.index("installed"):
+                self.install_and_boot()
             if stage >= STAGES.index("paired"):
                 self.setup()
         except BaseException:
@@ -211,6 +209,15 @@ class Pair(contextlib.ExitStack):
                 machine.power_on()
             for machine in machines or self.both:
                 machine.boot()
+
+    def install_and_boot(self, *nodes):
+        """Gives new nodes clusterd's package. dpkg is slow under an emulated kernel, so there it runs before the boot."""
+        if not self.kind.installs_before_boot:
+            self.boot(*nodes)
+        for node in nodes or self.both:
+            node.install_clusterd()
+        if self.kind.installs_before_boot:
+            self.boot(*nodes)
 
     def flush(self):
         """Makes what the scenario has prepared survive a power cut. Never call it for data whose survival is asserted."""

@@ -29,9 +29,7 @@ def test_failover(pair):
     for node in pair.both:
         node.write("/var/www/html/index.html", node.name)
         pathlib.Path(node.root, "etc/systemd/system/multi-user.target.wants/nginx.service").unlink()
-    pair.boot()
-    for node in pair.both:
-        node.install_clusterd()
+    pair.install_and_boot()
     pair.start(readme_configuration(1000 * int(alpha.timing.removesuffix("s"))), "shop")
     pair.await_online("web", on=alpha)
     assert page() == "alpha"

@@ -7,7 +7,7 @@ import re
 from harness.output import announce
 from harness.probe import expect
 from harness.protect_steps import audit, await_all_well, install, move, protect, store
-from scenarios.kernels.steps import install_and_boot, with_kernels
+from scenarios.kernels.steps import with_kernels
 from scenarios.protect.messaging import Mosquitto
 from scenarios.protect.network import Bind
 from tools import wait_for
@@ -85,7 +85,7 @@ class Story:
         for node in self.pair.both:
             node.write("/etc/apparmor.d/usr.sbin.mosquitto", MOSQUITTO_PROFILE)
             node.memory = "1536M"
-        install_and_boot(self.pair)
+        self.pair.install_and_boot()
         for app in self.apps:
             install(app)
         self.expect_served_by(self.alpha, self.apps)

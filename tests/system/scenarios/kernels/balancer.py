@@ -8,7 +8,7 @@ from harness.application import fetch
 from harness.namespace_machine import NamespaceMachine
 from harness.network import BRIDGE, SERVICE, ip
 from harness.protect_steps import patiently
-from scenarios.kernels.steps import await_owner, install_and_boot, start, with_kernels
+from scenarios.kernels.steps import await_owner, start, with_kernels
 from tools import wait_for
 
 pytestmark = with_kernels()
@@ -46,7 +46,7 @@ def test_recipe_with_a_watchdog(pair):
         node.write("/etc/sysctl.d/forward.conf", "net.ipv4.ip_forward = 1\n")
         # A panic ends the emulator, so the machine stays off.
         node.at_boot = f"ip link set eth2 up; ip address add 10.0.1.1{node.number}/24 dev eth2; modprobe softdog soft_panic=1"
-    install_and_boot(pair)
+    pair.install_and_boot()
     group = re.search(r"<group.*?</group>", pathlib.Path(TOP, "docs/recipes/load-balancer.md").read_text(), re.S)[0]
     start(pair, f'<watchdog device="{alpha.sh("echo -n /dev/watchdog?")}"/>{group}')
     await_shares(8, 4, 0)

@@ -10,7 +10,7 @@ from harness.network import link_cut, switch_drops
 from harness.output import announce
 from harness.votes import QUORUM
 from scenarios.kernels.iscsi_array import PORTALS, WITH_INITIATORS, connect_array, lun, switch_on
-from scenarios.kernels.steps import app, install_and_boot, start, succeeds
+from scenarios.kernels.steps import app, start, succeeds
 from tools import run, wait_for
 from writer import read_records
 
@@ -127,7 +127,7 @@ def test_faults(pair):
         (node.shared / "acknowledged").touch()
         node.at_boot += f"; ln -sf {lun(1)} {QUORUM}"
         node.sh("sed -i '/^node.session.timeo.replacement_timeout/s/=.*/= 5/' /etc/iscsi/iscsid.conf")
-    install_and_boot(pair)
+    pair.install_and_boot()
     pair.alpha.sh(f"mkfs.ext4 -q {lun(0)}")
     start(pair, app(RESOURCES))
     await_joined(pair)

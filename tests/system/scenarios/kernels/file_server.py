@@ -5,7 +5,7 @@ from harness import TOP
 from harness.kernel_client import KernelClient
 from harness.network import SERVICE
 from harness.votes import QUORUM
-from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, install_and_boot, move, refuses, start,
+from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, move, refuses, start,
                                      with_join, with_kernels)
 from tools import wait_for
 
@@ -112,7 +112,7 @@ def test_replaced_node(pair):
         furnish(node)
         # The first synchronisation must last until the test has seen it.
         node.sh("echo 'common { disk { c-max-rate 1M; } }' >>/etc/drbd.d/global_common.conf")
-    install_and_boot(pair)
+    pair.install_and_boot()
     with_join(alpha, f"setup --peer {beta.address} --address 10.0.0.99 --group first --quorum-disk {QUORUM} --timing 20s --no-test",
               beta)
     alpha.clusterctl("remove first")
@@ -128,7 +128,7 @@ def test_replaced_node(pair):
     beta = pair.replace("beta")
     await_writes(client, SHARES)
     furnish(beta)
-    install_and_boot(pair, beta)
+    pair.install_and_boot(beta)
     with_join(alpha, "replace-node beta", beta)
     await_mirror(pair)
     await_writes(client, SHARES)

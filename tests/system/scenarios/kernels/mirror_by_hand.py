@@ -2,7 +2,7 @@
 import time
 
 from harness.network import switch_drops
-from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, install_and_boot, move, output_of,
+from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, move, output_of,
                                      refuses, start, succeeds, with_kernels)
 from tools import wait_for
 
@@ -22,7 +22,7 @@ def prepare(pair):
     for node in pair.both:
         node.add_own_disk(SPARE, "64M")
         node.write("/etc/drbd.d/r0.res", DRBD)
-    install_and_boot(pair)
+    pair.install_and_boot()
     for node in pair.both:
         node.sh("modprobe drbd; drbdadm create-md --force r0; drbdadm up r0")
         node.at_boot = f"hostname {node.name}; mkdir -p /run/lock; modprobe drbd; drbdadm up r0"

@@ -2,7 +2,7 @@
 import pathlib
 
 from harness.output import say
-from scenarios.kernels.steps import COMMON, await_mirror, await_status, install_and_boot, refuses, succeeds, with_join
+from scenarios.kernels.steps import COMMON, await_mirror, await_status, refuses, succeeds, with_join
 from scenarios.kernels.stores_group import (DATA, FILE, VOLUME, WITH_STORES, add_data, await_writes, fail_over, install_writer,
                                             start_with_data, start_writer)
 from tools import wait_for
@@ -143,7 +143,7 @@ def test_machines_change(pair):
     fail_over(pair, owner)
     blank = pair.replace(owner.name)
     install_writer(blank)
-    install_and_boot(pair, blank)
+    pair.install_and_boot(blank)
     with_join(pair.other(blank), f"replace-node {blank.name}", blank)
     await_mirror(pair)
     fail_over(pair, await_writes(pair))

@@ -9,7 +9,7 @@ from harness.emulators import require_programs
 from harness.network import SERVICE
 from harness.protect_steps import settle
 from scenarios.kernels.iscsi_array import WITH_INITIATORS, connect_array, lun
-from scenarios.kernels.steps import app, await_owner, install_and_boot, start, succeeds
+from scenarios.kernels.steps import app, await_owner, start, succeeds
 from tools import wait_for
 
 pytestmark = WITH_INITIATORS
@@ -32,7 +32,7 @@ def prepare_volumes(pair):
         node.write("/etc/lvm/lvmlocal.conf", 'global { system_id_source = "uname" }\n')
         node.write("/etc/clusterd/targets.conf", printed("docs/recipes/iscsi-target.md", "target"))
         node.sh("mkdir /srv/records")
-    install_and_boot(pair)
+    pair.install_and_boot()
     pair.alpha.sh(f"""cryptsetup -q luksFormat --type luks1 --pbkdf-force-iterations 1000 {lun(1)} {KEY}
         cryptsetup open --key-file {KEY} {lun(1)} vault; mkfs.ext4 -q /dev/mapper/vault 32M; cryptsetup close vault
         vgcreate --setautoactivation n san {lun(2)}; lvcreate --name lun1 --size 8M san; vgchange --activate n san""")

@@ -29,16 +29,10 @@ def app(resources='<dummy name="idle"/>', order="depends"):
     return f'<group name="app" preferred="alpha" order="{order}">{resources}</group>'
 
 
-def install_and_boot(pair, *nodes):
-    for node in nodes or pair.both:
-        node.install_clusterd()
-    pair.boot(*nodes)
-
-
 def start(pair, elements, permit_s=15):
     """A busy host can stop a machine for many seconds, so the permit is long."""
     if not pair.alpha.on():
-        install_and_boot(pair)
+        pair.install_and_boot()
     permit = permit_s * 1000
     pair.start(CONFIGURATION.format(quorum=QUORUM, heartbeat=permit // 16, suspect=permit // 3, permit=permit, kill=permit // 8,
                                     elements=elements), "site")
