@@ -4,7 +4,10 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Paths count from the top of the tree, so a clean clone elsewhere compiles only what differs.
   # The depend mode saves a run of the preprocessor for every file that is not in the cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
+  # The compilers are faster if their heap has huge pages, grows in large steps and keeps freed blocks at hand.
+  string(JOIN :glibc.malloc. heap glibc.malloc.hugetlb=1 top_pad=67108864 mmap_threshold=33554432 tcache_count=2000)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=${heap} CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+                                  ${CCACHE})
 endif()
 
 # Warnings are errors only in the preset `ci`, so that a newer compiler's new warning never stops a user's build.

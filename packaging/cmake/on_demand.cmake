@@ -7,7 +7,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   if(NOT sgutils_file)
     message(FATAL_ERROR "${sgutils_path} is not a shared library of sg3_utils. Set SGUTILS to the path of libsgutils2.so.")
   endif()
-  set_property(SOURCE resources/storage/scsi_reservation.cpp ${PROJECT_BINARY_DIR}/unity/resources/resources_storage_reservation.cpp
+  set_property(SOURCE resources/storage/scsi_reservation.cpp ${PROJECT_BINARY_DIR}/unity/resources/resources_.cpp
                APPEND PROPERTY COMPILE_DEFINITIONS CLUSTERD_SGUTILS_FILE="${sgutils_file}")
 
   # dpkg-shlibdeps and rpm see only linked libraries, so a program that does not stay resident links these two.

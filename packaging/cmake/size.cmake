@@ -1,5 +1,6 @@
 # Most of an idle node's memory is the code of its programs, and the worker's is locked. Code that mostly waits is therefore
-# optimised for size. The core, the links, the parser of the configuration and the copying of data are optimised for speed.
+# optimised for size, which also compiles faster. The core, the links, the parser of the configuration and the copying of data are
+# optimised for speed.
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE AND NOT CLUSTERD_CORE_ONLY)
   set(size_options -Os)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
@@ -10,9 +11,10 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE AND NOT CLUSTERD_
     endforeach()
   endif()
   foreach(target worker agenthost resources agents wire operations diagnosis api metrics quorum machine applications actions
-                 os net guardclient databases accounts connections store)
+                 os net guardclient databases accounts connections store clusterctlverbs)
     target_compile_options(${target} PRIVATE ${size_options})
   endforeach()
+  set_property(SOURCE ${PROJECT_BINARY_DIR}/unity/config/config_import.cpp APPEND PROPERTY COMPILE_OPTIONS ${size_options})
 
   # A failover waits for these messages, which may describe thousands of resources.
   foreach(name heartbeat decision report sync slot)

@@ -1,24 +1,25 @@
-# Unity builds: the source files of a folder are compiled together, so that its headers are parsed and its templates are
+# Unity builds: the source files of a library are compiled together, so that its headers are parsed and its templates are
 # instantiated once instead of once per file. docs/internals/build.md describes the effect.
 #
 # CMake's own UNITY_BUILD is not used because it writes absolute paths into the generated files. With relative paths, a
 # clone in another directory finds its objects in the compiler cache.
 
-# unity_batch(FOLDER NAME...) compiles these files (named without .cpp) together, and apart from the rest of their folder.
+# unity_batch(FOLDER NAME...) compiles these files (named without .cpp) and subfolders together, and apart from the rest of FOLDER.
 function(unity_batch folder)
   foreach(name IN LISTS ARGN)
-    if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${folder}/${name}.cpp)
-      message(FATAL_ERROR "packaging/cmake/unity-batches.cmake names ${folder}/${name}.cpp, which does not exist. Update that entry.")
+    set(path ${folder}/${name})
+    if(EXISTS ${PROJECT_SOURCE_DIR}/${path}.cpp)
+      string(APPEND path .cpp)
+    elseif(NOT IS_DIRECTORY ${PROJECT_SOURCE_DIR}/${path})
+      message(FATAL_ERROR "packaging/cmake/unity-batches.cmake names ${path}, which does not exist. Update that entry.")
     endif()
-    set_property(GLOBAL PROPERTY unity_batch_of_${folder}/${name}.cpp ${folder}/${ARGV1})
+    set_property(GLOBAL PROPERTY unity_batch_of_${path} ${folder}/${ARGV1})
   endforeach()
 endfunction()
 
-# unity_subfolders(FOLDER SUBFOLDER...) compiles the files of these small subfolders together with the files of FOLDER.
-function(unity_subfolders folder)
-  foreach(subfolder IN LISTS ARGN)
-    set_property(GLOBAL PROPERTY unity_batch_of_${folder}/${subfolder} ${folder}/)
-  endforeach()
+# unity_with_subfolders(FOLDER) compiles the files of all subfolders together with the files of FOLDER.
+function(unity_with_subfolders folder)
+  set_property(GLOBAL PROPERTY unity_batch_of_${folder} ${folder}/)
 endfunction()
 
 include(${CMAKE_CURRENT_LIST_DIR}/unity-batches.cmake)
@@ -31,10 +32,12 @@ function(batch_sources result target)
     cmake_path(ABSOLUTE_PATH file NORMALIZE)
     cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
     cmake_path(GET file PARENT_PATH folder)
-    get_property(batch GLOBAL PROPERTY unity_batch_of_${file})
-    if(NOT batch)
-      get_property(batch GLOBAL PROPERTY unity_batch_of_${folder})
-    endif()
+    set(batch "")
+    set(entry ${file})
+    while(entry AND NOT batch)   # The most specific entry decides.
+      get_property(batch GLOBAL PROPERTY unity_batch_of_${entry})
+      cmake_path(GET entry PARENT_PATH entry)
+    endwhile()
     if(NOT CLUSTERD_UNITY)
       cmake_path(REMOVE_EXTENSION file OUTPUT_VARIABLE batch)
     elseif(NOT batch)

@@ -7,6 +7,8 @@
 #include "clusterd/programs/worker/configuration/local_network.hpp"
 #include "config/types.hpp"
 
+#include <netinet/in.h>
+// The C library's definitions must precede the kernel's.
 #include <linux/netfilter.h>
 #include <algorithm>
 #include <cerrno>

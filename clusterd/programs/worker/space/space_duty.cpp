@@ -18,7 +18,7 @@ namespace {
 constexpr Duration first_measurement_after = std::chrono::seconds(2);  // A group that has just arrived is still starting.
 constexpr Duration measurement_interval = std::chrono::seconds(10);
 
-std::int64_t least_free_bytes(FilesystemSpace const& space) {
+std::int64_t low_space_bytes(FilesystemSpace const& space) {
     return std::max(space.total_bytes / 100, std::min(space.total_bytes / 10, std::int64_t{2} << 30));
 }
 
@@ -141,7 +141,7 @@ private:
 
 Shortage shortage_of(FilesystemSpace const& space, bool reported) {
     auto const is_below = [reported](std::int64_t free, std::int64_t least) { return free < least + (reported ? least / 5 : 0); };
-    if (is_below(space.free_bytes, least_free_bytes(space))) return Shortage::bytes;
+    if (is_below(space.free_bytes, low_space_bytes(space))) return Shortage::bytes;
     return is_below(space.free_inodes, space.total_inodes / 50) ? Shortage::inodes : Shortage::none;
 }
 
