@@ -32,10 +32,13 @@ target_include_directories(worker_to_come PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(worker_to_come PRIVATE worker)
 set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin/to_come)
 
-# Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.
+add_custom_target(lab-tools)
+add_dependencies(lab-tools lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
+
+# Everything that lab.py wants to find. A whole build can't show that something is missing in it, so a test does.
 add_custom_target(lab-programs)
-add_dependencies(lab-programs console-assets)   # the demo shows the web console
-add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-console clusterd-witness lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
+add_dependencies(lab-programs console-assets)
+add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-console clusterd-witness lab-tools)
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME lab-programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_MAKE_PROGRAM} ${PROJECT_BINARY_DIR})
   set_tests_properties(lab-programs PROPERTIES LABELS unit)

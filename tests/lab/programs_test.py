@@ -1,4 +1,4 @@
-"""Does the build target lab-programs, all that packaging/demo builds, make every program that the lab wants? NINJA BUILD-DIRECTORY."""
+"""Does the build target lab-programs make every program that the lab wants? NINJA BUILD-DIRECTORY."""
 import subprocess
 import sys
 
