@@ -17,7 +17,7 @@ from scenarios.containers.guest_site import GUESTS, SERVERS, VOLUMES, Clients, c
 from scenarios.containers.web_group import FROZEN, boot_and_install, wait_active
 from tools import LabError, run, wait_for
 
-pytestmark = [pytest.mark.pair(stage="off", storage="shared-disk"), pytest.mark.load(0.8)]
+pytestmark = pytest.mark.pair(stage="off", storage="shared-disk")
 PROCESSES = {"podman": "^/bin/bash /serve podman", "docker": "^/bin/bash /serve docker",
              "machine": "^/usr/bin/qemu-system-x86_64 -name guest=counter,"}
 DROP_IN = "/etc/systemd/system/clusterd.service.d/test.conf"

@@ -55,4 +55,5 @@ def warning_ends(pair):
     settled(pair, "alpha")
 
 
-STEPS = [("a failing unit is added to the group", failing_unit), ("a warning ends when its unit is disabled", warning_ends)]
+STEPS = [("a failing unit is added to the group", failing_unit, "restarted", "restarts-used-up"),
+         ("a warning ends when its unit is disabled", warning_ends, "restarts-used-up")]

@@ -87,7 +87,7 @@ def test_zfs(pair):
 
     alpha.clusterctl("move files")
     assert "tank" not in alpha.sh("zpool list")
-    beta.sh("echo second >>/srv/tank/file; sync /srv/tank/file")
+    beta.sh("echo second >>/srv/tank/file; zfs snapshot tank@flushed")  # In zfs-fuse, fsync is not enough.
 
     beta.power_cut()
     pair.await_online("files", on=alpha)
