@@ -8,7 +8,7 @@ import pytest
 from harness.output import say
 from harness.probe import expect
 from scenarios.containers.upgrades import reinstall
-from scenarios.containers.web_group import TIMING, boot_and_install, cluster_with, wait_active
+from scenarios.containers.web_group import TIMING, cluster_with, wait_active
 from tools import run, wait_for
 
 SECRET = 'password-file="/etc/clusterd/secrets/db"'
@@ -90,7 +90,7 @@ def reboot(node):
 def add_to_production(pair):
     alpha = pair.alpha
     prepare(pair)
-    boot_and_install(pair)
+    pair.install_and_boot()
     alpha.run(["pg_createcluster", "15", "other", "--", "--no-sync"])
     alpha.systemctl("enable", "--now", *OTHER_INSTANCES)
     alpha.run([*PSQL, "CREATE TABLE orders AS SELECT 7"])

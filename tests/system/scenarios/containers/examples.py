@@ -16,7 +16,7 @@ from harness.network import CLIENT
 from harness.output import say
 from harness.probe import expect
 from scenarios.containers import mariadb_example, postgres_example, redis_examples, small_examples
-from scenarios.containers.web_group import GIVEN_UP, TIMING, boot_and_install, wait_active
+from scenarios.containers.web_group import GIVEN_UP, TIMING, wait_active
 from tools import LabError, dies_with_us, run, wait_for
 
 SLOWEST_MOVE = 4000  # ms. A server that waits for its clients takes 5 s; a lower limit would fail on a busy machine.
@@ -446,7 +446,7 @@ def move(world, example, to):
 # ---- the steps
 
 def start(world, example):
-    boot_and_install(world)
+    world.install_and_boot()
     world.start(example.cluster, re.search(r'<cluster name="([^"]*)"', example.cluster)[1])
     if example.main and example.name == "postgresql":  # its agent's role isn't there yet: it is made as soon as the server runs
         wait_for("PostgreSQL to run", lambda: world["alpha"].run(["sh", "-c", "psql -h /var/run/postgresql -U postgres -c 'select 1'"], check=False).returncode == 0, limit=90, every=0.5)

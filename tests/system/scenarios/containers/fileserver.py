@@ -11,7 +11,7 @@ from harness.fileclients import Reader, SmbSession
 from harness.network import SERVICE as ADDRESS
 from harness.output import say
 from harness.probe import expect
-from scenarios.containers.web_group import FROZEN, GIVEN_UP, boot_and_install, cluster_with, settled, wait_active
+from scenarios.containers.web_group import FROZEN, GIVEN_UP, cluster_with, settled, wait_active
 from tools import LabError, run, wait_for
 
 MOUNT = "/srv/files"
@@ -133,7 +133,7 @@ def read_again(those, what):
 
 def start(world):
     prepare(world)
-    boot_and_install(world)
+    world.install_and_boot()
     for node in world.nodes.values():
         wait_for(f"{node.name}: smbd and nfs-ganesha", lambda node=node: all(pid != "0" for pid in servers(node).values()), limit=60, every=0.5)
     world.start(CLUSTER, "system")

@@ -14,7 +14,7 @@ from harness.output import say
 from harness.probe import expect
 from scenarios.containers import guest_site
 from scenarios.containers.guest_site import GUESTS, SERVERS, VOLUMES, Clients, counter, noted, response
-from scenarios.containers.web_group import FROZEN, boot_and_install, wait_active
+from scenarios.containers.web_group import FROZEN, wait_active
 from tools import LabError, run, wait_for
 
 pytestmark = pytest.mark.pair(stage="off", storage="shared-disk")
@@ -97,7 +97,7 @@ def change_unit(node, settings):
 
 def start(pair):
     guest_site.prepare(pair)
-    boot_and_install(pair)
+    pair.install_and_boot()
     for node in pair.both:
         node.run(["sh", "-ec", f"""systemctl enable -q --now docker libvirtd libvirt-guests
             podman import -q /srv/shared/image.tar localhost/tiny; docker import /srv/shared/image.tar localhost/tiny
@@ -216,12 +216,13 @@ def frozen_guard(pair):
     expect_only_on(pair, "beta")
 
 
+# If a worker stays frozen for long, systemd's watchdog ends clusterd, which counts as a crash.
 STEPS = [
     ("a planned move and back", planned_move),
     ("kill -9 of the guests", killed_guests, "restarted"),
     ("a reload, and kill -9 of the agent hosts", reload_and_killed_agent_hosts),
-    ("the owner's worker, agent hosts and engines freeze", frozen_worker, *FROZEN),
-    ("the owner's worker freezes while the guests are starting", frozen_during_starts, "restarted", *FROZEN),
+    ("the owner's worker, agent hosts and engines freeze", frozen_worker, "crash", *FROZEN),
+    ("the owner's worker freezes while the guests are starting", frozen_during_starts, "restarted", "crash", *FROZEN),
     ("kill -9 of all of the owner's clusterd", killed_clusterd, "crash", "takeover"),
     ("an orderly shutdown of the owner", shutdown),
     ("all of the owner's clusterd freezes, including the guard", frozen_guard, "two-owners", "crash", "takeover"),

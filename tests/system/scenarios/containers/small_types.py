@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from scenarios.containers.web_group import boot_and_install, cluster_with
+from scenarios.containers.web_group import cluster_with
 from tools import PATH, Skip, wait_for
 
 JOB = """#!/bin/sh
@@ -23,8 +23,12 @@ PRACTICE = """<group name="practice" preferred="alpha">
   </group>
   <group name="crashing" preferred="alpha" start="manual"> <dummy name="server" crash-after="10s"/> </group>"""
 POOL = """
-  <fence name="fence-alpha" node="alpha" agent="fence_dummy" action="off"><param name="status_file" value="/srv/site/alpha"/></fence>
-  <fence name="fence-beta" node="beta" agent="fence_dummy" action="off"><param name="status_file" value="/srv/site/beta"/></fence>
+  <fence name="fence-alpha" node="alpha" agent="fence_dummy" action="off">
+    <param name="status_file" value="/srv/site/alpha"/>
+  </fence>
+  <fence name="fence-beta" node="beta" agent="fence_dummy" action="off">
+    <param name="status_file" value="/srv/site/beta"/>
+  </fence>
   <group name="files" preferred="alpha">
     <zfs name="tank" pool="tank" device-directory="/srv/site/disks" protection="fence"/>
   </group>"""
@@ -76,7 +80,7 @@ def test_zfs(pair):
     for node in pair.both:
         (site / node.name).write_text("on")
         node.devices |= {"/dev/fuse": "/dev/fuse", "/srv/site": str(site)}
-    boot_and_install(pair)
+    pair.install_and_boot()
     for node in pair.both:
         node.sh("systemd-run zfs-fuse --no-daemon")
         wait_for("zfs-fuse", lambda: node.sh("zpool list"), 60, 0.5)

@@ -9,7 +9,7 @@ import pytest
 from harness.network import SERVICE
 from harness.output import say
 from harness.probe import expect
-from scenarios.containers.web_group import GIVEN_UP, boot_and_install, cluster_with, settled, start_idle
+from scenarios.containers.web_group import GIVEN_UP, cluster_with, settled, start_idle
 from tools import run, wait_for
 
 PACKAGES = ("nginx", "haproxy", "apache2", "dnsmasq", "postfix")
@@ -98,7 +98,7 @@ def snapshot(node):
     files = run(["sh", "-c", f"find {node.root} {listing}"]).stdout
     files += node.sh(f"find /run /tmp /dev/shm {listing}")
     rest = node.sh("ip address; ip route; ss -ltuH; ipcs; cat /proc/self/mountinfo;"
-                   "ps -eo pid,comm | grep -Ev ' (ps|sh|grep|job-.*)$';"
+                   "ps -eo pid,comm | grep -Ev ' (ps|bash|grep|job-.*)$';"
                    "systemctl show -p Id,StateChangeTimestampMonotonic " + " ".join(each[0] for each in SERVERS.values()))
     daemons_own = ("/clusterd", "/journal", "/run/systemd")
     return {line for line in files.splitlines() if not any(word in line for word in daemons_own)} | set(rest.splitlines())
@@ -114,7 +114,7 @@ def install(pair):
                    + f"listen web\n  bind {SERVICE}:81\n  server nginx {SERVICE}:80\n")
         node.write("/srv/site/extra.conf", "")
         node.write("/etc/nginx/conf.d/site.conf", "include /srv/site/extra.conf;\n")
-    boot_and_install(pair)
+    pair.install_and_boot()
     pair.start(cluster_xml(), "system")
     settled(pair, "alpha")
 

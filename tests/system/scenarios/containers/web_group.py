@@ -69,13 +69,6 @@ def start_idle(pair):
     pair.await_online("idle")
 
 
-def boot_and_install(pair):
-    """For a scenario that has prepared the machines while they were off."""
-    pair.boot()
-    for node in pair.both:
-        node.install_clusterd()
-
-
 def settled(pair, owner=None):
     """Both nodes see both nodes up, the disk healthy (slow is what a busy machine's disk is), and the group online on that owner
     (None: any, but the same). The owner."""
