@@ -188,7 +188,12 @@ def test_failed_setup(pair):
     prepare(pair)
     with pair.expecting(*CUT_OFF, *FAILED_START):
         failed_setup(pair)
-    set_up(pair)
+    shell(pair.alpha, SETUP + " --no-test")
+
+
+def test_kinds_of_differences(pair):
+    for step in (prepare, set_up, alter_system, other_kinds):
+        step(pair)
 
 
 def test_files_and_compare(pair):
@@ -196,8 +201,6 @@ def test_files_and_compare(pair):
         ("Only alpha has the sites and the certificates", prepare),
         ("Set up four servers", set_up),
         ("The standby keeps files that it can start with", standby_stays_startable),
-        ("ALTER SYSTEM on the replica is reported, and can be acknowledged", alter_system),
         ("Web content on one node is reported", web_content),
-        ("Packages, units, users, routes, kernel settings and firewalls", other_kinds),
         ("Change everything on the owner, and cut its power", change_and_cut_power),
     ])
