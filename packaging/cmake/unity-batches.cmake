@@ -39,6 +39,7 @@ unity_batch(clusterd/wire heartbeat)
 unity_batch(clusterd/adapters/link session)
 
 # These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
+unity_batch(clusterd/adapters/quorum disk_process disk_file)
 unity_batch(clusterd/platform/os unit_journal)
 unity_batch(clusterd/platform/os systemd_manager)
 unity_batch(clusterd/platform/os disk_signatures mount_table)

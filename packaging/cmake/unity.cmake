@@ -67,7 +67,7 @@ function(unity_sources result target)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# The largest batch needs almost 2 GB, so a machine with little memory runs fewer compilers at once.
+# The largest batch needs 2 GB, so a machine with little memory runs fewer compilers at once.
 cmake_host_system_information(RESULT memory_mb QUERY TOTAL_PHYSICAL_MEMORY)
 math(EXPR compilers "(${memory_mb} + 1999) / 2000")
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})

@@ -35,8 +35,8 @@ struct Answer {  // followed by `size` bytes: why not; or open: a warning; read:
     std::uint64_t size = 0;
 };
 constexpr int socket_there = 3, lock_there = 4;
-constexpr std::uint64_t most_disk_bytes = 1u << 30;  // more is no request of ours
-constexpr auto disk_lock_patience = std::chrono::milliseconds(250);  // an earlier worker's process ends soon after it
+constexpr std::uint64_t most_bytes = 1u << 30;  // more is no request of ours
+constexpr auto lock_patience = std::chrono::milliseconds(250);  // an earlier worker's process ends soon after it
 
 bool send_all(int socket, void const* data, std::size_t size) {
     for (auto const* at = static_cast<char const*>(data); size > 0;) {
@@ -59,7 +59,7 @@ bool receive_all(int socket, void* data, std::size_t size) {
     return true;
 }
 bool receive_text(int socket, std::string& text, std::uint64_t size) {
-    if (size > most_disk_bytes) return false;
+    if (size > most_bytes) return false;
     text.resize(size);
     return receive_all(socket, text.data(), size);
 }
@@ -147,7 +147,7 @@ Result<Done> take_lock(std::string const& name, std::map<std::string, int>& lock
     if (locks.contains(name)) return Done{};
     int const fd = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) return Error{"the lock file " + name + " can't be opened: " + std::strerror(errno)};
-    for (auto const until = std::chrono::steady_clock::now() + disk_lock_patience; ::flock(fd, LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
+    for (auto const until = std::chrono::steady_clock::now() + lock_patience; ::flock(fd, LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
         if (std::chrono::steady_clock::now() < until) continue;
         ::close(fd);
         return Error{"an earlier clusterd-disk process on this node is still waiting for the disk (" + name + " is locked). The earlier process exits when the disk request completes or fails"};
@@ -184,7 +184,7 @@ int serve_disk(int socket) {
     for (Ask ask; receive_all(socket, &ask, sizeof ask);) {
         std::string text;
         Answer answer;
-        if (ask.speaks != language || ask.size > most_disk_bytes) return 1;
+        if (ask.speaks != language || ask.size > most_bytes) return 1;
         if (ask.what != What::read && ask.what != What::close && !receive_text(socket, text, ask.size)) return 0;
         BlockBuffer& block = ReusedBuffers::for_reading(ask.what == What::read ? static_cast<std::size_t>(ask.size) : 0);
         if (ask.what == What::open) {
