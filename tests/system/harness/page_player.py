@@ -5,7 +5,7 @@ import time
 
 from harness import TOP
 from harness.manual import Block
-from harness.output import typed
+from harness.output import show, typed
 from harness.terminal import Terminal
 from tools import LabError
 
@@ -70,6 +70,17 @@ def answer_to(prompt, shown, answers):
 def type_block(node, block, answers):
     """Returns the screen. The block ends at the first command that fails."""
     terminal = Terminal(node, ["bash", "-ec", f"cd /root; export HOME=/root DEBIAN_FRONTEND=noninteractive\n{block.commands}"])
+    try:
+        converse(terminal, block, answers)
+    except BaseException:
+        show(terminal.screen)
+        raise
+    terminal.screen = CONTROL.sub("", terminal.screen)
+    terminal.finish(0)
+    return terminal.screen
+
+
+def converse(terminal, block, answers):
     length, silent_since, answered = 0, time.monotonic(), 0
     while terminal.read():
         if len(terminal.screen) > length:
@@ -80,10 +91,7 @@ def type_block(node, block, answers):
             terminal.type(answer + "\n")
             answered = length
         elif time.monotonic() - silent_since > (30 if prompt.endswith((": ", "] ")) else 600):
-            raise LabError(f"the commands on {node.name} are waiting:\n{terminal.screen}")
-    terminal.screen = CONTROL.sub("", terminal.screen)
-    terminal.finish(0)
-    return terminal.screen
+            raise LabError(f"the commands on {terminal.name} are waiting at '{prompt}'")
 
 
 def play(pair, block, answers):
