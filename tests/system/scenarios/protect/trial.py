@@ -130,8 +130,13 @@ def go_on(apps, word):
         store(app, word)
 
 
+def preserved_folders(pair):
+    return [node.sh("echo /var/lib/clusterd-data/copies/*/kept-*") for node in pair.both]
+
+
 def reboots(pair, apps):
     announce("Both nodes reboot")
+    preserved = preserved_folders(pair)
     for node in pair.both:
         node.power_off()
     with pair.expecting("takeover"):  # The node that is up first does not wait for the other.
@@ -140,6 +145,7 @@ def reboots(pair, apps):
     settle(pair.alpha)
     await_all_well(pair)
     pair.alpha.clusterctl("status")
+    assert preserved_folders(pair) == preserved
 
 
 def hand_back(pair, apps):
