@@ -1,5 +1,6 @@
 // The driver and the readiness check of <zfs>. The guard cannot end a pool, so validation requires a protection from outside.
 #include "clusterd/platform/os/mount_table.hpp"
+#include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_driver.hpp"
 #include "resources/common/tool_records.hpp"
@@ -152,9 +153,11 @@ void check_zfs_readiness(ReadinessCheck& check) {
     if (!health->empty())
         return check.doubt("the pool " + pool + " is imported on this node, outside the cluster", "zpool export " + pool);
     // Without the name of a pool, this command only reads the labels of the disks.
-    auto const importable = inspect_with_tool(zpool_import_command(check.resource));
-    auto const rows = tool_records(importable ? *importable : "", ':', "pool", 2);
+    auto const importable = run_for_inspection(zpool_import_command(check.resource));
+    auto const rows = tool_records(importable.exit_code == 0 ? importable.output : "", ':', "pool", 2);
     if (check.request.provided || std::ranges::any_of(rows, [&pool](ToolRecord const& row) { return row[1] == pool; })) return;
+    if (importable.exit_code < 0)
+        return check.fail("zpool could not read the disks in time", "check the node's load, and see dmesg for disk errors");
     check.fail("the pool " + pool + " is not visible on this node",
                "check the connection to the disks and the attribute 'device-directory'; see zpool import");
 }
