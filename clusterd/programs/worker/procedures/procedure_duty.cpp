@@ -28,6 +28,7 @@ public:
         enqueue(action, reply);
         // A request of a user comes from a runner, which is about to change the journal or has just done so.
         if (request.user.empty()) return;
+        ++runner_requests_;
         post_.report({});
         look_after(std::chrono::seconds(5));
     }
@@ -55,7 +56,8 @@ private:
 
     void look_after(Duration delay) {
         timer_ = context_.loop.at(context_.loop.now().mono + delay, [this] {
-            enqueue(packed(procedures::FindProcedures{}), [this](Result<std::string> const& line) {
+            enqueue(packed(procedures::FindProcedures{}), [this, seen = runner_requests_](Result<std::string> const& line) {
+                if (seen != runner_requests_) return;
                 if (!line || report(*line)) look_after(std::chrono::seconds(5));
             });
         });
@@ -81,7 +83,8 @@ private:
     void report_unless_peer_runs_it(std::string const& command) {
         DutyRequest request{"procedure", "perform", pack(packed(procedures::FindProcedures{}))};
         post_.ask(other(context_.self), std::move(request), std::chrono::seconds(30),
-                  [this, command](Result<std::string> const& line) {
+                  [this, command, seen = runner_requests_](Result<std::string> const& line) {
+                      if (seen != runner_requests_) return;
                       procedures::FindProcedures::Reply peer;
                       if (line)
                           procedures::failure_from([&] {
@@ -99,6 +102,7 @@ private:
     std::deque<std::pair<procedures::PackedAction, DutyReply>> waiting_;
     std::unique_ptr<Job> job_;
     Loop::HandlePtr timer_;
+    unsigned runner_requests_ = 0;  // Each outdates the look that is in progress, and causes another.
 };
 
 }  // namespace
