@@ -7,12 +7,19 @@ from tools import wait_for
 SHORT = ("postgres",)
 
 
+def shows(node, text):
+    return text in node.sh("clusterctl status")
+
+
 def adopt_on_trial(db, duration):
     node = db.alone_on
     plan = node.run(["clusterctl", "--json", "add", "database", db.kind, "--address", db.address, "--primary", node.name,
                      "--no-files", "--dry-run"], timeout=400)
     db.ctl("--no-wait", "apply", "-", "--confirm", duration, input=json.loads(plan.stdout)["xml"])
-    wait_for("status to ask for a choice", lambda: "copy use" in node.run(["clusterctl", "status"], check=False).stdout, 60, 0.5)
+    # A choice is refused until the other node has examined its copy, because that might be a primary.
+    examined = f"copy on {db.other(node).name}: has data, stopped"
+    wait_for("status to show both copies, and to ask for a choice",
+             lambda: all(shows(each, text) for text in (examined, "copy use") for each in db.nodes), 60, 0.5)
     db.ctl("copy", "use", db.resource, "--node", node.name, on=node, input=db.resource + "\n")
     db.point_clients_to(None)
     db.writer.await_write()
@@ -35,7 +42,10 @@ def play(db):
         await_hand_back(db, first)
     revision = first.status()["revision"]
     adopt_on_trial(db, "1h")
-    db.ctl("copy", "discard", db.resource, "--node", second.name, input=db.resource + "\n", check=False)
+    wait_for("a replica or a preserved copy", lambda: shows(second, "copy discard") or db.copies(second)["replica"]["current"],
+             120, 0.5)
+    if shows(second, "copy discard"):
+        db.ctl("copy", "discard", db.resource, "--node", second.name, on=second, input=db.resource + "\n")
     db.settle()
     db.move()
     # The console's button gives this command.

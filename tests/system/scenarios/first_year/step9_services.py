@@ -69,7 +69,7 @@ def play(db):
     if not db.is_short:
         stays_managed_without_peer(db, alpha, beta)
     db.ctl("add", "address", "10.0.0.120", "--group", "front")
-    db.ctl("move", "front", "alpha", check=False)
+    db.ctl("move", "front", "alpha")
     refused = beta.run(["clusterctl", *ADD], check=False)
     expect(refused.returncode == 5 and "clusterctl move front beta" in refused.stderr, "a refusal to move the service", refused)
     db.ctl("remove", "front")
