@@ -175,7 +175,7 @@ await longStep("a cancelled share leaves no directory, also if its server needs 
   await inspect(page, "share-cancelled");
 });
 
-await step("add a database", async () => {
+await longStep("add a database", async () => {
   await beginJob("add/database");
   await page.getByRole("radio", { name: /^postgresql@/ }).check();
   await page.getByLabel("Address for clients").fill("10.0.0.102");
@@ -191,7 +191,7 @@ await step("add a database", async () => {
   assert.equal(await sh("beta", "cd /; runuser -u postgres -- psql -Atc 'select number from orders'"), "42\n");
 });
 
-await step("add a directory to a group", async () => {
+await longStep("add a directory to a group", async () => {
   await beginJob("group/mosquitto");
   await follow(page, "Add a directory");
   await page.getByLabel("Directory (required)").fill("/srv/reports");
@@ -202,7 +202,7 @@ await step("add a directory to a group", async () => {
   await agreeToTheEnd("directory");
 });
 
-await step("move a group, and see why it is where it is", async () => {
+await longStep("move a group, and see why it is where it is", async () => {
   await beginJob("group/mosquitto");
   await page.getByRole("button", { name: "Move to beta" }).click();
   await page.getByLabel("Reason").fill("a new switch");
@@ -215,7 +215,7 @@ await step("move a group, and see why it is where it is", async () => {
   await inspect(page, "group");
 });
 
-await step("change a policy", async () => {
+await longStep("change a policy", async () => {
   await beginJob("group/mosquitto");
   await press(page, "Change the policy");
   await page.getByLabel("Preferred node", { exact: true }).selectOption("beta");
@@ -236,7 +236,7 @@ await step("change a policy", async () => {
   );
 });
 
-await step("set up mail with a login, and test it from both nodes", async () => {
+await longStep("set up mail with a login, and test it from both nodes", async () => {
   await beginJob("alerts");
   await see(page, "The pair sends no alerts");
   await press(page, "Add mail");
@@ -261,7 +261,7 @@ await step("set up mail with a login, and test it from both nodes", async () => 
   assert.doesNotMatch(await sh("alpha", "clusterctl show config; journalctl -q"), /s3cret|pass w/);
 });
 
-await step("set up a webhook, whose URL stays out of the configuration", async () => {
+await longStep("set up a webhook, whose URL stays out of the configuration", async () => {
   await beginJob("alerts");
   await press(page, "Add a webhook");
   await page.getByLabel("URL").fill(`http://${await lab("mail_server")}:8080/t0ken?a=1&b=2`);
@@ -274,7 +274,7 @@ await step("set up a webhook, whose URL stays out of the configuration", async (
   assert.doesNotMatch(await sh("beta", "clusterctl show config; journalctl -q"), /t0ken/);
 });
 
-await step("resolve a file conflict", async () => {
+await longStep("resolve a file conflict", async () => {
   await sh("alpha", "echo '# changed on the standby' >>/etc/mosquitto/mosquitto.conf");
   await beginJob("group/mosquitto");
   await follow(region(page, "Copied files"), "/etc/mosquitto");
@@ -291,7 +291,7 @@ await step("resolve a file conflict", async () => {
   assert.doesNotMatch(await sh("alpha", "clusterctl events --since 1h; clusterctl files log /etc/mosquitto"), /uid 0/);
 });
 
-await step("drain a node, and bring it back", async () => {
+await longStep("drain a node, and bring it back", async () => {
   await beginJob("actions");
   await act("Pause (alpha)", "Pause");
   assert.deepEqual(new Set((await status()).groups.map(({ owner }) => owner)), new Set(["beta"]));
@@ -301,7 +301,7 @@ await step("drain a node, and bring it back", async () => {
   await until("the database's return", async () => (await ownerOf("orders")) === "alpha");
 });
 
-await step("update both nodes", async () => {
+await longStep("update both nodes", async () => {
   await beginJob("actions");
   await press(page, "Update both nodes");
   await page.getByLabel("Reboot").selectOption("Never");
@@ -371,7 +371,7 @@ await longStep("after a power cut of the console's node, the overview offers the
   await sh("alpha", "clusterctl move orders --to alpha");
 });
 
-await step("hand an application back, and lose the role", async () => {
+await longStep("hand an application back, and lose the role", async () => {
   await beginJob("group/orders");
   await press(page, "Stop protecting it…");
   await givePassword();

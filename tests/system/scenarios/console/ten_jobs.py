@@ -114,7 +114,7 @@ def play(pair, **settings):
 @pytest.mark.load(1)
 @pytest.mark.pair(release="bare", installed=(*TOOLS, *SERVERS), short_timers=True)
 def test_short(pair):
-    """beta has the packages already. The screens' accessibility is not checked, and no job is interrupted."""
+    """The roles and the first two jobs. beta has the packages already, and the screens' accessibility is not checked."""
     pair.beta.sh("systemctl disable --now mosquitto smbd nmbd memcached")
     play(pair, SHORT="yes")
 
