@@ -4,6 +4,7 @@ import dataclasses
 import functools
 import os
 import pathlib
+import shutil
 
 import spent
 from harness import TOP, isolation, votes
@@ -96,6 +97,7 @@ class Pair(contextlib.ExitStack):
         self.system = self.system_of(options.release)
         self.download(*options.available)
         self.base = self.enter_context(isolation.isolated())
+        self.package = shutil.copy(self.package, self.base)  # A build during the scenario discards the cached one.
         self.run_name = os.path.basename(self.base)
         self.loops = self.enter_context(contextlib.ExitStack())
         make_switch()
