@@ -63,7 +63,9 @@ private:
             return reasons::copy_is_not_usable(resource_.name, name(node));
         if (CopyState const& state = copy(node)->state; !entries_.record && state.foreign_server && state.cannot_start)
             return reasons::replica_server_did_not_start(state.message);
-        if (may_be_primary(other(node))) return reasons::other_copy_is_primary(resource_.name, name(other(node)), group_.name);
+        if (may_be_primary(other(node)))
+            return copy(other(node)) == nullptr ? reasons::copy_not_reported(resource_.name, name(other(node)))
+                                                : reasons::other_copy_is_primary(resource_.name, name(other(node)), group_.name);
         // A stopped server may not know its id yet, and its last report may be older than a restore.
         bool const runs = has_role(node, CopyRole::primary) || can_become_current(copy(node));
         make_only_current(node, runs ? copy(node)->state.id : 0, own_mark());
