@@ -29,7 +29,7 @@ def prepare_controller(pair):
     for name, text in zip(("site", "update"), plays):
         controller.write(f"/root/{name}.yml", text)
     controller.write("/root/ansible.cfg", f"[defaults]\ninventory=hosts.json\nroles_path={ROLES}\ngathering=explicit\ntimeout=60\n"
-                     "interpreter_python=/usr/bin/python3\ndisplay_skipped_hosts=no\npipelining=yes\n")
+                     "interpreter_python=/usr/bin/python3\ndisplay_skipped_hosts=no\npipelining=yes\nremote_user=root\n")
     shop = {"clusterd_nodes": ["alpha", "beta"], "clusterd_setup": [*BASIC[2:], "--witness", THIRD, "--timing", TIMING]}
     controller.write("/root/hosts.json", json.dumps({"all": {
         "hosts": {name: {"ansible_host": machine.address} for name, machine in pair.machines.items()},
