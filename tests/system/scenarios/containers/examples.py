@@ -343,7 +343,6 @@ class Ocf(PostgreSQL):
 
     def prepare(self, world, node):
         nginx(node, 80)
-        os.makedirs(node.root + "/var/run/postgresql", exist_ok=True)
 
     def fill(self, folder):
         super().fill(folder)

@@ -19,7 +19,7 @@ def expect_limits(node, when):
     """Each user has 5 MiB, of which 3 are in use. The second write fails only if that usage is still counted."""
     for place in PLACES:
         node.sh(WRITE.format(1, place + "/user/fits") + f"; rm {place}/user/fits")
-        output = output_of(node, WRITE.format(3, place + "/user/excess"))[1]
+        output = output_of(node, WRITE.format(3, place + "/user/excess"))
         assert "Disk quota exceeded" in output, f"{when}, {place} has no limit: {output}"
         node.sh(f"rm {place}/user/excess")
     say(f"{when}, {node.name} refuses the write in {', '.join(PLACES)}")

@@ -219,7 +219,7 @@ class KernelNfs(NfsServer):
 
     def configure(self):
         self.alpha.write("/etc/exports", KERNEL_EXPORTS)
-        self.alpha.sh("mkdir /srv/projects /srv/media")
+        self.alpha.sh("mkdir /srv/projects /srv/media; systemctl restart nfs-server")
 
     def check_nfs3(self):
         self.kernel_client.shell("mkdir -p /run/rpcbind; mount -t tmpfs none /var/lib/nfs\n"
