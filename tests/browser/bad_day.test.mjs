@@ -213,10 +213,12 @@ await step("root accepts the loss of a database's newer copy, and later discards
   await visit(root, "");
   await sh("alpha", "systemctl stop clusterd");
   await sh("beta", "REDISCLI_AUTH=lab-password redis-cli set order 43; systemctl stop clusterd");
+  await lab("expect", "takeover");
   await sh("alpha", "systemctl start clusterd");
   await confirm(/^Accept/, "cache");
   await sh("beta", "systemctl start clusterd");
   await confirm(/^Discard/, "cache");
+  await lab("expect");
   await see(root, "Replica of cache on beta: up to date");
   assert.equal(await sh("beta", "REDISCLI_AUTH=lab-password redis-cli get order"), "42\n");
 });

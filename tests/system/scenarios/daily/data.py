@@ -238,9 +238,10 @@ def reboots(broker):
     owner = broker.settle()
     for name in (broker.pair.other(owner), owner):
         broker.pair[name].power_off()
-    for name in (broker.pair.other(owner), owner):
-        broker.pair[name].boot()
-    broker.settle("beta")
+    with broker.pair.expecting("takeover"):  # The node that is up first does not wait for the other.
+        for name in (broker.pair.other(owner), owner):
+            broker.pair[name].boot()
+        broker.settle("beta")
 
 
 def replacement(broker):

@@ -23,7 +23,7 @@ WEEK = [
     ("The standby reboots", faults.reboot_standby, False),
     ("The owner reboots", faults.reboot_owner, True),
     ("The other node, now the owner, reboots", faults.reboot_owner, False),
-    ("Both nodes reboot", faults.reboot_both, False),
+    ("Both nodes reboot", faults.reboot_both, False, "takeover"),
     ("The owner's cable is pulled", faults.pull_cable, True, "failover"),
     ("All of clusterd is killed on the owner", faults.kill_clusterd, True, "crash", "takeover"),
     ("The owner loses power", faults.cut_power, True),

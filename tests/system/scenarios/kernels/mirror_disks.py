@@ -232,8 +232,12 @@ def play(pair, faults):
 
 
 def test_restores(pair):
-    both_are_restored(*play(pair, {blackout: (), owner_is_restored: (), standby_is_restored: (), running_standby_is_restored: (),
-                                   position_is_restored: (), restored_owner_returns_first: ()}))
+    # After a blackout, the node that is up first does not wait for the other. The group leaves a half that was restored.
+    restored = ("takeover", "failover")
+    now = play(pair, {blackout: ("takeover",), owner_is_restored: restored, standby_is_restored: (),
+                      running_standby_is_restored: (), position_is_restored: (), restored_owner_returns_first: restored})
+    with pair.expecting(*restored):
+        both_are_restored(*now)
 
 
 def test_ill_disks(pair):

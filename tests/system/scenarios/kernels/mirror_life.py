@@ -129,8 +129,9 @@ def reboot_both(pair):
     for node in pair.both:
         console = node.console_tail(1000)
         assert "Terminating drbd" in console and "Diskless" in console, f"{node.name} has not stopped DRBD:\n{console[-3000:]}"
-    pair.boot(*pair.both)
-    owner = await_writes(pair)
+    with pair.expecting("takeover"):  # The node that is up first does not wait for the other.
+        pair.boot(*pair.both)
+        owner = await_writes(pair)
     await_mirror(pair)
     say("both nodes have rebooted")
     return owner

@@ -120,6 +120,7 @@ def test_truncated_disk(pair):
     pair.beta.sh(f"resize2fs {COMMON}")
     output_of(pair.beta, "clusterctl check-standby")
     await_status(pair.alpha, "sees only 64.0 MiB")
+    pair.enter_context(pair.expecting("restarted", "restarts-used-up"))  # The start keeps failing until the end.
     pair.beta.power_cut()
     wait_for("the takeover to fail", lambda: " at /srv/a): the filesystem has" in pair.alpha.whole_log(), 120, 1)
     assert "fsck" not in output_of(pair.alpha, "clusterctl status") + pair.alpha.journal(), "a check was run or advised"

@@ -15,6 +15,7 @@ from harness.network import ADDRESSES, CLIENT, SERVICE
 from harness.probe import expect
 from harness.protect_steps import audit, install, move, settle, store
 from harness.roots import INSTALL
+from harness.setup_steps import CUT_OFF
 from harness.terminal import Terminal
 from harness.votes import QUORUM
 from tools import run, wait_for
@@ -91,7 +92,8 @@ def test_first_day(pair):
     expect(plan["protect"]["databases"] == ["mariadb.service"], "the database", plan)
     expect("apache2" in plan["protect"]["peer"]["installed"], "the packages", plan)
     expect(not succeeds(beta, "ls /var/lib/apt/lists/*Packages* || test -e /etc/clusterd/cluster.xml"), "no change", "one")
-    result = json.loads(alpha.clusterctl(*command, *COPY, "--yes", "--json"))
+    with pair.expecting(*CUT_OFF):  # Setup tests a failover.
+        result = json.loads(alpha.clusterctl(*command, *COPY, "--yes", "--json"))
     expect(result["changed"] and result["protect"]["tested"], "a tested application", result)
     expect(not json.loads(alpha.clusterctl(*command, *COPY, "--yes", "--json"))["changed"], "no change", "one")
     moves(app, beta)
