@@ -313,7 +313,7 @@ private:
     Result<bool> confine_triggered(SystemdManager& bus, UnitState const& state) const {
         auto const triggered = triggered_by_it(bus, state);
         if (!triggered) return false;
-        return warm_ ? Result<bool>(condition_.uninstall(triggered->id)) : condition_.install_on_triggered(triggered->id);
+        return warm_ ? Result<bool>(condition_.uninstall(triggered->id)) : condition_.confine_restarts(triggered->id, triggered->has_own_root);
     }
 
     std::string drop_in() const { return units_directory() + "/" + unit_ + ".d/zzz-clusterd.conf"; }  // read last

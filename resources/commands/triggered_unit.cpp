@@ -28,7 +28,7 @@ Result<TriggeredUnit> instances_of_socket(SystemdManager& systemd, std::string c
         return Error{fmt::format(
             "the unit starts {}, which sets Slice={}. clusterd can kill instances of this service only in the default slice", id,
             instance->slice)};
-    return TriggeredUnit{id, slice, "/system.slice/" + slice, {}, false};
+    return TriggeredUnit{id, slice, "/system.slice/" + slice, {}, false, systemd.has_own_root(instance->id)};
 }
 
 }  // namespace
@@ -44,8 +44,12 @@ Result<TriggeredUnit> find_triggered_unit(SystemdManager& systemd, std::string c
     if (cgroup.empty())
         return Error{fmt::format("the unit starts {}, which sets Slice=-.slice. clusterd cannot kill a service in the root slice",
                                  service->id)};
-    return TriggeredUnit{service->id, service->id, cgroup, unit_is_enabled(*service) ? how_to_disable_unit(*service) : "",
-                         !service->ended()};
+    return TriggeredUnit{service->id,
+                         service->id,
+                         cgroup,
+                         unit_is_enabled(*service) ? how_to_disable_unit(*service) : "",
+                         !service->ended(),
+                         systemd.has_own_root(service->id)};
 }
 
 }  // namespace clusterd

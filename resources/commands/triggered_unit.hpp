@@ -14,6 +14,7 @@ struct TriggeredUnit {
     std::string cgroup;
     std::string enabled;  // the command that disables the service, or empty if it is not enabled
     bool runs = false;
+    bool has_own_root = false;
 };
 
 inline bool is_trigger_unit(std::string const& unit) {

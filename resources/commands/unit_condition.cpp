@@ -82,6 +82,16 @@ Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
     return write_drop_in(id, drop_in_text());
 }
 
+// Debian 13's systemd tests no condition before an automatic restart, but it runs ExecCondition=. Another root may lack the shell
+// and the markers. The exit status is one that SuccessExitStatus= is unlikely to name.
+Result<bool> UnitCondition::confine_restarts(std::string const& id, bool has_own_root) const {
+    std::string const condition = unit_files::condition_prefix(run_dir_) + resource_;
+    std::string const test =
+        fmt::format(R"(ExecCondition=+/bin/sh -c 'test -e "$$0/{}" || test -e "$$0/{}" || exit 199' "{}")",
+                    unit_files::started_marker, unit_files::maintenance_marker, condition.substr(condition.find('=') + 1));
+    return write_drop_in(id, drop_in_text() + "[Service]\n" + (has_own_root ? "Restart=no" : test) + "\n");
+}
+
 // The worker recognizes its drop-ins by the title and by the text of the condition.
 Result<bool> UnitCondition::forward_reload(std::string const& id) const {
     return write_drop_in(

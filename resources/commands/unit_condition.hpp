@@ -17,8 +17,10 @@ public:
 
     // Writes the drop-in for the unit whose Id is `id`. True if a file has changed, so that systemd has to reload.
     Result<bool> install(std::string const& id) const;
-    // The same for the service that the resource's timer or socket starts. The drop-ins of other resources stay.
+    // The same for a further unit that the resource blocks. The drop-ins of other resources stay.
     Result<bool> install_on_triggered(std::string const& id) const;
+    // The same for the service that the resource's timer or socket starts. Its Restart= then obeys the condition too.
+    Result<bool> confine_restarts(std::string const& id, bool has_own_root) const;
     // Makes a reload of this unit, which only stands for the blocked units, run `clusterctl reload`.
     Result<bool> forward_reload(std::string const& id) const;
     bool is_installed(std::string const& id) const;

@@ -240,6 +240,11 @@ UnitAccount SystemdManager::account(std::string const& unit) {
     return {text(*path, service_interface, "User"), text(*path, service_interface, "Group")};
 }
 
+bool SystemdManager::has_own_root(std::string const& unit) {
+    auto const path = path_of(unit);
+    return path && !(text(*path, service_interface, "RootDirectory") + text(*path, service_interface, "RootImage")).empty();
+}
+
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }
 
 bool SystemdManager::has_job(std::string const& path) {

@@ -60,6 +60,7 @@ public:
     Result<UnitState> state(std::string const& unit);  // loads it, if need be
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     UnitAccount account(std::string const& unit);
+    bool has_own_root(std::string const& unit);  // RootDirectory= or RootImage= of a service
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit);
     // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.

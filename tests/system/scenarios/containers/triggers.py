@@ -24,11 +24,12 @@ JOBS = """<group name="jobs" preferred="alpha">
 UNITS = {
     "prepare.service": f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo prepare >>{RUNS}'\n",
     "nightly.timer": "[Timer]\nOnCalendar=*:*:*\nAccuracySec=10ms\n",
-    "nightly.service": f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo nightly >>{RUNS}; exec sleep 1001'\n",
+    "nightly.service": f"[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo nightly >>{RUNS}; exec sleep 1001'\n"
+                       "RootDirectory=/\nRestart=on-failure\n",
     "echo-line.socket": "[Socket]\nListenStream=7001\nAccept=yes\n",
     "echo-line@.service": "[Service]\nStandardInput=socket\nExecStart=/bin/sh -c 'echo hello; exec sleep 1002'\n",
     "lazy.socket": "[Socket]\nListenStream=7002\n",
-    "lazy.service": "[Service]\nExecStart=/bin/sleep 1003\nRestart=always\n",
+    "lazy.service": f"[Service]\nExecStart=/bin/sh -c 'echo lazy >>{RUNS}; exec sleep 1003'\nRestart=always\n",
     "both.socket": "[Socket]\nListenStream=7003\n",
     "both.service": "[Service]\nExecStart=/bin/sleep 1004\n",
     "orphan.timer": "[Timer]\nOnCalendar=daily\n",
@@ -65,6 +66,9 @@ def add(pair):
     standby.systemctl("start", "nightly.timer", "nightly.service", "lazy.socket", "lazy.service", "prepare.service")
     expect(not work_on(standby) and runs_of(standby, "prepare") == 0, "nothing starts on the standby", work_on(standby))
     expect(runs_of(owner, "prepare") == 1, "one run of the oneshot unit", runs_of(owner, "prepare"))
+    owner.systemctl("kill", "--signal=KILL", "lazy.service")
+    wait_for("Restart= to work on the owner", lambda: owner.sh("systemctl show -P NRestarts lazy") == "1\n", limit=60, every=0.5)
+    wait_for("the service to run again", lambda: work_on(owner) == ALL_WORK, limit=60, every=0.5)
     print(owner.run(["clusterctl", "status"]).stdout.rstrip())
 
 
@@ -102,15 +106,15 @@ def permit_expires(pair):
     node = pair.await_online("jobs")
     make_busy(node)
     worker = node.pids("clusterd-worker")[0]
+    runs = [runs_of(node, name) for name in ("nightly", "lazy")]
     node.signal(worker, signal.SIGSTOP)
     wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.5)
-    runs = runs_of(node, "nightly")
     wait_for("systemd to skip the timer's job",
              lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n",
              limit=60, every=0.5)
-    expect(runs_of(node, "nightly") == runs and not work_on(node), "no start without a permit", work_on(node))
     other = pair.other(node)
     wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.5)
+    assert [runs_of(node, name) for name in ("nightly", "lazy")] == runs and not work_on(node), "a start without a permit"
     node.signal(worker, signal.SIGCONT)
     wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode,
              limit=60, every=0.5)
