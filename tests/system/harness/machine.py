@@ -17,6 +17,7 @@ from harness.incidents import JOURNAL_QUERY, events_in_journal
 from harness.isolation import cgroup_mounts, remove_cgroups
 from harness.network import BRIDGE, ROUTER, ip
 from harness.page_cache import open_disk_filesystems, shut_down
+from harness.roots import inside
 from spent import spending
 from tools import LabError, alive, cgroup2_mount, children, dies_with_us, end_process, environment, identity, run, wait_for
 
@@ -90,7 +91,7 @@ class Machine(Commands):
 
     def write(self, path, text, mode=0o644):
         """As an editor does, it flushes the file."""
-        path = self.root + path
+        path = inside(self.root, path)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         if os.path.islink(path):  # it would lead out of the machine
             os.unlink(path)
@@ -195,9 +196,10 @@ class Machine(Commands):
             return
         pathlib.Path(self.payload(), "cgroup.freeze").write_text("1")
         self.unplug()
-        own_disk = os.stat(self.disk.filesystem).st_dev
+        # Its own disk comes last. The others may be those of the machine that runs the test.
+        spared = {os.stat(path).st_dev for path in (self.disk.filesystem, "/", *self.devices.values())}
         for directory in open_disk_filesystems(self.init[0]):
-            (os.close if os.fstat(directory).st_dev == own_disk else shut_down)(directory)
+            (os.close if os.fstat(directory).st_dev in spared else shut_down)(directory)
         with open(self.console, "a") as log:  # the journal's end is about to be lost
             log.write("".join(self.whole_log().splitlines(True)[-200:]))
         self.collect_events()

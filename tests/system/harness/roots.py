@@ -7,7 +7,7 @@ import tempfile
 
 from harness.bare_root import TOOL, BareRoot, digest, locked
 from harness.system_disk import SystemDisk, format_image
-from tools import run
+from tools import LabError, run
 
 REPOSITORY = "/mnt/debs"
 APT_SOURCES = f"deb [trusted=yes] file:{REPOSITORY} ./\n"
@@ -16,6 +16,14 @@ OFFLINE_INSTALL = f"""hostname "$0"; printf '127.0.0.1 localhost\\n127.0.1.1 %s\
 exec >&2; ip link set lo up; : >/etc/resolv.conf
 printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 apt-get update; {INSTALL} "$@"; rm /usr/sbin/policy-rc.d"""
+
+
+def inside(root, path):
+    """The path below `root`. An absolute link among its directories would lead to the machine that runs the test."""
+    whole = pathlib.Path(root, path.lstrip("/"))
+    if not whole.parent.resolve().is_relative_to(os.path.realpath(root)):
+        raise LabError(f"A symbolic link leads {path} out of the test's machine. Use --release bare.")
+    return whole
 
 
 def make_different(root):
@@ -48,13 +56,14 @@ class HostRoot:
         disk.mount()
         root = pathlib.Path(disk.root)
         for path in ("usr/sbin/policy-rc.d", "var/lib/man-db/auto-update"):
-            (root / path).unlink(missing_ok=True)
+            inside(root, path).unlink(missing_ok=True)
         for pattern in ("etc/systemd/system/*.wants/*", "etc/systemd/system/*.requires/*", "etc/rc[0-6].d/*"):
             for link in filter(os.path.islink, root.glob(pattern)):
-                link.unlink()
-        shutil.rmtree(root / "var/log/journal", ignore_errors=True)
+                inside(root, str(link.relative_to(root))).unlink()
+        shutil.rmtree(inside(root, "var/log/journal"), ignore_errors=True)
         # The machines reach no mirror, so apt must not know of newer packages.
-        (root / "etc/apt/apt.conf.d/99no-sources").write_text('Dir::Etc { sourcelist "/dev/null"; sourceparts "/dev/null"; };\n')
+        inside(root, "etc/apt/apt.conf.d/99no-sources").write_text(
+            'Dir::Etc { sourcelist "/dev/null"; sourceparts "/dev/null"; };\n')
         return disk
 
 
