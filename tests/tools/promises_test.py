@@ -99,6 +99,8 @@ class Verdict(unittest.TestCase):
     def test_a_skip_is_not_run_and_fails(self):
         self.commit("fine", "skips")
         self.assert_run(1, "not run +skips +no tape drive")
+        self.command[1:3] = []
+        self.assert_run(77, "1 skipped", "trivial.py::test_skips")
 
     def test_a_dead_process_and_a_bad_teardown_fail(self):
         self.commit("dies", "teardown")

@@ -11,6 +11,7 @@ from tools import LabError
 KINDS = ("two-owners", "crash", "restarted", "restarts-used-up", "failover", "healthier-node", "takeover", "permit-ended",
          "taken-over-while-running")
 CRASH = re.compile(r"clusterd-worker process .*; restarting the process|"
+                   r"cluster-agent process .* was killed by signal (4|6|7|8|11)\b|"
                    r"^clusterd\.service: Main process exited, code=(killed|dumped)")
 JOURNAL_QUERY = ["-q", "--all", "-o", "json", "--output-fields=MESSAGE,CLUSTER_KIND,_SOURCE_REALTIME_TIMESTAMP",
                  "SYSLOG_IDENTIFIER=clusterd", "+", "UNIT=clusterd.service"]

@@ -289,6 +289,8 @@ class Machine(Commands):
         return run(["journalctl", "--directory", self.root + "/var/log/journal", *arguments], check=False).stdout
 
     def events(self):
+        if self.init and not self.read_journal("-q", "-n", "1"):
+            raise LabError(f"{self.name}'s journal cannot be read, so nothing has watched it")
         return list(events_in_journal(self.read_journal(*JOURNAL_QUERY)))
 
     def collect_events(self):

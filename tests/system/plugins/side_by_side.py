@@ -1,6 +1,7 @@
 """Runs each scenario in a process of its own, and as many at once as the machine can carry. No scenario is repeated."""
 import contextlib
 import os
+import pathlib
 import pickle
 import shutil
 import signal
@@ -19,12 +20,15 @@ from plugins.fixtures import logs_of
 
 USUAL_LOAD = 0.5  # A pair of containers mostly waits.
 MEMORY_PER_CORE = 4 << 30  # The machines' disks are in memory.
+INOTIFY_INSTANCES_PER_CORE = 100  # All containers share the limit of root.
 
 
 def pytest_addoption(parser):
     memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    watchers = int(pathlib.Path("/proc/sys/fs/inotify/max_user_instances").read_text())
     add = parser.getgroup("clusterd").addoption
-    add("--cores", type=float, default=min(len(os.sched_getaffinity(0)), memory / MEMORY_PER_CORE),
+    add("--cores", type=float,
+        default=min(len(os.sched_getaffinity(0)), memory / MEMORY_PER_CORE, watchers / INOTIFY_INSTANCES_PER_CORE),
         help="the sum of the loads that run at once; 0 runs one scenario at a time (default: %(default).1f)")
     add("--patience", type=float, metavar="SECONDS", help="end every wait after this time, while you write a scenario")
     add("--time-limit", type=float, default=120, metavar="MINUTES", help="for one scenario (default: %(default)s)")
@@ -97,6 +101,13 @@ class Child:
 
 def pytest_report_teststatus(report):
     return report.outcome, "", report.outcome.upper()
+
+
+def pytest_sessionfinish(session):
+    """tests/run takes 77 for a suite that this machine cannot run."""
+    skipped = session.config.pluginmanager.get_plugin("terminalreporter").stats.get("skipped")
+    if skipped and session.exitstatus == pytest.ExitCode.OK and not session.config.option.promises:
+        session.exitstatus = 77
 
 
 def publish(child):

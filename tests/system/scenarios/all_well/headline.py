@@ -86,6 +86,11 @@ def test_case(pair, case):
     assert content or any(name in FAULTS for name, _ in steps), "a false alarm"
 
 
+def test_real_timers(pair):
+    test_case(pair, "iptables-drop@standby")
+    assert any(each.startswith("standby-firewall:") for each in complaints(pair.alpha))
+
+
 @pytest.mark.pair(short_timers=True)
 def test_repairs(pair):
     """Both nodes complain about each fault of the standby until it is repaired."""
