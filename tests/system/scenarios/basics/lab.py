@@ -16,6 +16,7 @@ OPENSEARCH = os.environ.get("CLUSTERD_OPENSEARCH", "/var/cache/clusterd-tests/op
 SELECTIONS = {
     "failover": "power_cut power_cut_ipv6 planned_move_warm why_tells",
     "split-brain": "link_cut link_and_disk_cut frozen_active_node guard_and_worker_killed",
+    "no-vote": "power_cut_without_disk",
     "health-checks": "health_check_fails service_killed",
     "copies": "copy_moves_and_fails_over blackout_keeps_the_whole_upload",
     "reconfiguring": "applied_while_it_runs applied_on_trial",
