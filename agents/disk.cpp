@@ -32,7 +32,7 @@ void fill(Block& block) {
 }
 
 // This node or its rights are at fault, not the filesystem.
-bool prevents_probe(int error) {
+bool not_run(int error) {
     return error == EMFILE || error == ENFILE || error == ENOMEM || error == EACCES || error == EPERM;
 }
 
@@ -81,7 +81,7 @@ private:
     static long ms_since(Instant begun) { return static_cast<long>((boot_now() - begun).count() / 1'000'000); }
 
     CheckOutcome error(int e, std::string const& what) const {
-        return {prevents_probe(e) ? Health::unknown : Health::failed, fmt::format("{}: {}: {}", path_, what, std::strerror(e))};
+        return {not_run(e) ? Health::unknown : Health::failed, fmt::format("{}: {}: {}", path_, what, std::strerror(e))};
     }
 
     CheckOutcome judge_space(Instant begun) const {

@@ -11,7 +11,7 @@ constexpr std::size_t header_size = 64, body_size = 36, longest_answer = 64u << 
 constexpr std::uint16_t dialects[] = {0x0202, 0x0210, 0x0300, 0x0302, 0x0311};
 constexpr std::uint32_t from_server = 1, not_supported = 0xc00000bb;
 
-void put_little(std::string& to, std::uint64_t value, int bytes) {
+void put(std::string& to, std::uint64_t value, int bytes) {
     for (int i = 0; i < bytes; ++i) to += static_cast<char>(value >> (8 * i) & 0xff);
 }
 std::uint32_t get(std::string_view from, std::size_t at, int bytes) {  // within what is there
@@ -22,16 +22,16 @@ std::uint32_t get(std::string_view from, std::size_t at, int bytes) {  // within
 
 std::string header() {
     std::string h = "\xfeSMB";
-    put_little(h, header_size, 2);
-    put_little(h, 0, 2);   // credit charge
-    put_little(h, 0, 4);   // status
-    put_little(h, 0, 2);   // NEGOTIATE
-    put_little(h, 1, 2);   // credits asked for
-    put_little(h, 0, 4);   // flags
-    put_little(h, 0, 4);   // next command
-    put_little(h, 0, 8);   // message id
-    put_little(h, 0, 8);   // process, tree
-    put_little(h, 0, 8);   // session
+    put(h, header_size, 2);
+    put(h, 0, 2);   // credit charge
+    put(h, 0, 4);   // status
+    put(h, 0, 2);   // NEGOTIATE
+    put(h, 1, 2);   // credits asked for
+    put(h, 0, 4);   // flags
+    put(h, 0, 4);   // next command
+    put(h, 0, 8);   // message id
+    put(h, 0, 8);   // process, tree
+    put(h, 0, 8);   // session
     h.append(16, '\0');  // signature
     return h;
 }
@@ -51,25 +51,25 @@ std::string in_words(std::uint32_t dialect) {
 
 std::string write_smb_negotiate(SmbRandom const& random) {
     std::string m = header();
-    put_little(m, body_size, 2);
-    put_little(m, std::size(dialects), 2);
-    put_little(m, 1, 2);  // signing enabled
-    put_little(m, 0, 2);
-    put_little(m, 0, 4);  // capabilities
+    put(m, body_size, 2);
+    put(m, std::size(dialects), 2);
+    put(m, 1, 2);  // signing enabled
+    put(m, 0, 2);
+    put(m, 0, 4);  // capabilities
     for (std::size_t i = 0; i < 16; ++i) m += static_cast<char>(random[i]);
     std::size_t const contexts = m.size();  // where they begin, once it is known
-    put_little(m, 0, 4);
-    put_little(m, 1, 2);  // one context
-    put_little(m, 0, 2);
-    for (std::uint16_t const dialect : dialects) put_little(m, dialect, 2);
+    put(m, 0, 4);
+    put(m, 1, 2);  // one context
+    put(m, 0, 2);
+    for (std::uint16_t const dialect : dialects) put(m, dialect, 2);
     while (m.size() % 8 != 0) m += '\0';
     for (int i = 0; i < 4; ++i) m[contexts + static_cast<std::size_t>(i)] = static_cast<char>(m.size() >> (8 * i) & 0xff);
-    put_little(m, 1, 2);       // preauthentication integrity
-    put_little(m, 2 + 2 + 2 + 32, 2);
-    put_little(m, 0, 4);
-    put_little(m, 1, 2);  // one hash
-    put_little(m, 32, 2);
-    put_little(m, 1, 2);  // SHA-512
+    put(m, 1, 2);       // preauthentication integrity
+    put(m, 2 + 2 + 2 + 32, 2);
+    put(m, 0, 4);
+    put(m, 1, 2);  // one hash
+    put(m, 32, 2);
+    put(m, 1, 2);  // SHA-512
     for (std::size_t i = 16; i < 48; ++i) m += static_cast<char>(random[i]);
     std::string framed;
     for (int shift = 24; shift >= 0; shift -= 8) framed += static_cast<char>(m.size() >> shift & 0xff);

@@ -25,7 +25,7 @@ bool one_line_only(std::string_view text) {
 }
 
 // As Samba compares the names of parameters: without case and blanks.
-std::string plain_parameter(std::string_view parameter) {
+std::string plain(std::string_view parameter) {
     std::string made;
     for (char c : parameter)
         if (!std::isspace(static_cast<unsigned char>(c))) made += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -58,7 +58,7 @@ Result<ShareOptions> parse_options(std::string_view text, std::pair<char const*,
         if (name.empty() || value.empty() || name.size() > 64 || !std::all_of(name.begin(), name.end(), fits))
             return Error{"\"" + std::string(part.substr(0, 64)) + "\" isn't NAME = VALUE; separate several options with semicolons"};
         for (auto const& [parameter, attribute] : taken)
-            if (plain_parameter(name) == parameter)
+            if (plain(name) == parameter)
                 return Error{*attribute ? std::string(name) + " must be set with the attribute '" + attribute + "'"
                                         : std::string(name) + " is managed by clusterd and cannot be set"};
         options.emplace_back(name, value);

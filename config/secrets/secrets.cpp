@@ -11,7 +11,7 @@ namespace clusterd {
 
 namespace {
 
-std::string lower_ascii(std::string_view text) {
+std::string lower(std::string_view text) {
     std::string result(text);
     std::transform(result.begin(), result.end(), result.begin(),
                    [](char c) { return c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c))); });
@@ -25,7 +25,7 @@ bool ends_with(std::string_view text, std::string_view end) {
 }  // namespace
 
 bool names_a_secret(std::string_view name) {
-    std::string const n = lower_ascii(name);
+    std::string const n = lower(name);
     for (std::string_view harmless : {"-file", "-path", "-dir", "-url", "-script"}) {
         if (ends_with(n, harmless)) return false;
     }
@@ -52,7 +52,7 @@ std::optional<std::string> secret_in(Attribute const& row, std::string const& va
         }
     }
     if (row.kind == AttributeKind::header) {
-        std::string name = lower_ascii(value.substr(0, value.find(':')));
+        std::string name = lower(value.substr(0, value.find(':')));
         while (!name.empty() && name.back() == ' ') name.pop_back();
         if (name == "cookie" || name == "set-cookie" || ends_with(name, "authorization") || names_a_secret(name)) {
             return "holds a secret (" + name + "), and secrets are not allowed in the configuration; use request-header-file=";

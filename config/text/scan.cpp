@@ -13,7 +13,7 @@ namespace clusterd {
 
 namespace {
 
-bool xml_space(char c) {
+bool blank(char c) {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 bool name_start(char c) {
@@ -50,11 +50,11 @@ public:
         }
         if (!check_characters()) return problem_;
         if (starts("\xef\xbb\xbf")) skip(3);
-        if (starts("<?xml") && at_ + 5 < xml_.size() && xml_space(xml_[at_ + 5]) && !declaration()) return problem_;
+        if (starts("<?xml") && at_ + 5 < xml_.size() && blank(xml_[at_ + 5]) && !declaration()) return problem_;
         while (at_ < xml_.size() && !problem_) {
             if (xml_[at_] == '<')
                 markup();
-            else if (xml_space(xml_[at_]))
+            else if (blank(xml_[at_]))
                 skip(1);
             else if (auto const comment = starts_text() ? foreign_comment(xml_.substr(at_)) : std::nullopt)
                 fail(*comment);
@@ -84,7 +84,7 @@ private:
         for (; n > 0 && at_ < xml_.size(); --n) line_ += xml_[at_++] == '\n';
     }
     void skip_blanks() {
-        while (at_ < xml_.size() && xml_space(xml_[at_])) skip(1);
+        while (at_ < xml_.size() && blank(xml_[at_])) skip(1);
     }
     bool fail(std::string message) {
         if (!problem_) problem_ = Problem{line_, false, std::move(message)};
@@ -116,7 +116,7 @@ private:
             std::size_t const length = c < 0x80 ? 1 : character_at(xml_, i).bytes;
             if (c == 0)
                 problem_ = Problem{line, false, "this line contains a NUL byte; a configuration must be a text file"};
-            else if ((c < ' ' && !xml_space(xml_[i])) || c == 0x7f)
+            else if ((c < ' ' && !blank(xml_[i])) || c == 0x7f)
                 problem_ = Problem{line, false, "this line contains a control character (" + std::to_string(c) + "); delete it"};
             else if (c >= 0x80 && length == 1)
                 problem_ = Problem{line, false, "this line contains bytes that aren't UTF-8; save the file as UTF-8"};
@@ -209,7 +209,7 @@ private:
             fail("elements are nested more than " + std::to_string(config_max_depth) + " deep");
         seen_.clear();
         while (!problem_) {
-            bool const apart = at_ < xml_.size() && xml_space(xml_[at_]);
+            bool const apart = at_ < xml_.size() && blank(xml_[at_]);
             skip_blanks();
             if (at_ == xml_.size())
                 fail("<" + std::string(opened) + " isn't closed; add >");

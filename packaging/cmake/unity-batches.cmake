@@ -3,6 +3,22 @@
 # Every batch costs seconds for its headers and templates. If a new file causes a "redefinition" or "ambiguous" error, prefer a
 # more specific name in that file to a new entry here.
 
+# These files of the first release keep their names.
+unity_own_names(agents/disk.cpp not_run)
+unity_own_names(agents/smb_answer.cpp put)
+unity_own_names(clusterd/adapters/quorum/witness.cpp tries)
+unity_own_names(clusterd/core/reconciler/reconciler_report.cpp active)
+unity_own_names(clusterd/programs/agent/pool.cpp stack_size)
+unity_own_names(clusterd/programs/worker/peer/key_change.cpp pace)
+unity_own_names(config/resource_types/shares.cpp plain)
+unity_own_names(config/secrets/secrets.cpp lower)
+unity_own_names(config/text/scan.cpp blank)
+unity_own_names(resources/commands/service.cpp to_clean_up)
+unity_own_names(resources/common/status_watch.cpp to_clean_up unknown_before_told)
+unity_own_names(resources/shares/ganesha_export.cpp look_again)
+unity_own_names(resources/shares/samba_share.cpp ask_within glance_every_ms look_again)
+unity_own_names(resources/storage/filesystem.cpp look_again)
+
 # The largest libraries are divided, which limits the compiler's memory and the wait after an edit. Single files are listed because
 # they define a file-local name that a file of the other batch defines too.
 unity_batch(clusterd/programs/worker clients accounts adoption audit compare console copies duties farewell files finishing mirrors

@@ -34,7 +34,7 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration bus_margin = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
+constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
 // A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
 // A unit is polled only while there is a warning about it, because systemd sends no signal for a link that is removed by hand.
@@ -165,9 +165,9 @@ private:
     // A systemd that is re-executed (its package's upgrade) ends every connection, and goes on with its jobs: to order the same again joins them.
     Result<Done> order(std::unique_ptr<SystemdManager>& bus, Instant deadline, Result<Done> (Service::*what)(SystemdManager&) const) const {
         for (;;) {
-            bus->deadline(deadline == forever ? forever : deadline - bus_margin);
+            bus->deadline(deadline == forever ? forever : deadline - to_clean_up);
             Result<Done> done = (this->*what)(*bus);
-            bool const again = !done && bus->lost() && (deadline == forever || ms_left(deadline - bus_margin) > 0);
+            bool const again = !done && bus->lost() && (deadline == forever || ms_left(deadline - to_clean_up) > 0);
             if (again) {
                 std::this_thread::sleep_for(std::chrono::milliseconds(100));
                 if (auto other = SystemdManager::connect(deadline)) bus = std::move(*other);

@@ -9,13 +9,13 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration clean_up_margin = std::chrono::milliseconds(300);
-constexpr int unknown_looks_before_told = 3;  // looks that could not be done, in a row
+constexpr Duration to_clean_up = std::chrono::milliseconds(300);
+constexpr int unknown_before_told = 3;  // looks that could not be done, in a row
 
 }  // namespace
 
 Instant before_deadline(Instant deadline) {
-    return deadline == forever ? forever : deadline - clean_up_margin;
+    return deadline == forever ? forever : deadline - to_clean_up;
 }
 
 DriverOutcome end_processes(GuardClient& guard, std::string const& resource, Say const& say) {
@@ -70,7 +70,7 @@ void StatusWatch::look_again_and_again() {
             unknown = 0;
             continue;
         }
-        if (outcome.state == ResourceState::unknown && ++unknown < unknown_looks_before_told) continue;
+        if (outcome.state == ResourceState::unknown && ++unknown < unknown_before_told) continue;
         changed_(outcome);
         return;
     }

@@ -27,7 +27,7 @@ namespace {
 constexpr int glance_every_ms = 2000;
 constexpr Duration ask_within = std::chrono::seconds(5);
 constexpr Duration server_start_within = std::chrono::seconds(30);
-constexpr auto ganesha_pause = std::chrono::milliseconds(50);
+constexpr auto look_again = std::chrono::milliseconds(50);
 
 bool program_runs(std::string_view name) {
     std::error_code error;
@@ -66,7 +66,7 @@ public:
         auto runs = (*bus)->runs();
         for (Instant const until = std::min(deadline, boot_now() + server_start_within);
              is_groups && runs && !*runs && boot_now() < until; runs = (*bus)->runs())
-            std::this_thread::sleep_for(ganesha_pause);
+            std::this_thread::sleep_for(look_again);
         if (!runs) return failed(runs.error());
         if (!*runs) return {ResourceState::failed, say(not_running), false};
         // One that is there may have been added with other settings.
@@ -115,7 +115,7 @@ public:
                 continue;
             }
             if (boot_now() >= deadline) return failed(why);
-            std::this_thread::sleep_for(ganesha_pause);
+            std::this_thread::sleep_for(look_again);
         }
     }
 

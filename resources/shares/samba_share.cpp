@@ -36,10 +36,10 @@ namespace {
 constexpr Duration sessions_have = std::chrono::seconds(3);     // to close the share, before they are ended
 constexpr Duration restart_takes = std::chrono::milliseconds(1500);  // systemctl restart smbd is no failure
 constexpr Duration ask_every = std::chrono::seconds(15);       // that it answers
-constexpr Duration samba_ask_within = std::chrono::seconds(10);
+constexpr Duration ask_within = std::chrono::seconds(10);
 constexpr Duration start_within = std::chrono::seconds(30);  // nothing is served meanwhile that could be somewhere else
-constexpr auto samba_pause = std::chrono::milliseconds(100);
-constexpr int samba_glance_ms = 1000;
+constexpr auto look_again = std::chrono::milliseconds(100);
+constexpr int glance_every_ms = 1000;
 constexpr std::size_t all_output = 1u << 20;
 
 std::string directory() {  // tests bring their own
@@ -116,7 +116,7 @@ public:
             if (boot_now() >= deadline && !left) return unknown(left.error());
             if (boot_now() >= deadline)
                 return failed(fmt::format("{} of the share's client sessions could not be closed (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
-            std::this_thread::sleep_for(samba_pause);
+            std::this_thread::sleep_for(look_again);
         }
     }
 
@@ -130,7 +130,7 @@ public:
 
     void wait(int wake_fd) override {
         pollfd fds[] = {{wake_fd, POLLIN, 0}, {pidfd_, POLLIN, 0}};
-        poll(fds, pidfd_ >= 0 ? 2 : 1, samba_glance_ms);
+        poll(fds, pidfd_ >= 0 ? 2 : 1, glance_every_ms);
     }
 
     DriverOutcome glance() override {
@@ -141,9 +141,9 @@ public:
         if (alive && configuration_as_was() && boot_now() < ask_again_) return online();
         // Also where it lives: an editor may be in the middle of writing smb.conf, and then none of Samba's programs can say anything.
         for (Instant const until = boot_now() + restart_takes;;) {
-            DriverOutcome outcome = examine(*shot_, boot_now() + samba_ask_within);
+            DriverOutcome outcome = examine(*shot_, boot_now() + ask_within);
             if (outcome.state == ResourceState::online || boot_now() >= until) return outcome;
-            std::this_thread::sleep_for(samba_pause);
+            std::this_thread::sleep_for(look_again);
         }
     }
     void allow_glances() override {
@@ -221,7 +221,7 @@ private:
     // isn't a dead server.
     Result<int> ping(OneShot& shot, char const* kind, Instant deadline) {
         bool const starts = std::string_view(kind) == "start";
-        Instant const until = std::min(deadline, boot_now() + (starts ? start_within : samba_ask_within));
+        Instant const until = std::min(deadline, boot_now() + (starts ? start_within : ask_within));
         not_installed_.clear();
         for (;;) {
             auto const result = run(shot, kind, {"smbcontrol", "-t", "3", "smbd", "ping"}, until);

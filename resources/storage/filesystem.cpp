@@ -38,7 +38,7 @@ namespace {
 using guard::DeviceNumber;
 
 constexpr Duration holders_have = std::chrono::seconds(2);  // from SIGTERM to SIGKILL
-constexpr auto mount_pause = std::chrono::milliseconds(20);
+constexpr auto look_again = std::chrono::milliseconds(20);
 constexpr Duration ends_wait = std::chrono::milliseconds(100);           // for holders' ends; one may also let go without ending
 constexpr Duration looking_takes = std::chrono::seconds(1);              // for who they are
 constexpr Duration looking_at_the_end = std::chrono::milliseconds(100);  // of what is left until the deadline
@@ -408,7 +408,7 @@ private:
             if (ended.empty()) ended = held.names;
             if (boot_now() >= until || !in_time) return failed(why);
             if (held.pids.empty())
-                std::this_thread::sleep_for(mount_pause);
+                std::this_thread::sleep_for(look_again);
             else
                 wait_for_ends(held.pids, std::min(boot_now() + ends_wait, until));
         }
@@ -438,7 +438,7 @@ private:
                 if (ended.empty()) ended = held.names;
                 next_attempt = boot_now() + looking_takes;
             }
-            std::this_thread::sleep_for(mount_pause);
+            std::this_thread::sleep_for(look_again);
         }
         mounted_.reset();
         [[maybe_unused]] auto const disowned = context_.guard.disown_mount(resource_.name);

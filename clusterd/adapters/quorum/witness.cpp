@@ -16,7 +16,7 @@ namespace clusterd {
 namespace {
 
 constexpr std::uint32_t lengths = 1000;  // so many different ones
-constexpr int witness_tries = 5;
+constexpr int tries = 5;
 
 std::string node_number(NodeIndex n) { return n == NodeIndex::a ? "1" : "2"; }
 std::string slot_name(NodeIndex n) { return "slot-" + node_number(n); }
@@ -100,7 +100,7 @@ public:
     // answer in time. Once the object was written again, as it is, such a one is refused for good: only then is what stands there final.
     Result<Done> end_earlier_writes(Place const& p) {
         if (!self_ || p.writer != self_ || settled_.contains(p.name)) return Done{};
-        for (int n = 0; n < witness_tries; ++n) {
+        for (int n = 0; n < tries; ++n) {
             if (auto const looked = look(p); !looked) return looked;
             StoredObject const object = std::move(seen_[p.name]);
             seen_.erase(p.name);
@@ -121,7 +121,7 @@ public:
         Place const scratch{"probe-" + node_number(*self_), 0, disk_block, self_};
         if (!seen_.contains(scratch.name))
             if (auto const looked = look(scratch); !looked) return looked;
-        for (int n = 0; n < witness_tries; ++n) {
+        for (int n = 0; n < tries; ++n) {
             auto const answer = store_->put(scratch.name, content, Unless::changed(seen_[scratch.name].etag));
             if (!answer) return answer.failure();
             if (auto const looked = look(scratch); !looked) return looked;

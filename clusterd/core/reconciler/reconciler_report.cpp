@@ -10,7 +10,7 @@
 namespace clusterd {
 
 namespace {
-bool not_offline(ResourceState s) { return s != ResourceState::offline; }
+bool active(ResourceState s) { return s != ResourceState::offline; }
 }  // namespace
 
 void Reconciler::touched(Now now, Local const& l) {
@@ -23,8 +23,8 @@ void Reconciler::look_over(Now now, std::size_t place) {
     Glance& glance = glances_[place];
     auto const any = [&g](auto const& is) { return std::any_of(g.members.begin(), g.members.end(), is) ? std::size_t{1} : std::size_t{0}; };
     sum_.take(glance.sum);
-    glance.sum = {.running = any([](Local const* l) { return not_offline(l->state) || !is_idle(*l); }),
-                  .known = any([](Local const* l) { return not_offline(l->state) && l->state != ResourceState::unknown; }),
+    glance.sum = {.running = any([](Local const* l) { return active(l->state) || !is_idle(*l); }),
+                  .known = any([](Local const* l) { return active(l->state) && l->state != ResourceState::unknown; }),
                   .online = any([](Local const* l) { return l->state == ResourceState::online && !l->warm.ahead() && !l->clone && !l->warm.finishing(); }),
                   .unstoppable = any([](Local const* l) { return l->attempts.unstoppable(); })};
     sum_.add(glance.sum);

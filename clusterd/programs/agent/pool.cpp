@@ -10,7 +10,7 @@ namespace clusterd {
 namespace {
 
 // Drivers and agents are shallow; OpenSSL under curl is the deepest of them.
-constexpr std::size_t pool_stack_size = 512u << 10;
+constexpr std::size_t stack_size = 512u << 10;
 constexpr std::chrono::seconds patience{10};
 
 }  // namespace
@@ -35,7 +35,7 @@ void Pool::post(std::function<void()> work) {
     }
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, pool_stack_size);
+    pthread_attr_setstacksize(&attributes, stack_size);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     pthread_t thread;
     int const error = pthread_create(&thread, &attributes, thread_main, this);

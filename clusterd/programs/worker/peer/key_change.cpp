@@ -10,7 +10,7 @@
 namespace clusterd {
 
 namespace {
-constexpr Duration key_change_pace = std::chrono::seconds(2);        // a step that failed, or whose message was lost, is tried again
+constexpr Duration pace = std::chrono::seconds(2);        // a step that failed, or whose message was lost, is tried again
 constexpr Duration short_while = std::chrono::seconds(3); // a session that is just being renewed is nothing to tell of
 }  // namespace
 
@@ -73,7 +73,7 @@ bool KeyChange::take(std::string const& line) {
 
 void KeyChange::tick() {
     if (ring_.two() && !pace_)
-        pace_ = loop_.at(loop_.now().mono + key_change_pace, [this] {
+        pace_ = loop_.at(loop_.now().mono + pace, [this] {
             pace_.reset();
             if (!disk_sealed_ && !sealing_) use();
             tell();
