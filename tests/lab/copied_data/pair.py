@@ -9,6 +9,7 @@ import time
 
 import config
 from copied_data import TESTS
+from planned_moves import move_when_possible
 from replication.adapter import DATA, timing_element
 from replication.data_disk import DataDisk
 from replication.pair import Violation, status_of
@@ -195,14 +196,7 @@ class StoresPair:
 
     def move(self, target):
         """A move is refused until the target's next look has shown that its first copy is there."""
-        def attempt():
-            done = target.ctl("move", GROUP, "--to", target.name, timeout=LIMIT_S)
-            if done.returncode == 5:
-                raise LabError(done.stderr)
-            return [done]
-        done, = self.wait("the move to be accepted", attempt, every=0.5)
-        if done.returncode != 0:
-            raise LabError(f"the move has failed: {done.stderr}")
+        move_when_possible(target, GROUP, target, LIMIT_S)
         self.settle(target)
 
     def accept_loss(self, node):

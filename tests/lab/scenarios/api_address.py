@@ -2,6 +2,7 @@
 import os
 
 import config
+from planned_moves import move_when_possible
 from recipe import Recipe, write_file
 from runner import scenario
 from tools import Skip, wait_for
@@ -46,7 +47,7 @@ class Provider(Recipe):
         self.run.alpha.start()
         self.run.beta.start()
         wait_for("both nodes", lambda: all(each["state"] == "up" for each in self.run.view(self.run.alpha)["nodes"]), LIMIT_S)
-        wait_for("the group", lambda: self.run.alpha.ctl("move", "public", "--to", "alpha").returncode == 0, LIMIT_S)
+        move_when_possible(self.run.alpha, "public", self.run.alpha, LIMIT_S)
         self.wait_holder(self.run.alpha)
         self.write("releases", "")
 

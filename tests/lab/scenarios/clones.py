@@ -4,6 +4,7 @@ import os
 import signal
 
 import config
+from planned_moves import move_when_possible
 from recipe import write_file
 from runner import scenario
 from tools import LabError, identity, signal_process, wait_for
@@ -82,7 +83,7 @@ def clone_keeps_running_while_its_group_moves(run):
         run.alpha.ctl("move", "web", "--to", "beta", check=True)
         served_by(run, run.beta)
         run.alpha.kill_worker()
-        wait_for("a move back", lambda: run.beta.ctl("move", "web", "--to", "alpha", check=True), 60, every=0.5)
+        move_when_possible(run.beta, "web", run.alpha)
         served_by(run, run.alpha)
         run.expect((master(run.alpha), master(run.beta)) == before, "a clone was restarted")
         run.judge(probe)

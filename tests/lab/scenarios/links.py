@@ -4,6 +4,7 @@ import json
 import os
 
 from config import MAIL_ADDRESS, MAIL_PORT
+from planned_moves import move_when_possible
 from runner import PERMIT_MS, scenario
 from scenarios.access import ask
 from tools import boot_ms, wait_for
@@ -250,7 +251,7 @@ def quorum_disk_raced_for(run):
         for slow_ms in itertools.islice(itertools.cycle((0, 15, 30, 60, 100)), int(run.minutes * 10) if run.minutes else 3):
             owner = run.node(run.web(run.alpha)["owner"])
             other = run.beta if owner is run.alpha else run.alpha
-            wait_for("the move to be taken", lambda: owner.ctl("move", "mail", "--to", other.name).returncode == 0, every=0.1)
+            move_when_possible(owner, "mail", other)
             wait_for(f"mail to be online on {other.name}", lambda: online_on(run, "mail", other), limit=60, every=0.1)
             run.lab.disk("beta", f"slow {slow_ms}" if slow_ms else "ok")
             run.lab.cut()

@@ -1,5 +1,6 @@
 """Nobody gains access to a group's files on the other node: through their parents, their mount, or a Unix group."""
 from copied_data.pair import GROUP, LIMIT_S, cluster_xml
+from planned_moves import move_when_possible
 from runner import scenario
 from tools import wait_for
 from var_lib import give_own_var_lib
@@ -31,7 +32,7 @@ def start(run, resources=IDLE, on_alpha=":", on_beta=":"):
 
 
 def move(node):
-    wait_for("the move", lambda: node.ctl("move", GROUP, node.name, timeout=LIMIT_S).returncode == 0, LIMIT_S, 1)
+    move_when_possible(node, GROUP, node, LIMIT_S)
 
 
 def await_findings(run, code, *parts):

@@ -10,6 +10,7 @@ import subprocess
 
 import config
 from config import ADDRESS, ADDRESS6
+from planned_moves import move_when_possible
 from runner import scenario
 from tools import signal_process, wait_for
 
@@ -79,7 +80,7 @@ def move(run, group, to):
 
 def move_edge_back(run):
     """The leader may be beta, which refuses the move until it has heard that alpha's network works again."""
-    wait_for("the move back", lambda: run.alpha.ctl("move", "edge", "--to", "alpha").returncode == 0, every=0.2)
+    move_when_possible(run.alpha, "edge", run.alpha)
 
 
 def events(node, kind):

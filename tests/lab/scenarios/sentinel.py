@@ -1,6 +1,7 @@
 """Unchanged clients of Redis Sentinel find the servers through clusterd-sentinel."""
 import contextlib
 
+from planned_moves import move_when_possible
 from replication import Pair
 from replication.writer import ADDRESSES
 from runner import scenario
@@ -85,7 +86,7 @@ def sentinel_clients_follow_the_primary(run):
 
         subscription = clients.direct(run.alpha).pubsub()
         clients.wait("the subscription", lambda: subscription.subscribe("+switch-master") or subscription.get_message(timeout=10))
-        pair.wait("a move", lambda: run.alpha.ctl("move", "data", "--to", "beta").returncode == 0)
+        move_when_possible(run.alpha, "data", run.beta)
         run.expect(clients.wait("+switch-master", lambda: next_switch(subscription)) == alpha + beta, "wrong move message")
         clients.write_on(run.beta)
 
