@@ -67,7 +67,7 @@ class Verdict(unittest.TestCase):
 
     def commit(self, *names):
         (self.tree / "tests/promises.toml").write_text("".join(
-            f'[{name}]\nsays = ""\npages = []\nscenario = "trivial.py::test_{name}"\nseconds = 1\n' for name in names))
+            f'[{name}]\nsays = ""\npages = []\nscenario = "trivial.py::test_{name}"\nseconds = 1\nwhen = "ci"\n' for name in names))
         subprocess.run("git init -q; git add .; git -c user.name=test -c user.email=test@example.org commit -qm test --allow-empty",
                        shell=True, cwd=self.tree, check=True, capture_output=True)
 
@@ -101,6 +101,14 @@ class Verdict(unittest.TestCase):
         self.assert_run(1, "not run +skips +no tape drive")
         self.command[1:3] = []
         self.assert_run(77, "1 skipped", "trivial.py::test_skips")
+
+    def test_only_ci_may_run_out_of_time(self):
+        self.commit("fine", "fails_once")
+        self.assert_run(4, "--until works only with", "--until", "1")
+        self.command[2] = "ci"
+        self.assert_run(0, "not run +fine +no time was left", "--until", "1")
+        self.assert_run(1, "1 passed, 1 failed", "--until", "9999999999")
+        self.assert_run(1, "1 passed, 1 failed", "--until", "1")
 
     def test_a_dead_process_and_a_bad_teardown_fail(self):
         self.commit("dies", "teardown")

@@ -92,7 +92,8 @@ class Run(unittest.TestCase):
     @needs_root
     def test_a_broken_promise_fails_the_run(self):
         self.script("tests/system/run", 'echo "asked for $*"; exit 1')
-        for options, asked in (([], "basic --bin"), (["--ci"], "ci --bin"), (["--promises", "--afresh"], "all --afresh")):
+        for options, asked in (([], "basic --bin"), (["--ci"], "ci --bin"), (["--ci", "--until", "7"], "ci --until 7"),
+                               (["--promises", "--afresh", "--until", "7"], "all --afresh --bin")):
             self.assert_fails(self.run_script(*options), "asked for --promises " + asked)
 
     @needs_root

@@ -12,6 +12,7 @@ from plugins.fixtures import options_of
 LIST, DOCS = pathlib.Path(TOP, "tests/promises.toml"), pathlib.Path(TOP, "docs")
 LEVELS = ("basic", "ci", "all")  # Each includes those before it.
 HEADER = "| Promise | Pages | Debian | Machines | In CI |\n|---|---|---|---|---|\n"
+IN_CI = {"basic": "always", "ci": "if time allows", "all": "no"}
 MACHINES = {"namespaces": "Namespaces", "containers": "Containers", "uml": "User-Mode Linux", "qemu": "QEMU"}
 
 
@@ -45,7 +46,7 @@ def row(promise, item):
     options, mark = Options(**options_of(item)), item.get_closest_marker("system")
     links = ", ".join(f"[{pathlib.Path(page).stem}]({page})" for page in promise.pages)
     cells = (promise.says, links, "13" if options.release == "trixie" else "12",
-             mark.args[0] if mark else MACHINES[options.machines], "no" if promise.when == "all" else "yes")
+             mark.args[0] if mark else MACHINES[options.machines], IN_CI[promise.when])
     return f"| {' | '.join(cells)} |\n"
 
 

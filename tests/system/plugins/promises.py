@@ -1,5 +1,6 @@
 """--promises runs the scenario of each promise, and gives one verdict on the commit."""
 import collections
+import time
 
 import pytest
 
@@ -13,14 +14,17 @@ def pytest_addoption(parser):
     add = parser.getgroup("clusterd").addoption
     add("--promises", nargs="?", const="all", choices=LEVELS, help="run those that this commit has not run yet")
     add("--afresh", action="store_true", help="with --promises: forget all results of this commit")
+    add("--until", type=float, metavar="TIME", help="with --promises ci: begin no scenario after this time, in seconds since 1970")
     add("--table", choices=("write", "check"), help="the table of the promises in docs/tested.md")
 
 
 def pytest_configure(config):
+    if config.option.until and config.option.promises != "ci":
+        raise pytest.UsageError("--until works only with '--promises ci'. Every other run needs all its scenarios.")
     if config.option.promises:
         if changed := [name for name in (*CHOICES, "package") if config.getoption(name)]:
             raise pytest.UsageError(f"--{changed[0]} would change what the promises test. Name a scenario instead of --promises.")
-        config.pluginmanager.register(PromisesRun(config.option))
+        config.pluginmanager.register(PromisesRun(config.option), "promises-run")
 
 
 def by_name(items, promises):
@@ -47,7 +51,7 @@ class PromisesRun:
     def __init__(self, options):
         self.promises = [each for each in read_promises() if LEVELS.index(each.when) <= LEVELS.index(options.promises)]
         self.ledger, self.obstacles = Ledger(options.bin, options.afresh), {}
-        self.earlier = set(self.ledger.results)
+        self.earlier, self.until, self.too_late = set(self.ledger.results), options.until, set()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_modifyitems(self, items):
@@ -56,6 +60,12 @@ class PromisesRun:
         order = sorted(self.promises,
                        key=lambda each: (each.when == "all", -max(load_of(found[each.scenario]), 0.9), -each.seconds))
         items[:] = [found[name] for name in dict.fromkeys(each.scenario for each in order) if name not in self.earlier]
+
+    def drop_if_late(self, waiting):
+        if self.until and time.time() > self.until:
+            self.too_late |= {item.nodeid for item in waiting}
+            self.obstacles |= {item.nodeid: "no time was left" for item in waiting}
+            waiting.clear()
 
     def pytest_report_collectionfinish(self, items):
         return f"{len(items)} scenarios are left for {len(self.promises)} promises. The same command continues a run."
@@ -85,4 +95,5 @@ class PromisesRun:
         if counts["failed"]:
             print("A failure stands for this commit. 'tests/system/run SCENARIO' plays one again, and --afresh begins a new run.")
         if session.exitstatus in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
-            session.exitstatus = int(counts["passed"] != len(self.promises))
+            due = [promise for promise in self.promises if promise.scenario not in self.too_late]
+            session.exitstatus = int(counts["passed"] != len(due))

@@ -123,8 +123,11 @@ def pytest_runtestloop(session):
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     waiting, running = list(session.items), []
+    promises = session.config.pluginmanager.get_plugin("promises-run")
     try:
         while running or (waiting and not session.shouldfail):
+            if promises:
+                promises.drop_if_late(waiting)
             room = session.config.option.cores - sum(load_of(child.item) for child in running) + 0.001
             item = next((item for item in waiting if not running or load_of(item) <= room), None)
             if item and not session.shouldfail:
