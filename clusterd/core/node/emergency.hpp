@@ -14,6 +14,9 @@ public:
     bool in_progress() const { return in_progress_; }
     // The last emergency stop could not prove that everything is gone. Until it can, the guard starts nothing.
     bool leftovers() const { return leftovers_; }
+    // The last emergency stop was proven, and the node has had no right to start anything since.
+    bool still_holds() const { return still_holds_; }
+    void note_right_to_start() { still_holds_ = false; }
     bool was_ordered_for(Instant permit_end) const { return permit_end_ == permit_end; }
 
     void order(Reason const& reason, Effects& out) {
@@ -35,6 +38,7 @@ public:
     void finish(bool proven) {
         in_progress_ = false;
         leftovers_ = !proven;
+        still_holds_ = proven;
     }
 
     // A node with leftovers claims the quorum disk only to admit a peer that lost its store. Returns true when that need ends.
@@ -46,6 +50,7 @@ public:
 private:
     bool in_progress_ = false;
     bool leftovers_;
+    bool still_holds_ = false;
     bool admits_peer_ = false;
     Instant permit_end_ = forever;
 };

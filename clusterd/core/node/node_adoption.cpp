@@ -33,6 +33,7 @@ void Node::Impl::adopt(Now now, Effects& out) {
         found_before = found;
         stop_what_was_taken_over(acting.get(), found.get(), out);
     }
+    if (view.may_start()) emergency.note_right_to_start();
     go_over(now, out);
     if (emergency.in_progress() || !acting || acting->config->hash != config->hash || entitled_by == acting) return;
     entitled = entitlement(*acting);
@@ -81,7 +82,9 @@ void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* i
         GroupSpec const* const g = find_group(spec(), name);
         bool const here = g && std::any_of(g->resources.begin(), g->resources.end(), [&](ResourceSpec const& r) { return !is_warm(r) && reconciler.may_be_running(r.name); });
         if (!here) continue;
-        emergency.order(reasons::peer_took_over(view.peer_name()), out);
+        if (!emergency.in_progress()) emergency.order(reasons::peer_took_over(view.peer_name()), out);
+        // A timer, a socket or a oneshot unit is still found online after the guard has ended its work. That is no overlap.
+        if (emergency.still_holds() && !waits_for_fence(*g)) continue;
         auto const why = spec().tiebreaker.kind == TiebreakerSpec::Kind::gateway ? reasons::taken_over_on_gateway_vote : reasons::taken_over_during_pause;
         out.push_back(record_of(Severity::critical, EventKind::taken_over_while_running, why(view.peer_name(), name), {.group = name}));
         return;

@@ -141,6 +141,10 @@ mutant("taken-over-amid-a-move",
        (ADOPTION, "bool const taken = «old != was->groups.end()» &&", "old != was->groups.end() && !old->second.draining_to"))
 mutant("warm-taken-for-two-owners", "A node stops everything because the peer took over a resource that may run on both nodes.",
        (ADOPTION, "return «!is_warm(r)» && reconciler.may_be_running", "true"))
+mutant("timer-taken-for-two-owners", "A node reports an overlap because a timer is still online after an emergency stop.",
+       (ADOPTION, "if («emergency.still_holds() && !waits_for_fence(*g)») continue;", "false"))
+mutant("old-emergency-hides-an-overlap", "A node reports no overlap because it has made an emergency stop long before.",
+       (ADOPTION, "if («view.may_start()») emergency.note_right_to_start();", "false"))
 mutant("change-that-went-under", "The leader keeps waiting for a configuration change whose decision was lost when the term ended.",
        (LEADER, "if («change_.lost_its_decision(*base)») return cancel_change(", "false"))
 mutant("change-beside-a-lost-node",

@@ -50,6 +50,46 @@ TEST(PausedMachine, WhatWasTakenOverMeanwhileEndsAtOnceAndNotInOrder) {
     EXPECT_EQ(p.c.machine(a).resume.role, Role::joined);
 }
 
+bool reports_an_overlap(Pair const& p) {
+    return std::ranges::any_of(p.c.log, [](auto const& line) { return line.find("was still running on this node") != std::string::npos; });
+}
+
+// The links fail and alpha cannot reach the disk, so it makes an emergency stop and beta takes over.
+void isolate_alpha(Pair& p, bool is_isolated) {
+    p.c.conditions.disk[at(a)].failing = is_isolated;
+    for (auto n : {a, b}) p.c.cut(n, is_isolated);
+}
+
+TEST(PausedMachine, ATimerThatOutlivesAnEmergencyStopIsNoOverlap) {
+    Pair p;
+    p.c.logging = true;
+    isolate_alpha(p, true);
+    p.run(5 * s);
+    ASSERT_TRUE(p.web_on(b));
+    p.c.machine(a).running.at("web-server").busy = true;  // Its orderly stop waits.
+    p.c.freeze(a, false);
+    p.c.machine(a).backlog.emplace_back(event::ResourceChanged{"web-server", 0, ResourceState::online});
+    p.c.thaw(a);
+    std::uint64_t const stops = p.c.machine(a).emergency_serial;
+    isolate_alpha(p, false);
+    p.run(5 * s);
+    EXPECT_GT(p.c.machine(a).emergency_serial, stops);
+    EXPECT_FALSE(reports_an_overlap(p));
+}
+
+TEST(PausedMachine, AnOverlapIsReportedAfterAnEarlierEmergencyStop) {
+    Deaf p;
+    isolate_alpha(p, true);
+    p.run(5 * s);
+    isolate_alpha(p, false);
+    p.run(10 * s);
+    ASSERT_EQ(p.order(a, Verb::move, "web", "alpha"), Outcome::done);
+    p.c.logging = true;
+    p.pause(10 * s);
+    p.stops_within();
+    EXPECT_TRUE(reports_an_overlap(p));
+}
+
 // Stops and starts that have time: what ends within a second isn't ended by its own deadline.
 ConfigPtr patient() {
     auto made = std::make_shared<Config>(*config());
