@@ -77,8 +77,9 @@ CheckOutcome fetch_failed(CURL* easy, CURLcode code, std::string const& url, int
         return {Health::unknown, fmt::format("{}: the check cannot open a socket: {}", url, std::strerror(no_socket))};
     long connecting = 0;  // errno of the last connect()
     if (code == CURLE_COULDNT_CONNECT) curl().easy_getinfo(easy, CURLINFO_OS_ERRNO, &connecting);
-    return {could_not_ask(easy, code) || own_fault(static_cast<int>(connecting)) ? Health::unknown : Health::failed,
-            fmt::format("{}: {}", url, one_line(*error ? error : curl().easy_strerror(code)))};
+    return {.result = could_not_ask(easy, code) || own_fault(static_cast<int>(connecting)) ? Health::unknown : Health::failed,
+            .message = fmt::format("{}: {}", url, one_line(*error ? error : curl().easy_strerror(code))),
+            .dropped = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR};
 }
 
 }  // namespace clusterd

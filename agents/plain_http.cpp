@@ -114,10 +114,12 @@ std::optional<CheckOutcome> check_plain_http(PlainHttpRequest const& request, Ht
         auto const heard = server.hear(bytes, deadline);
         if (heard == Connection::Heard::late) return plain_response_timeout(response, began);
         if (heard == Connection::Heard::error)
-            return CheckOutcome{Health::failed, fmt::format("Recv failure: {}", std::strerror(server.error()))};
+            return CheckOutcome{.result = Health::failed,
+                                .message = fmt::format("Recv failure: {}", std::strerror(server.error())),
+                                .dropped = true};
         state = heard == Connection::Heard::closed ? response.connection_closed() : response.receive(bytes);
     }
-    if (state == State::empty) return CheckOutcome{Health::failed, "Empty reply from server"};
+    if (state == State::empty) return CheckOutcome{.result = Health::failed, .message = "Empty reply from server", .dropped = true};
     if (state == State::truncated) return plain_response_truncated(response);
     if (state == State::unusual) return std::nullopt;
     return response.judge(expected);

@@ -51,9 +51,9 @@ private:
                 case Connection::Heard::late:
                     return {Health::failed, fmt::format("{}: no matching response in time; {}{}", to_.where, wanted, heard(answer))};
                 case Connection::Heard::closed:
-                    return {Health::failed, fmt::format("{}: the server closed the connection; {}{}", to_.where, wanted, heard(answer))};
+                    return {.result = Health::failed, .message = fmt::format("{}: the server closed the connection; {}{}", to_.where, wanted, heard(answer)), .dropped = answer.empty()};
                 case Connection::Heard::error:
-                    return {Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))};
+                    return {.result = Health::failed, .message = fmt::format("{}: {}", to_.where, std::strerror(server.error())), .dropped = answer.empty()};
                 case Connection::Heard::more:
                     break;
             }

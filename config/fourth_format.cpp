@@ -8,7 +8,8 @@ namespace {
 
 std::optional<std::string> fifth_format_in(tinyxml2::XMLElement const& element) {
     std::string const tag = element.Name();
-    for (char const* const name : {"storage-timeout", "reach", "options"})
+    for (char const* const name :
+         {"storage-timeout", "reach", "options", "manual-stop", "hold-warning", "fault-follows", "seal", "patience"})
         if (element.Attribute(name) != nullptr && (tag == "data" || std::string_view(name) != "options"))
             return "the attribute '" + std::string(name) + "' of <" + tag + "> in line " + std::to_string(element.GetLineNum());
     for (auto const* child = element.FirstChildElement(); child != nullptr; child = child->NextSiblingElement())

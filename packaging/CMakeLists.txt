@@ -6,7 +6,13 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/applications DESTINATION share/cl
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd-update.timer clusterd-administer.socket DESTINATION lib/systemd/system)
-install(PROGRAMS update-node DESTINATION libexec/clusterd)
+install(PROGRAMS update-node scratch-databases seal-data leave-data DESTINATION libexec/clusterd)
+install(FILES update-application DESTINATION libexec/clusterd)
+install(CODE [[
+  set(wants "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/sysinit.target.wants")
+  file(MAKE_DIRECTORY "${wants}")
+  file(CREATE_LINK ../clusterd-seal.service "${wants}/clusterd-seal.service" SYMBOLIC)
+]])
 install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
 install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
 file(GLOB preparers CONFIGURE_DEPENDS prepare/*)
@@ -46,7 +52,7 @@ install(FILES completion/clusterctl.bash DESTINATION share/bash-completion/compl
 install(FILES completion/clusterctl.zsh DESTINATION share/zsh/vendor-completions RENAME _clusterctl)
 
 # A unit names its program by the full path. Which one that is is known when it is installed (--prefix), not before.
-foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness clusterd-login@ clusterd-administer@ clusterd-update)
+foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness clusterd-login@ clusterd-administer@ clusterd-update clusterd-seal)
   set(UNIT_SOURCE ${CMAKE_CURRENT_SOURCE_DIR}/${unit}.service)
   set(UNIT_DRAFT ${CMAKE_CURRENT_BINARY_DIR}/${unit}.service)
   string(CONFIGURE [[

@@ -5,7 +5,9 @@ set(packaged_programs clusterd clusterd-worker clusterd-disk cluster-agent clust
 set(packaged_programs ${packaged_programs} PARENT_SCOPE)
 add_custom_target(package-files DEPENDS ${packaged_programs})  # what build-release must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
-install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
+install(PROGRAMS debian/apt-hook debian/dpkg-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
+install(PROGRAMS debian/apt-path/dpkg debian/apt-path/ischroot DESTINATION libexec/clusterd/apt-path COMPONENT debian EXCLUDE_FROM_ALL)
+install(FILES debian/dpkg.cfg DESTINATION /etc/dpkg/dpkg.cfg.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/needrestart DESTINATION /etc/needrestart/restart.d RENAME clusterd.service COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/clusterd.pam DESTINATION /etc/pam.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)

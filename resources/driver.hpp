@@ -30,6 +30,7 @@ struct DriverOutcome {
     std::string message;                           // for people: what, where, what to do next
     bool restart_here = true;                      // false: starting it again on this node can't help
     std::string obstacle = {};                     // The agent host fills this in from Driver::obstacle() after an action.
+    Intervention intervention = Intervention::none;  // Only with the state online.
 };
 
 struct DriverContext {
@@ -54,6 +55,8 @@ public:
     virtual ~Driver() = default;
     virtual DriverOutcome probe(Instant deadline) = 0;  // what is the state now? changes nothing; resumes watching if online
     virtual DriverOutcome start(Instant deadline) = 0;  // must end online or failed; starting what is online is success
+    // As start(), but the unit stays stopped until an administrator starts it (core/model/hold.hpp).
+    virtual DriverOutcome start_held(Instant /*deadline*/) { return {ResourceState::failed, "the resource cannot be held", false}; }
     virtual DriverOutcome stop(Instant deadline) = 0;   // must end offline, or failed/unknown if that can't be proven
     virtual DriverOutcome kill(Instant deadline) { return stop(deadline); }  // by force
     // The precondition that is missing on this node, for people: "smbd is not running; start it". Empty if there is none.
@@ -64,6 +67,8 @@ public:
     virtual void prepare(Instant /*deadline*/) {}
     // Tell the neighbours again, so many times, where an address is that is online here. Returns at once; never beside another call.
     virtual void announce(int /*times*/) {}
+    // Attributes for which is_habit() is true have changed. It may be called beside any other call, and returns at once.
+    virtual void adjust(ResourceSpec const& /*resource*/) {}
     // For replicated resources (replication/replicated_driver.hpp). Like probe(), it reports the server's state before it returns.
     virtual Result<Done> copy_call(ActionKind /*kind*/, Instant /*deadline*/) { return Error{"the resource is not replicated"}; }
 };

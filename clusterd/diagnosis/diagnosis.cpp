@@ -45,6 +45,18 @@ void add_warnings(Findings& found) {
     }
 }
 
+// An operator may otherwise restart that machine too.
+void warn_of_last_vote(Findings& found) {
+    Status const& status = found.status;
+    if (status.permit != PermitSource::alone || status.quorum.disk.empty() || found.has(Cause::only_vote) ||
+        found.has(Cause::quorum_forced))
+        return;
+    for (Finding& finding : found.all)
+        if (finding.cause == Cause::peer_stopped || finding.cause == Cause::peer_down)
+            finding.message +=
+                fmt::format(" The services now depend on the {}, and stop if it becomes unavailable.", found.third_vote());
+}
+
 bool is_changing(GroupStatus const& group) {
     bool const pending = group.state == GroupState::online_pending || group.state == GroupState::offline_pending;
     return pending || group.draining_to || (!group.wanted_online && group.state == GroupState::online);
@@ -74,10 +86,12 @@ Impact impact_of(Findings const& found) {
 bool explains_offline_group(Findings const& found, Finding const& finding) {
     auto const& groups = found.status.groups;
     bool const of_storage = finding.cause == Cause::storage_failed || finding.cause == Cause::storage_stalled;
-    if (of_storage || (finding.cause >= Cause::resource_waiting && finding.cause <= Cause::group_offline)) {
+    if (of_storage || finding.cause == Cause::fault_follows ||
+        (finding.cause >= Cause::resource_waiting && finding.cause <= Cause::group_offline)) {
         return std::ranges::any_of(groups,
                                    [&](GroupStatus const& group) { return group.name == finding.group && is_amiss(group); });
     }
+    if (finding.cause == Cause::group_pinned) return true;
     if (finding.cause == Cause::outdated_replica) return finding.severity == Severity::error;
     if (finding.cause >= Cause::foreign_server && finding.cause <= Cause::no_current_copy) return true;
     if (!prevents_failover(finding.cause)) return false;
@@ -138,6 +152,11 @@ std::string orders_text(Findings const& found) {
     return text;
 }
 
+bool is_about_hold(Finding const& finding) {
+    return !finding.resource.empty() && (finding.cause == Cause::unit_held || finding.cause == Cause::hold_forgotten ||
+                                         finding.cause == Cause::hold_interrupted);
+}
+
 bool shows_failed_request(Finding const& finding) {
     return finding.requests_fail || finding.cause == Cause::service_unreachable;
 }
@@ -174,6 +193,10 @@ std::string headline_of(Findings const& found, Impact impact) {
         default:
             break;
     }
+    // Failed requests are to be expected then.
+    if (auto const held = std::ranges::find_if(found.all, is_about_hold);
+        held != found.all.end() && root.cause >= Cause::hold_interrupted)
+        return "HELD: " + held->summary;
     if (auto const failed = std::ranges::find_if(found.all, shows_failed_request); failed != found.all.end())
         return fmt::format("REQUESTS FAIL ({}{})", failed->group.empty() ? "" : failed->group + ": ", failed->summary);
     bool const ordered = root.cause >= Cause::node_paused && root.cause <= Cause::config_unconfirmed;
@@ -189,6 +212,11 @@ bool holds_permit(Status const& status) {
 
 bool is_amiss(GroupStatus const& group) {
     bool const pending = group.state == GroupState::online_pending || group.state == GroupState::offline_pending;
+    auto const is_held = [](ResourceStatus const& resource) { return resource.hold.has_value(); };
+    auto const is_as_ordered = [&](ResourceStatus const& resource) {
+        return is_held(resource) || resource.report.state == ResourceState::online;
+    };
+    if (std::ranges::any_of(group.resources, is_held) && std::ranges::all_of(group.resources, is_as_ordered)) return false;
     return group.wanted_online && !pending && group.state != GroupState::online && !group.draining_to;
 }
 
@@ -206,6 +234,7 @@ Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t 
     add_warnings(found);
     examine_quorum(found);
     examine_pair(found);
+    warn_of_last_vote(found);
     examine_groups(found);
     std::ranges::stable_sort(found.all, {}, &Finding::cause);
 

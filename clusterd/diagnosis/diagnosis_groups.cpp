@@ -37,6 +37,7 @@ public:
         bool explained = false;
         for (auto const& resource : group_.resources) {
             bool const stuck = resource.report.state == ResourceState::failed || (resource.report.blocked && group_.wanted_online);
+            if (examine_hold(found_, group_, resource)) continue;
             bool const not_promoted = examine_copies(found_, resource.name);
             if (stuck || (!unknowable && !not_promoted)) examine_resource(resource);
             examine_clone(resource);
@@ -147,7 +148,12 @@ private:
         ResourceReport const& report = resource.report;
         std::string const& name = resource.name;
         std::string const why = report.message.empty() ? "" : ": " + report.message;
-        if (report.blocked && group_.wanted_online) {
+        if (report.fault_follows) {
+            add(Cause::fault_follows, name + " fails on both nodes",
+                ", so it is restarted where it is instead of failing over" + (why.empty() ? "." : why),
+                "The cause is probably in the application: read its log. To allow failovers again: clusterctl reset " + group_.name,
+                &resource);
+        } else if (report.blocked && group_.wanted_online) {
             add(Cause::resource_waiting, name + " is waiting" + why, "", {}, &resource);
         } else if (report.state == ResourceState::failed) {
             add(Cause::resource_failed, name + " failed", why, advice_for_failure(resource), &resource);
@@ -168,7 +174,8 @@ private:
 
     void examine_resource(ResourceStatus const& resource) {
         examine_state(resource);
-        if (resource.report.restarts_in_window > 0 && found_.has_room_for(Cause::resource_restarted)) {
+        if (resource.report.restarts_in_window > 0 && !resource.report.fault_follows &&
+            found_.has_room_for(Cause::resource_restarted)) {
             auto const restarts = static_cast<std::size_t>(resource.report.restarts_in_window);
             std::string const until =
                 resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";

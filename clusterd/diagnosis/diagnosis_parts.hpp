@@ -47,6 +47,8 @@ void examine_pair(Findings& found);
 void examine_groups(Findings& found);
 // A part of examine_groups(). Returns true if the resource is replicated, and a finding explains why no copy is promoted.
 bool examine_copies(Findings& found, std::string const& resource);
+// Likewise. Returns true if a hold is all that there is to say about the resource.
+bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource);
 
 std::string age_text(std::int64_t ms);                               // "40 ms", "12 s", "5 min", "3 h", "2 d"
 std::string counted(std::size_t number, std::string_view singular);  // "1 group", "2 groups"

@@ -5,6 +5,7 @@
 #include "clusterd/diagnosis/data_json.hpp"
 #include "clusterd/diagnosis/diagnosis_json.hpp"
 #include "clusterd/diagnosis/group_checks_json.hpp"
+#include "clusterd/diagnosis/hold_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/diagnosis/replication_json.hpp"
@@ -207,6 +208,8 @@ void write_resource(Text& out, Status const& s, GroupStatus const& g, ResourceSt
     if (!r.address.empty()) out.field(",\"address\":", r.address);
     if (r.report.probation != Probation::none) out.field(",\"probation\":", std::string_view(r.report.probation == Probation::failed ? "failed" : "begun"));
     if (r.held_offline) out.field(",\"held_offline\":", true);
+    if (r.report.fault_follows) out.field(",\"fault_follows\":", true);
+    if (r.hold) out.raw(",\"hold\":" + hold_json(*r.hold));
     if (r.on_standby && g.owner) write_standby(out, s, other(*g.owner), *r.on_standby);
     if (s.replicated.contains(r.name)) out.raw(",\"replication\":" + write(replication_json(s, r.name)));
     out.raw("}");
@@ -350,6 +353,8 @@ ResourceStatus read_resource(Fields const& in) {
     r.address = in.text_or_null("address");
     if (in.has("probation")) r.report.probation = in.text("probation") == "failed" ? Probation::failed : Probation::begun;
     r.held_offline = in.has("held_offline") && in.flag("held_offline");
+    r.report.fault_follows = in.has("fault_follows") && in.flag("fault_follows");
+    if (in.has("hold")) r.hold = read_hold(in.object("hold"));
     if (in.has("standby")) r.on_standby = read_resource_report(in.object("standby"));
     return r;
 }

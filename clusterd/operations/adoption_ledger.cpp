@@ -15,14 +15,6 @@
 namespace clusterd::ops {
 namespace {
 
-std::optional<ServerIdentity> server_identity_of(ResourceSpec const& resource) {
-    Attributes const given(resource.attributes);
-    if (resource.type == "service") return ServerIdentity{.unit = given.text("unit")};
-    if (!resource.traits.replicated || resource.traits.agent_replicates) return std::nullopt;
-    return ServerIdentity{
-        resource.type, "", given.text("cluster"), given.text("data"), given.text("port"), given.text("password-file")};
-}
-
 void note_storage_of(AdoptedServer& server, GroupSpec const& group, Spec const& previous) {
     for (ResourceSpec const& storage : group.resources) {
         if (storage.type != "filesystem" && !storage.traits.uses_block_device()) continue;
@@ -52,6 +44,14 @@ void note_running_on(AdoptedServer& server, std::string const& node) {
 }  // namespace
 
 // Debian's instances of Redis can share a directory.
+std::optional<ServerIdentity> server_identity_of(ResourceSpec const& resource) {
+    Attributes const given(resource.attributes);
+    if (resource.type == "service") return ServerIdentity{.unit = given.text("unit")};
+    if (!resource.traits.replicated || resource.traits.agent_replicates) return std::nullopt;
+    return ServerIdentity{
+        resource.type, "", given.text("cluster"), given.text("data"), given.text("port"), given.text("password-file")};
+}
+
 bool is_same_server(ServerIdentity const& one, ServerIdentity const& another) {
     return one.type == another.type && one.unit == another.unit && one.cluster == another.cluster && one.data == another.data &&
            (one.type != "redis" || one.port == another.port);

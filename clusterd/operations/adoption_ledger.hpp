@@ -15,6 +15,7 @@ enum class HandBackTask : std::uint8_t {
     forget,
 };
 
+std::optional<ServerIdentity> server_identity_of(ResourceSpec const& resource);
 bool is_same_server(ServerIdentity const& one, ServerIdentity const& another);
 bool manages_server(Spec const& spec, ServerIdentity const& server);
 // The nodes that run the server after a rollback. There is none if the cluster has not taken a running server.

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/operations/migration.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/restart_plan.hpp"
 
@@ -65,6 +66,7 @@ Result<Operation> plan_update(Order const& order, View const& view) {
             update.notes.push_back(
                 fmt::format("{} can run only on {}, and is down while that node restarts.", group.name, view.owner_of(group.name)));
     }
+    plan_migrations(update, view);
     add_node_update(update, first, second, movable_groups_on(view, first));
     add_node_update(update, second, first, movable);
     // The first node's groups are away only if the second node turns out to be up to date.

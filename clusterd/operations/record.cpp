@@ -64,6 +64,8 @@ void resume_update(Operation& update, View const& view) {
         StepKind const from = stopped_at.kind <= StepKind::reboot ? StepKind::fetch : StepKind::rejoin;
         while (step > 0 && update.steps[step].kind != from) --step;
     }
+    if (stopped_at.kind >= StepKind::survey && stopped_at.kind != StepKind::reunite)
+        while (step > 0 && update.steps[step].kind != StepKind::survey) --step;
     enter_step(update, step, view.now);
 }
 

@@ -2,6 +2,7 @@
 #include "clusterd/operations/runner.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/operations/migration.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/update_result.hpp"
 
@@ -41,12 +42,13 @@ std::string success_message(Operation const& operation, View const& view) {
 
 std::string advice_after(Operation const& operation, View const& view) {
     if (operation.state == State::stopped)
-        return (operation.paused.empty() ? "" : operation.paused + " stays paused. ") +
+        return migration_advice(operation) + (operation.paused.empty() ? "" : operation.paused + " stays paused. ") +
                "Fix the cause, and run 'clusterctl update --resume'. To give up: clusterctl update --abort";
     if (!operation.paused.empty()) return "Run 'clusterctl resume " + operation.paused + "'.";
     if (operation.state == State::done && operation.kind == Kind::update) return update_advice(operation, view);
     if (operation.state == State::done || (operation.state == State::refused && operation.step == 0)) return {};
-    if (operation.kind == Kind::update) return "The groups stay where they are. Run 'clusterctl check-standby --trial'.";
+    if (operation.kind == Kind::update)
+        return migration_advice(operation) + "The groups stay where they are. Run 'clusterctl check-standby --trial'.";
     if (operation.kind == Kind::restart || holds_offline(operation)) return operation.next;
     return fmt::format("The {0} was aborted, and {1} is on {2}. See 'clusterctl why {1}'.", word_for(operation.kind),
                        operation.group, view.owner_of(operation.group));
@@ -140,7 +142,8 @@ void Runner::end_if_interrupted(View const& view) {
     }
     if (operation_.state != State::running || operation_.holder != self) return;
     StepKind const kind = current_kind(operation_);
-    bool const must_finish = !operation_.memo.empty() && (kind == StepKind::install || kind == StepKind::freeze);
+    bool const must_finish = !operation_.memo.empty() && (kind == StepKind::install || kind == StepKind::freeze ||
+                                                          kind == StepKind::stage || kind == StepKind::migrate);
     if (operation_.abort_wanted && !must_finish)
         begin_ending(State::aborted, fmt::format("an operator ended the {}", title_of(operation_)));
     else if (operation_.kind != Kind::update && operation_.boot != view.boot && may_act(view))
@@ -158,7 +161,7 @@ bool Runner::may_act(View const& view) {
 }
 
 std::vector<Command> Runner::undoing_commands(Turn const& current) const {
-    std::vector<Command> commands;
+    std::vector<Command> commands = commands_to_leave_migration(current);
     if (holds_offline(operation_))
         for (std::string const& name : names_to_start(operation_)) commands.push_back(current.command(Verb::online, name));
     if (!operation_.paused.empty()) {
@@ -181,7 +184,9 @@ Verdict Runner::clean_up(Turn const& current) {
     if (!attempt_.result) return Wait{};
     bool const undone = attempt_.result->state == State::done;
     if (operation_.kind == Kind::update) {
-        if (!undone && current.view.node(operation_.paused).paused) return current.retry(longest_clean_up);
+        if (!undone && (operation_.migration || current.view.node(operation_.paused).paused))
+            return current.retry(longest_clean_up);
+        leave_migration(operation_);
         operation_.paused.clear();
     } else if (undone) {
         operation_.next = operation_.order.target + " is online again.";
@@ -237,6 +242,7 @@ void Runner::end(View const& view, State state) {
     operation_.ended_ms = view.now.wall_ms;
     operation_.waiting.clear();
     if (operation_.is_over()) operation_.tried_versions.reset();
+    if (operation_.is_over() && operation_.migration) operation_.migration->versions.clear();
     operation_.next = advice_after(operation_, view);
     if (operation_.kind != Kind::drill) operation_.moves = moves_during(operation_, view);
     count_resets(operation_, view);

@@ -23,6 +23,22 @@ Command Turn::command(Verb verb, std::string const& target, std::string const& t
     return made;
 }
 
+JobOrder Turn::package_order() const {
+    return {.kind = step.kind,
+            .order = operation.order,
+            .token = fmt::format("{}-{}-{}", operation.id, operation.epoch, operation.step),
+            .reboot = operation.needs_reboot};
+}
+
+std::optional<Verdict> Turn::package_outcome(char const* what) const {
+    if (attempt.result && attempt.result->state == State::done) return std::nullopt;
+    if (attempt.result)
+        return TaskResult{State::failed, fmt::format("the {} failed on {}: {}", what, step.node, attempt.result->message)};
+    if (elapsed() >= std::max<Duration>(limit(), std::chrono::hours(3)))
+        return TaskResult{State::timed_out, "the package manager has not finished. See 'systemctl status clusterd-update-step'"};
+    return Wait{operation.abort_wanted ? "the installation must finish before the update is aborted" : ""};
+}
+
 Verdict Turn::wait(std::string const& obstacle, Duration at_most) const {
     if (obstacle.empty() || elapsed() < std::min(limit(), at_most)) return Wait{obstacle};
     return TaskResult{State::timed_out, fmt::format("after {} s, {}", to_ms(elapsed()) / 1000, obstacle)};

@@ -50,6 +50,9 @@ struct Turn {
     Duration elapsed() const { return view.now.mono - attempt.began; }
     Duration limit() const { return std::chrono::milliseconds(operation.order.wait_ms); }
     Command command(Verb verb, std::string const& target, std::string const& to = {}) const;
+    JobOrder package_order() const;
+    // It is empty if the package manager has succeeded. `what` names its work, such as "download".
+    std::optional<Verdict> package_outcome(char const* what) const;
 
     // Waits until the order's limit, or `at_most`, has passed since the step began, and then fails.
     Verdict wait(std::string const& obstacle, Duration at_most = Duration::max()) const;

@@ -26,9 +26,9 @@ void add_remains_of_node(UpdateRemains& remains, Operation const& update, NodeCh
         remains.add(fmt::format("Kept back on {}: {}", check.node, first_items(check.kept_back)),
                     "A later update installs phased and untried versions. For other packages, check their holds and dependencies.");
     if (!check.different.empty())
-        remains.add(fmt::format("The versions on {} and {} differ: {}", update.steps.front().node, check.node,
-                                first_items(check.different)),
-                    "If the versions still differ after another update, compare the nodes' repositories and pins.");
+        remains.add(
+            fmt::format("The versions on {} and {} differ: {}", first_node_of(update), check.node, first_items(check.different)),
+            "If the versions still differ after another update, compare the nodes' repositories and pins.");
     if (!check.replaced.empty())
         remains.add(fmt::format("Processes on {} still run replaced code: {}", check.node, first_items(check.replaced)), reboot);
     if (check.needs_reboot) remains.add(fmt::format("Node {} still needs a reboot", check.node), reboot);
@@ -53,7 +53,7 @@ void keep_node_check(Operation& update, std::string const& node, TaskResult cons
     if (!update.checks) update.checks.emplace();
     std::erase_if(*update.checks, [&node](NodeCheck const& check) { return check.node == node; });
     update.checks->emplace_back(*result.check).node = node;
-    if (node == update.steps.front().node) update.tried_versions = result.versions;
+    if (node == first_node_of(update)) update.tried_versions = result.versions;
 }
 
 bool is_up_to_date(NodeCheck const& check) {
@@ -83,6 +83,9 @@ std::string update_summary(Operation const& update, View const& view) {
     std::string text = facts.empty() ? "both nodes are up to date" : "nothing was installed";
     if (!update.updated.empty())
         text = fmt::format("{} {} updated", fmt::join(update.updated, " and "), update.updated.size() == 1 ? "was" : "were");
+    if (update.migrated)
+        text = fmt::format("the applications in {} were updated with their data{}", listed(*update.migrated),
+                           update.updated.empty() ? "" : ", and then " + text);
     return facts.empty() ? text : fmt::format("{}. {}", text, fmt::join(facts, ". "));
 }
 

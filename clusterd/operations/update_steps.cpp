@@ -1,5 +1,6 @@
 // The steps of `clusterctl update`. The node that is being updated performs them.
 #include "clusterd/operations/evidence.hpp"
+#include "clusterd/operations/migration.hpp"
 #include "clusterd/operations/record.hpp"
 #include "clusterd/operations/turn.hpp"
 #include "clusterd/operations/update_result.hpp"
@@ -14,27 +15,13 @@ namespace {
 
 // For what will hardly pass by waiting longer.
 constexpr Duration short_patience = std::chrono::minutes(2);
-constexpr Duration longest_package_run = std::chrono::hours(3);
 // The groups must stay healthy for so long after a move, before the node that they came from is changed.
 constexpr Duration proving_time = std::chrono::seconds(5);
 
 Task package_task(Turn const& turn) {
-    Operation const& update = turn.operation;
-    return JobOrder{.kind = turn.step.kind,
-                    .order = update.order,
-                    .token = fmt::format("{}-{}-{}", update.id, update.epoch, update.step),
-                    .reboot = update.needs_reboot,
-                    .tried_versions = turn.step.node == update.steps.front().node ? std::nullopt : update.tried_versions};
-}
-
-Verdict await_packages(Turn const& turn) {
-    if (turn.elapsed() >= std::max(turn.limit(), longest_package_run))
-        return TaskResult{State::timed_out, "the package manager has not finished. See 'systemctl status clusterd-update-step'"};
-    return Wait{turn.operation.abort_wanted ? "the installation must finish before the update is aborted" : ""};
-}
-
-TaskResult package_failure(Turn const& turn, char const* what) {
-    return {State::failed, fmt::format("the {} failed on {}: {}", what, turn.step.node, turn.attempt.result->message)};
+    JobOrder order = turn.package_order();
+    if (turn.step.node != first_node_of(turn.operation)) order.tried_versions = turn.operation.tried_versions;
+    return order;
 }
 
 bool was_changed(Turn const& turn) {
@@ -59,9 +46,8 @@ std::string takedown_obstacle(Turn const& turn) {
 
 Verdict fetch_packages(Turn const& turn) {
     if (!turn.has_asked()) return package_task(turn);
-    if (!turn.attempt.result) return await_packages(turn);
     Operation& update = turn.operation;
-    if (turn.attempt.result->state != State::done) return package_failure(turn, "download");
+    if (auto const pending = turn.package_outcome("download")) return *pending;
     NodeCheck const check = turn.attempt.result->check.value_or(NodeCheck{});
     if (!check.replaced.empty())
         add_progress(update, turn.view.now, turn.step.node + ": a restart is due for " + first_items(check.replaced));
@@ -122,8 +108,7 @@ Verdict install_packages(Turn const& turn) {
     }
     if (update.memo != turn.view.boot) return TaskResult{State::failed, turn.step.node + " went down during the installation"};
     if (!turn.has_asked()) return package_task(turn);
-    if (!turn.attempt.result) return await_packages(turn);
-    if (turn.attempt.result->state != State::done) return package_failure(turn, "installation");
+    if (auto const pending = turn.package_outcome("installation")) return *pending;
     bool const wanted = turn.attempt.result->message == "reboot";
     update.needs_reboot = update.order.reboot == "always" || (wanted && update.order.reboot != "never");
     if (wanted && !update.needs_reboot) add_progress(update, turn.view.now, turn.step.node + " still needs a reboot");
@@ -158,14 +143,13 @@ Verdict rejoin_and_check(Turn const& turn) {
         Verdict const whole = await_whole_pair(turn);
         return std::holds_alternative<Next>(whole) ? package_task(turn) : whole;
     }
-    if (!turn.attempt.result) return await_packages(turn);
-    if (turn.attempt.result->state != State::done) return package_failure(turn, "check of the packages");
+    if (auto const pending = turn.package_outcome("check of the packages")) return *pending;
     keep_node_check(turn.operation, turn.step.node, *turn.attempt.result);
     return Next{};
 }
 
 Verdict prove_update(Turn const& turn) {
-    if (turn.operation.updated.empty()) return await_whole_pair(turn);
+    if (turn.operation.updated.empty() && !turn.operation.migrated) return await_whole_pair(turn);
     if (std::string const failure = failure_during_step(turn); !failure.empty()) return TaskResult{State::failed, failure};
     return await_whole_pair(turn, proving_time);
 }
@@ -214,6 +198,7 @@ Verdict bring_groups_home(Turn const& turn) {
 }  // namespace
 
 Verdict update_step(Turn const& turn) {
+    if (is_migration_step(turn.step.kind)) return migration_step(turn);
     switch (turn.step.kind) {
         case StepKind::fetch:
             return fetch_packages(turn);

@@ -2,6 +2,7 @@
 #include "clusterd/operations/view.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/probation.hpp"
@@ -40,6 +41,7 @@ std::string group_obstacle(View const& view, GroupSpec const& spec, GroupStatus 
         ResourceReport const& report = resource.report;
         if (report.state != ResourceState::online)
             return with_detail(fmt::format("{} is not online on {}", resource.name, owner), report.message);
+        if (resource.hold) return fmt::format("{} was stopped with systemctl on {}", resource.name, owner);
         bool const awaits_check = report.health == Health::none && checked.contains(resource.name);
         if (awaits_check || report.health == Health::failed || report.health == Health::unknown)
             return with_detail(fmt::format("{} has not passed its health check on {}", resource.name, owner), report.message);
@@ -127,6 +129,11 @@ std::string sparing_obstacle(View const& view, std::string const& node) {
     for (auto const& [name, each] : view.status.replicated)
         if (each.spec.mode == ReplicationMode::strict && is_wanted(view, each.group, name))
             return fmt::format("{} has strict replication, so its commits would block while {} is down", name, node);
+    for (auto const& [name, each] : view.status.replicated)
+        for (std::size_t index = 0; index < each.copies.size(); ++index)
+            if (auto const& known = each.copies[index].state.attributes; known.contains(start_obstacle_key))
+                return with_detail(fmt::format("{} could not start again on {}", name, view.status.nodes[index].name),
+                                   known.at(start_obstacle_key));
     for (Finding const& warning : view.status.typed_warnings)
         if (warning.cause == Cause::next_start_at_risk) return with_detail("clusterd might not start again", warning.message);
     return services_obstacle(view);

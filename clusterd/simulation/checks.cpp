@@ -264,16 +264,20 @@ void Cluster::check_start(Machine& m, Running const& r) {
     if (it == d->groups.end() || (it->second.owner != m.self && !named)) throw Violation("1", what + ", which is not its by " + to_string(d->id));
     if (it->second.draining_to && !named) throw Violation("1", what + " while its group drains");
     if (named) probe("begun before it was decided whose it is");
-    if (it->second.maintenance_until != 0) throw Violation("maintenance", what + " while its group is in maintenance");
+    if (it->second.pinned_to == other(m.self)) throw Violation("pin", what + " on the data of another version");
+    if (it->second.maintenance_until != 0 && !it->second.holds.contains(r.spec->name)) throw Violation("maintenance", what + " while its group is in maintenance");
     if (!it->second.wanted_online || it->second.held_offline.contains(r.spec->name)) throw Violation("word", what + " against an operator's word");
     // While the guard takes everything away, the worker can't know yet what is still there; the guard lets nothing start meanwhile.
-    auto const taken_for_online = [&](std::string const& n) { return m.running.at(n).truth == Truth::on || m.running.at(n).died_unseen; };
+    auto const taken_for_online = [&](std::string const& n) { return m.running.at(n).truth == Truth::on || m.running.at(n).died_unseen || it->second.holds.contains(n); };
     auto const there = [&](std::string const& n) { return taken_for_online(n) || (named && may_be_on_both(*r.spec) && !may_be_on_both(*m.running.at(n).spec)); };
     if (!m.emergency && !met(r.spec->depends, there))
         throw Violation("order", what + " before what it depends on is online");
 }
 
 void Cluster::check_stop(Machine& m, Running const& r) {
+    if (DecisionPtr const d = r.spec->traits.replicated ? m.node->decision() : nullptr)
+        for (auto const& [name, group] : d->groups)
+            if (group.holds.contains(r.spec->name)) return;
     for (auto const& dependent : group_of(m.config->spec, r.spec->name).resources) {
         auto const& x = m.running.at(dependent.name);
         if (may_be_on_both(dependent) && !may_be_on_both(*r.spec)) continue;

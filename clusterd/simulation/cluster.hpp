@@ -132,6 +132,7 @@ struct Running {
     std::deque<Queued> queue;  // waiting behind it
     bool busy = false;
     bool died_unseen = false;  // off, but nobody was told
+    bool held = false;         // It is stopped with systemctl. It counts as on, because an administrator may start it.
     bool checks = false;
     std::uint64_t checks_serial = 0;
     Ns dies_at = 0;  // dying: when it is gone
@@ -324,7 +325,8 @@ struct Cluster {
     void check_result(NodeIndex n, event::HealthResult result) { if (machine(n).up()) deliver(machine(n), std::move(result)); }  // of a group's check
     void resource_dies_unseen(NodeIndex n, std::string const& resource);
     void command(NodeIndex n, Command const& command);
-    void leave(NodeIndex n);
+    void leave(NodeIndex n, bool machine_stops = false);
+    void systemctl(NodeIndex n, std::string const& resource, bool stops);
     void force(NodeIndex n);                         // quorum force
     void lose_store(NodeIndex n);                    // a new, empty state store at its next start
 

@@ -457,7 +457,7 @@ void Cluster::command(NodeIndex n, Command const& c) {
 }
 
 void Cluster::force(NodeIndex n) { deliver(machine(n), event::Forced{"root"}); }
-void Cluster::leave(NodeIndex n) { deliver(machine(n), event::LeaveRequested{}); }
+void Cluster::leave(NodeIndex n, bool machine_stops) { deliver(machine(n), event::LeaveRequested{machine_stops}); }
 
 void Cluster::network(NodeIndex n, bool well) {
     conditions.network_well[at(n)] = well;

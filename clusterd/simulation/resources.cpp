@@ -26,6 +26,7 @@ bool Cluster::active(NodeIndex n, std::string const& resource) const {
 void Cluster::set_truth(Machine& m, Running& r, Truth truth) {
     if (r.truth == truth) return;
     r.died_unseen = false;
+    r.held = false;
     if (logging) {
         static char const* const names[] = {"is off", "is starting", "is online", "is stopping", "left remains", "is killed, but not gone"};
         note(std::string(name_of(m.self)) + ": " + r.spec->name + " " + names[static_cast<int>(truth)]);
@@ -77,7 +78,7 @@ void Cluster::act_next(Machine& m, Running& r) {
 }
 
 void Cluster::report(Machine& m, Running const& r, Running::Queued const& q, ResourceState state, char const* message) {
-    deliver_to(m, q.instance, event::ResourceChanged{r.spec->name, q.action.action, state, message, true, obstacle(m.self, r.spec->name)});
+    deliver_to(m, q.instance, event::ResourceChanged{r.spec->name, q.action.action, state, message, true, obstacle(m.self, r.spec->name), r.held ? Intervention::stopped : Intervention::none});
 }
 
 void Cluster::finish(Machine& m, std::string const& name, std::uint64_t serial, std::function<void(Running&)> what) {
@@ -127,6 +128,7 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
         if (clock(m.self) >= m.permit_end - m.timing.kill) {  // the guard starts nothing without a permit
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::failed, "refused: no permit"); });
         } else if (r.truth == Truth::on) {
+            r.held = r.held && q.action.held;
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::online, ""); });
         } else if (conditions.blocked[at(m.self)].contains(name)) {
             probe("a start waited for its precondition");
@@ -148,6 +150,7 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
                 }
                 if (fails) set_truth(m, x, random.chance(0.5) ? Truth::remains : Truth::off);
                 else set_truth(m, x, Truth::on);
+                x.held = !fails && q.action.held;
                 report(m, x, q, fails ? ResourceState::failed : ResourceState::online, fails ? "did not start" : "");
             });
         }
@@ -216,6 +219,14 @@ void Cluster::resource_dies(NodeIndex n, std::string const& resource) {
     deliver(m, event::ResourceChanged{resource, 0, ResourceState::failed, "exited by itself"});
 }
 
+void Cluster::systemctl(NodeIndex n, std::string const& resource, bool stops) {
+    Machine& m = machine(n);
+    auto const found = m.running.find(resource);
+    if (!m.guard || found == m.running.end() || found->second.truth != Truth::on || found->second.busy) return;
+    found->second.held = stops;
+    deliver(m, event::ResourceChanged{resource, 0, ResourceState::online, "", true, "", stops ? Intervention::stopped : Intervention::none});
+}
+
 void Cluster::resource_sticks(NodeIndex n, std::string const& resource, Ns until) {
     Machine& m = machine(n);
     Running& r = m.running.at(resource);
@@ -258,7 +269,7 @@ void Cluster::check_once(Machine& m, std::string const& name, std::uint64_t seri
     event::HealthResult result;
     result.resource = name;
     result.check = static_cast<int>(which);
-    bool const well = r.truth == Truth::on && conditions.healthy[at(m.self)];
+    bool const well = r.truth == Truth::on && !r.held && conditions.healthy[at(m.self)];
     Agents const agents = conditions.agents[at(m.self)];
     if (agents == Agents::silent) probe("a health agent hung");
     if (agents == Agents::always_ok && !well) probe("a health agent said ok of a dead resource");

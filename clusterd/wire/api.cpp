@@ -19,7 +19,7 @@ namespace {
 
 using namespace json_fields;
 
-constexpr std::array<std::string_view, 16> verbs{"online", "offline", "move", "fail", "reset", "pause", "resume", "apply", "maintenance", "confirm", "outdate", "accept-loss", "discard", "use", "rebuild", "verify"};
+constexpr std::array<std::string_view, 17> verbs{"online", "offline", "move", "fail", "reset", "pause", "resume", "apply", "maintenance", "confirm", "outdate", "accept-loss", "discard", "use", "rebuild", "verify", "hold"};
 constexpr std::array<std::string_view, 4> outcomes{"running", "done", "failed", "refused"};
 constexpr std::array<std::string_view, 4> severities{"info", "warning", "error", "critical"};
 constexpr std::array<std::string_view, 6> move_outcomes{"unknown", "completed", "waiting", "failed", "cancelled", "interrupted"};
@@ -50,15 +50,15 @@ std::string name_of(Fields const& in, std::string_view field) {
 
 Command read_command(Fields const& in) {
     for (auto const& [key, value] : in.raw()) {
-        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms", "force"};
+        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms", "force", "briefly"};
         if (std::find(known.begin(), known.end(), std::string_view(key)) == known.end()) {
-            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms, force)");
+            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms, force, briefly)");
         }
     }
     Command c;
     std::string const verb = in.text("verb");
     auto const found = parse_verb(verb);
-    if (!found) throw Bad("verb: '" + verb + "' is not one of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept-loss, discard, use, rebuild, verify");
+    if (!found) throw Bad("verb: '" + verb + "' is not one of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept-loss, discard, use, rebuild, verify, hold");
     c.verb = *found;
     bool const may_have_none = c.verb == Verb::apply || c.verb == Verb::maintenance || c.verb == Verb::confirm;
     if (!may_have_none || in.has("target")) c.target = name_of(in, "target");
@@ -73,8 +73,10 @@ Command read_command(Fields const& in) {
     if (c.failback && c.verb != Verb::resume) throw Bad("failback: only `resume` takes this field");
     if (in.has("force")) c.force = in.flag("force");
     if (c.force && !c.moves_groups()) throw Bad("force: only `move`, `pause` with `drain` and `resume` with `failback` take this field");
-    if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes these fields");
+    if (((in.has("on") && c.verb != Verb::outdate && c.verb != Verb::hold) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes these fields");
     if (in.has("on")) c.on = in.flag("on");
+    if (in.has("briefly")) c.briefly = in.flag("briefly");
+    if (c.briefly && c.verb != Verb::hold) throw Bad("briefly: only `hold` takes this field");
     if (in.has("for_ms")) c.for_ms = in.integer("for_ms");
     if (c.for_ms < 0 || c.for_ms > longest_maintenance_ms || (c.for_ms > 0 && !c.on)) throw Bad("for_ms: must be between 0 and one year, and must be 0 if `on` is false");
     if (in.has("confirm_ms")) c.confirm_ms = in.integer("confirm_ms");
@@ -219,7 +221,8 @@ std::string command_json(Command const& c) {
     if (c.force) out["force"] = true;
     if (!c.user.empty()) out["user"] = c.user;
     if (!c.reason.empty()) out["reason"] = c.reason;
-    if (c.verb == Verb::outdate) out["on"] = c.on;
+    if (c.verb == Verb::outdate || c.verb == Verb::hold) out["on"] = c.on;
+    if (c.briefly) out["briefly"] = true;
     if (c.verb == Verb::maintenance) out["on"] = c.on, out["for_ms"] = c.for_ms;
     if (c.config) out["config"] = c.config->xml;
     if (c.base != Hash{}) out["base"] = to_hex(c.base);

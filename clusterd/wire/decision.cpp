@@ -31,6 +31,20 @@ std::map<std::string, std::uint64_t> with_probations(std::map<std::string, std::
     return orders;
 }
 
+// Holds and pins are listed in the same way. The value of a hold is four times its time plus its phase, and otherwise a node.
+constexpr char hold_prefix = '=';
+constexpr char held_replica_key[] = "@held-replica", pin_key[] = "@pinned";
+
+std::map<std::string, std::uint64_t> with_holds(std::map<std::string, std::uint64_t> orders, GroupDecision const& group) {
+    auto const add = [&orders](std::string name, std::uint64_t value) {
+        if (orders.size() < wire::max_resources) orders.emplace(std::move(name), value);
+    };
+    if (group.pinned_to) add(pin_key, at(*group.pinned_to));
+    if (group.held_replica) add(held_replica_key, at(*group.held_replica));
+    for (auto const& [resource, hold] : group.holds) add(hold_prefix + resource, static_cast<std::uint64_t>(hold.since_wall_ms) * 4 + static_cast<std::uint64_t>(hold.phase));
+    return orders;
+}
+
 void write_orders(wire::Writer& w, std::map<std::string, std::uint64_t> const& orders) {
     w.count(orders.size());
     for (auto const& [resource, counter] : orders) w.string(resource), w.u64(counter);
@@ -38,7 +52,7 @@ void write_orders(wire::Writer& w, std::map<std::string, std::uint64_t> const& o
 
 void write_group(wire::Writer& w, GroupDecision const& g) {
     // A new field doesn't compile.
-    auto const& [owner, wanted, held, draining_to, cause, away, drained_from, failovers, maintenance_until, fail_orders, reset_orders, on_probation] = g;
+    auto const& [owner, wanted, held, draining_to, cause, away, drained_from, failovers, maintenance_until, fail_orders, reset_orders, on_probation, holds, held_replica, pinned_to] = g;
     (void)maintenance_until;  // behind all groups
     w.enumeration(owner);
     w.u8(static_cast<std::uint8_t>((wanted ? wanted_online : 0) | (away ? away_by_failure : 0) |
@@ -56,7 +70,7 @@ void write_group(wire::Writer& w, GroupDecision const& g) {
         w.enumeration(failovers[i].from);
         w.string(failovers[i].resource);
     }
-    write_orders(w, with_probations(fail_orders, on_probation));
+    write_orders(w, with_probations(with_holds(fail_orders, g), on_probation));
     write_orders(w, reset_orders);
 }
 
@@ -91,6 +105,8 @@ GroupDecision read_group(wire::Reader& r) {
     }
     for (auto const& [name, counter] : read_orders(r)) {
         if (name.starts_with(probation_prefix)) g.on_probation.insert(name.substr(1));
+        else if (name.starts_with(hold_prefix)) g.holds[name.substr(1)] = {static_cast<std::int64_t>(counter / 4), static_cast<Hold::Phase>(counter % 4)};
+        else if (name == held_replica_key || name == pin_key) (name == pin_key ? g.pinned_to : g.held_replica) = counter == 0 ? NodeIndex::a : NodeIndex::b;
         else g.fail_orders.emplace(name, counter);
     }
     g.reset_orders = read_orders(r);

@@ -31,7 +31,8 @@ void put(Writer& w, State const& s) {
     w.boolean(s.restart_here);
     w.string(std::string_view(s.message).substr(0, max_text));
     // Optional and last in its frame, so that the frames of a host from before an upgrade stay readable.
-    if (!s.obstacle.empty()) w.string(std::string_view(s.obstacle).substr(0, max_text));
+    if (!s.obstacle.empty() || s.intervention != Intervention::none) w.string(std::string_view(s.obstacle).substr(0, max_text));
+    if (s.intervention != Intervention::none) w.enumeration(s.intervention);
 }
 State state(Reader& r) {
     State s;
@@ -40,7 +41,9 @@ State state(Reader& r) {
     s.message = r.string(max_text);
     if (r.left() == 0) return s;
     s.obstacle = r.string(max_text);
-    if (s.obstacle.empty()) r.fail("the precondition field is present but empty");
+    bool const has_intervention = r.left() != 0;
+    if (has_intervention) s.intervention = r.enumeration(Intervention::restarting);
+    if (has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
     return s;
 }
 
@@ -80,6 +83,7 @@ void body(Writer& w, Forget const& m) {
 }
 void body(Writer& w, Action const& m) {
     w.u64(m.ticket), w.enumeration(m.kind), w.string(m.resource), put(w, m.timeout);
+    if (m.held) w.boolean(true);
 }
 void body(Writer& w, Checks const& m) {
     w.string(m.resource), w.boolean(m.run);
@@ -205,6 +209,8 @@ void read(Reader& r, Action& m) {
     m.kind = r.enumeration(ActionKind::wait_off);
     m.resource = r.string(max_name);
     m.timeout = duration(r);
+    m.held = r.left() != 0;
+    if (m.held && !r.boolean()) r.fail("an optional field is present but empty");
 }
 void read(Reader& r, Checks& m) {
     m.resource = r.string(max_name);

@@ -31,6 +31,7 @@ struct State {
     std::string message;
     bool restart_here = true;
     std::string obstacle = {};
+    Intervention intervention = Intervention::none;
     bool operator==(State const&) const = default;
 };
 
@@ -49,6 +50,7 @@ struct Action {
     ActionKind kind = ActionKind::probe;
     std::string resource;
     Duration timeout{};
+    bool held = false;  // See effect::ResourceAction. It is written only if it is set.
 };
 struct Checks {
     std::string resource;
@@ -93,6 +95,7 @@ struct Pong {
 };
 // A host that knows <data> sends a Pong with this id just before its Welcome, where an older worker ignores it.
 inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
+inline constexpr std::uint64_t knows_fifth_format = 0xffff'ffff'0000'0005;  // Likewise, for holds, seals and patient checks.
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

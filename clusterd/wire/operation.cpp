@@ -13,20 +13,25 @@ namespace clusterd::ops {
 BOOST_DESCRIBE_ENUM(Kind, update, restart, rolling_restart, drill)
 BOOST_DESCRIBE_ENUM(State, running, stopped, done, failed, refused, timed_out, aborted)
 BOOST_DESCRIBE_ENUM(StepKind, fetch, spare, drain, finish, install, reboot, rejoin, trial, ready, resume, home, settle, stop, start,
-                    reload, choose_order, restart_replica, restarted, probe, move, freeze, arrive, measure)
+                    reload, choose_order, restart_replica, restarted, probe, move, freeze, arrive, measure, survey, provide,
+                    separate, stage, migrate, reunite)
 BOOST_DESCRIBE_STRUCT(Order, (), (id, target, user, reason, rolling, wait_ms, command, packages, reboot, failback, trial, force))
 BOOST_DESCRIBE_STRUCT(Step, (), (kind, node, text, names))
 BOOST_DESCRIBE_STRUCT(ProgressLine, (), (n, time_ms, text))
 BOOST_DESCRIBE_STRUCT(Move, (), (group, from, to, failover, client_ms, timeline_ms, reset_connections))
 BOOST_DESCRIBE_STRUCT(NodeCheck, (), (node, kept_back, different, replaced, needs_reboot))
+BOOST_DESCRIBE_STRUCT(Migration, (), (groups, versions, standby, has_begun))
 BOOST_DESCRIBE_STRUCT(Operation, (),
                       (id, kind, order, group, steps, notes, started_ms, ended_ms, state, step, waiting, progress, message, next,
                        command, reason_code, moves, updated, holder, epoch, revision, ending, abort_wanted, boot, memo, paused,
-                       needs_reboot, earlier_failovers, checks, tried_versions))
-BOOST_DESCRIBE_STRUCT(JobOrder, (), (kind, order, token, run_dir, state_dir, reboot, address, port, permit_ms, tried_versions))
+                       needs_reboot, earlier_failovers, checks, tried_versions, migration, migrated))
+BOOST_DESCRIBE_STRUCT(JobOrder, (),
+                      (kind, order, token, run_dir, state_dir, reboot, address, port, permit_ms, tried_versions, applications))
 BOOST_DESCRIBE_STRUCT(TaskResult, (), (state, message, code, client_ms, check, versions))
 
 namespace {
+
+constexpr std::string_view greeting_start = R"({"migrations":true,)";
 
 // apt takes a trailing minus for an order to remove the package.
 bool is_package_name(std::string const& name) {
@@ -70,6 +75,11 @@ Operation checked_operation(json_fields::Fields const& in) {
 
 }  // namespace
 
+std::string const& first_node_of(Operation const& update) {
+    auto const fetch = std::ranges::find(update.steps, StepKind::fetch, &Step::kind);
+    return (fetch == update.steps.end() ? update.steps.front() : *fetch).node;
+}
+
 std::string_view word_for(Kind kind) {
     return kind == Kind::rolling_restart ? "rolling restart" : boost::describe::enum_to_string(kind, "");
 }
@@ -91,6 +101,14 @@ std::string operation_json(Operation const& operation) {
 
 std::string operations_json(std::vector<std::string> const& each_as_json) {
     return fmt::format(R"({{"operations":[{}]}})", fmt::join(each_as_json, ","));
+}
+
+std::string greeting_json(std::vector<std::string> const& each_as_json) {
+    return std::string(greeting_start) + operations_json(each_as_json).substr(1);
+}
+
+bool is_greeting(std::string_view text) {
+    return text.starts_with(greeting_start);
 }
 
 std::string job_order_json(JobOrder const& order) {

@@ -42,6 +42,13 @@ enum class StepKind : std::uint8_t {
     freeze,
     arrive,
     measure,
+    // The migration of the applications of one owner, in this order. Version 0.4.0 cannot read these.
+    survey,
+    provide,
+    separate,
+    stage,
+    migrate,
+    reunite,
 };
 
 struct Order {
@@ -91,6 +98,14 @@ struct NodeCheck {
     bool needs_reboot = false;
 };
 
+// The applications of one node whose own packages are being updated.
+struct Migration {
+    std::vector<std::string> groups = {};
+    std::string versions = {};  // The versions that both nodes are to get. Only packaging/update-application reads this list.
+    std::string standby = {};   // It is set while the groups may be pinned to the other node.
+    bool has_begun = false;     // A node's packages may have changed.
+};
+
 struct Operation {
     std::string id = {};
     Kind kind = Kind::restart;
@@ -121,6 +136,8 @@ struct Operation {
     // Version 0.3.0 drops these two when it changes the record.
     std::optional<std::vector<NodeCheck>> checks = {};
     std::optional<std::string> tried_versions = {};  // The first node's packages, until the update is over.
+    std::optional<Migration> migration = {};
+    std::optional<std::vector<std::string>> migrated = {};  // Groups.
 
     bool is_over() const { return state > State::stopped; }
 };
@@ -136,6 +153,7 @@ struct JobOrder {
     std::uint16_t port = 0;
     std::int64_t permit_ms = 0;
     std::optional<std::string> tried_versions = {};
+    std::optional<std::string> applications = {};  // In the format of packaging/update-application.
 };
 struct TaskResult {
     State state = State::done;
@@ -146,12 +164,18 @@ struct TaskResult {
     std::optional<std::string> versions = {};  // Only packaging/update-node reads this list.
 };
 
+// The node that the rolling part of an update begins with.
+std::string const& first_node_of(Operation const& update);
+
 std::string_view word_for(Kind kind);
 std::string_view word_for(State state);
 
 std::string order_json(Order const& order);
 std::string operation_json(Operation const& operation);
 std::string operations_json(std::vector<std::string> const& each_as_json);
+// The same for a peer that has just connected. It also says that this version can read the steps of a migration.
+std::string greeting_json(std::vector<std::string> const& each_as_json);
+bool is_greeting(std::string_view text);
 std::string job_order_json(JobOrder const& order);
 std::string task_result_json(TaskResult const& result);
 

@@ -57,6 +57,7 @@ void write(Writer& w, sync::CommandForward const& m) {
     w.string(clip(m.command.user, max_name));
     if (m.command.verb == Verb::maintenance) w.boolean(m.command.on), w.i64(m.command.for_ms);
     if (m.command.verb == Verb::outdate) w.boolean(m.command.on);
+    if (m.command.verb == Verb::hold) w.boolean(m.command.on), w.boolean(m.command.briefly);
     if (m.command.verb == Verb::apply) {
         w.bytes(m.command.base);
         w.string(m.command.config ? m.command.config->xml : std::string());
@@ -121,7 +122,7 @@ void read(Reader& r, ReportChange& m, DecodedSync& out) {
 }
 void read(Reader& r, sync::CommandForward& m, DecodedSync&) {
     m.command.id = r.string(max_name);
-    m.command.verb = r.enumeration(Verb::verify);
+    m.command.verb = r.enumeration(Verb::hold);
     m.command.target = r.string(max_name);
     m.command.to = r.string(max_name);
     m.command.drain = r.boolean();
@@ -134,6 +135,10 @@ void read(Reader& r, sync::CommandForward& m, DecodedSync&) {
         m.command.for_ms = r.i64();
     }
     if (m.command.verb == Verb::outdate) m.command.on = r.boolean();
+    if (m.command.verb == Verb::hold) {
+        m.command.on = r.boolean();
+        m.command.briefly = r.boolean();
+    }
     if (m.command.verb == Verb::apply) {
         m.command.base = r.bytes<32>();
         m.command.config = unread_config(r.string(max_nested));

@@ -338,6 +338,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");
     made.offline_timeout = given.duration("offline-timeout");
+    if (given.given("hold-warning")) made.hold_warning = given.duration("hold-warning");
     made.isolate = given.yes("isolate");
     std::size_t const group_index = spec_.groups.size(), index = of.resources.size();
     if (given.given("depends")) {
@@ -394,6 +395,8 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& 
     made.unknown_failures = static_cast<int>(given.integer("unknown-failures"));
     made.start_period_adapts = !given.given("start-period");
     made.start_period = given.given("start-period") ? given.duration("start-period") : agent->checks_the_node ? Duration{0} : of.online_timeout;
+    if (given.given("patience")) made.attributes["patience"] = given.text("patience");
+    if (given.given("patience") && of.type.empty()) problems_.error(e.GetLineNum(), what + ": attribute 'patience' is only for a check of a resource; remove it");
     if (agent->validate != nullptr) agent->validate({given, of, what, validation_});
     if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");
     of.health.push_back(std::move(made));

@@ -4,6 +4,7 @@
 #include "config/edit/dependencies.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
+#include "config/edit/habits.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -62,23 +63,24 @@ std::vector<std::string> lines_of_check(ProfileCheck check, IpAddress const& add
         for (std::size_t place = 0; (place = value.find(address_placeholder, place)) != std::string::npos;)
             value.replace(place, address_placeholder.size(), text);
     }
+    if (value_in(check.attributes, "type") == "http" && value_in(check.attributes, "every").empty())
+        check.attributes.emplace_back("every", page_check_interval);
+    if (value_in(check.attributes, "patience").empty()) check.attributes.emplace_back("patience", usual_patience);
     std::vector<std::string> lines{start_tag("health", check.attributes, true)};
     if (!check.note.empty()) lines.insert(lines.begin(), "<!-- " + check.note + " -->");
     return lines;
 }
 
 std::vector<std::string> health_lines(ServiceElement const& service) {
-    if (!service.health_url.empty()) return {start_tag("health", {{"type", "http"}, {"url", service.health_url}}, true)};
+    if (!service.health_url.empty())
+        return {start_tag("health", {{"type", "http"}, {"url", service.health_url}, {"patience", usual_patience}}, true)};
     std::optional<ProfileCheck> const& check = service.profile.check;
     if (check && check->port == service.port) return lines_of_check(*check, service.address);
     std::vector<std::string> lines;
     if (check && check->port == 0) lines = lines_of_check(*check, service.address);
     // systemd keeps the unit of an init script active after its daemon has died.
     if (service.port == 0 && service.has_processes) lines.push_back(start_tag("health", {{"type", "process"}}, true));
-    if (service.port != 0)
-        lines.push_back(start_tag(
-            "health", {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}},
-            true));
+    if (service.port != 0) lines.push_back(port_check_line(format_address(service.address), service.port));
     return lines;
 }
 
@@ -514,7 +516,8 @@ std::vector<std::string> service_lines(ServiceElement const& service) {
     Profile const& profile = service.profile;
     for (auto const& [name, value] : Attributes{{"stop-signal", profile.stop_signal},
                                                 {"online-timeout", profile.start_timeout},
-                                                {"offline-timeout", profile.stop_timeout}})
+                                                {"offline-timeout", profile.stop_timeout},
+                                                {"fault-follows", runs_a_server(service.unit) ? "restart" : ""}})
         if (!value.empty() && std::ranges::count(service.attributes, name, &Attributes::value_type::first) == 0)
             attributes.emplace_back(name, value);
     std::ranges::copy(service.attributes, std::back_inserter(attributes));

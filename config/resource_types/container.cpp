@@ -1,4 +1,5 @@
 // The descriptor of the resource type <container>.
+#include "config/resource_types/habits.hpp"
 #include "config/resource_types/storage_rules.hpp"
 #include "config/text/words.hpp"
 
@@ -84,6 +85,7 @@ TypeInfo container_type() {
          .kind = AttributeKind::text,
          .description = "the container's earlier restart policy, which a hand-back restores; Docker's policy is switched off "
                         "whenever it returns"},
+        fault_follows_attribute(),
     };
     return {
         .name = "container",

@@ -251,6 +251,10 @@ TypeInfo data_type() {
          .kind = AttributeKind::text,
          .description = "the restrictions of the mount: some of ro, nosuid, nodev, noexec and nosymfollow, separated by commas, "
                         "or defaults for none"},
+        {.name = "seal",
+         .kind = AttributeKind::yes_no,
+         .description = "whether every access to the path fails where the data is not in use; the default is no, which shows "
+                        "that node's old directory"},
     };
     return {
         .name = "data",

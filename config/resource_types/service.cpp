@@ -1,5 +1,6 @@
 // The descriptor of the resource type <service>.
 #include "config/common_attributes.hpp"
+#include "config/resource_types/habits.hpp"
 #include "config/resource_types/trial_attribute.hpp"
 #include "config/resource_types/udp_ports.hpp"
 #include "config/types.hpp"
@@ -12,6 +13,8 @@ void validate_service(ElementValidation const& element) {
     std::string const unit = element.given.text("unit");
     if (!unit.empty()) element.require_unique("unit", "unit " + unit, "attribute 'unit': " + unit);
     validate_udp_ports(element);
+    if (element.given.text("manual-stop") == "hold" && element.given.text("runs") == "both")
+        element.attribute_error("manual-stop", "a unit that runs on both nodes cannot be held; remove one of the two attributes");
 }
 
 }  // namespace
@@ -31,6 +34,10 @@ TypeInfo service_type() {
         runs_attribute(),
         trial_attribute(),
         udp_ports_attribute(),
+        manual_stop_attribute("what 'systemctl stop' does on the owner. undo (the default): the cluster starts the unit again; "
+                              "hold: it stays stopped until it is started"),
+        hold_warning_attribute(),
+        fault_follows_attribute(),
     };
     return {
         .name = "service",

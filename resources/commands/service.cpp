@@ -8,6 +8,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
+#include "resources/commands/manual_stop.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_daemons.hpp"
@@ -39,10 +40,12 @@ constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
 // A unit is polled only while there is a warning about it, because systemd sends no signal for a link that is removed by hand.
 constexpr Duration unit_warning_pace = std::chrono::seconds(3);
+// A stop counts as a hold between two attempts to start a failed unit. These are at most so far apart by default.
+constexpr Duration longest_pause_between_starts = std::chrono::seconds(30);
 
 // RemainAfterExit= keeps a oneshot unit active after its run, so that the run is not mistaken for a failure and repeated.
-std::string supervision_drop_in(UnitState const& state) {
-    std::string text = "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n[Unit]\nStartLimitIntervalSec=0\n";
+std::string supervision_drop_in(UnitState const& state, std::string const& dependency) {
+    std::string text = "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n[Unit]\nStartLimitIntervalSec=0\n" + dependency;
     if (!is_trigger_unit(state.id)) text += "[Service]\nRestart=no\n";
     if (state.type == "oneshot") text += "RemainAfterExit=yes\n";
     return text;
@@ -63,7 +66,7 @@ std::string units_directory() {  // tests bring their own
 class Service final : public Driver {
 public:
     Service(ResourceSpec resource, DriverContext context)
-        : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")), warm_(is_warm(resource_)), condition_(resource_.name, unit_) {
+        : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")), warm_(is_warm(resource_)), condition_(resource_.name, unit_), manual_(resource_.name, condition_), holds_(can_be_held(resource_)) {
         wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     }
     ~Service() override {
@@ -84,8 +87,10 @@ public:
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
             if (auto const adopted = adopt(**bus, *state); !adopted) return unknown(adopted.error());
+            if (holds_ && !state->job) manual_.arm(**bus);
             return watch_online(**bus, *state);
         }
+        if (holds_ && condition_.start_allowed() && (condition_.start_is_held() || is_stopped_by_hand(**bus, *state))) return watch_held(**bus, *state);
         if (!state->ended() || state->job) {
             if (condition_.in_maintenance()) watch_for_start();
             return failed("systemd is about to start or stop the unit");
@@ -100,7 +105,16 @@ public:
         return disowned();
     }
 
-    DriverOutcome start(Instant deadline) override {
+    DriverOutcome start(Instant deadline) override { return admit(deadline, false); }
+    DriverOutcome start_held(Instant deadline) override { return admit(deadline, true); }
+
+    void adjust(ResourceSpec const& resource) override {
+        if (holds_.exchange(can_be_held(resource)) == can_be_held(resource)) return;
+        drop_ins_are_old_ = true;
+        wake();
+    }
+
+    DriverOutcome admit(Instant deadline, bool held) {
         unwatch();
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return failed(bus.error());
@@ -116,12 +130,16 @@ public:
         if (!group.empty())
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
+        bool const stopped_meanwhile = std::exchange(armed_until_, long_ago) > boot_now() && is_stopped_by_hand(**bus, *before);
+        if ((held || stopped_meanwhile) && !before->runs()) return watch_held(**bus, *before);
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
         auto const began = std::chrono::system_clock::now();
         auto const started = order(*bus, deadline, &Service::start_unit);
         auto const after = (*bus)->state(unit_);
         if (!after) return failed_with(after.error());
+        if ((*bus)->last_job_result() == "canceled" && is_stopped_by_hand(**bus, *after)) return watch_held(**bus, *after);
         if (!started || !after->runs()) {
+            has_failed_ = true;
             std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
             std::string const logged = os::last_messages_of_unit(after->id, began);
             return failed_with(fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
@@ -143,6 +161,11 @@ public:
         (*bus)->deadline(deadline);
         DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error());
         if (outcome.state != ResourceState::offline) return outcome;
+        if (holds_) ManualStop::show_in_wrapper(**bus, unit_, false);
+        if (has_failed_.exchange(false) && holds_) {
+            manual_.arm(**bus);
+            armed_until_ = boot_now() + longest_pause_between_starts;
+        }
         if (stray_.exchange(false)) outcome.message = say("the unit was started outside the cluster on this node, and has been stopped");
         watch_for_start();
         return outcome;
@@ -178,7 +201,11 @@ private:
         }
     }
 
-    Result<Done> start_unit(SystemdManager& bus) const { return bus.start(unit_); }
+    Result<Done> start_unit(SystemdManager& bus) const {
+        std::string_view const mode = manual_.start_mode(bus, unit_);
+        if (holds_ && mode != "replace") manual_.arm(bus);
+        return bus.start(unit_, mode.data());
+    }
     Result<Done> stop_units(SystemdManager& bus) const {
         if (!is_trigger_unit(unit_)) return bus.stop(unit_, stop_signal_of(resource_));
         auto const state = bus.state(unit_);
@@ -209,8 +236,19 @@ private:
     // The unit runs. From now on its end is told, also one that came before this.
     DriverOutcome watch_online(SystemdManager& bus, UnitState const& state) {
         std::string const warnings = warnings_about(bus, state);
-        begin_watch(watched_, warnings);
+        begin_watch(watched_, warnings, Intervention::none, state.started);
+        if (holds_) ManualStop::show_in_wrapper(bus, state.id, true);
         return {ResourceState::online, warnings, true};
+    }
+    // The unit may run here, but only an administrator starts it.
+    DriverOutcome watch_held(SystemdManager& bus, UnitState const& state) {
+        auto const named = name_to_guard(bus, state);
+        if (auto const allowed = named ? condition_.allow_start(true) : named; !allowed) return failed(allowed.error());
+        begin_watch(watched_, {}, Intervention::stopped);
+        return {.state = ResourceState::online, .message = {}, .intervention = Intervention::stopped};
+    }
+    bool is_stopped_by_hand(SystemdManager& bus, UnitState const& state) const {
+        return holds_ && manual_.was_ordered(bus, state) && manual_.is_deliberate(bus, state);
     }
     std::string warnings_about(SystemdManager& bus, UnitState const& state) const {
         std::string warnings;
@@ -301,7 +339,8 @@ private:
     Result<UnitState> write_drop_ins(SystemdManager& bus, bool& changed) const {
         auto const state = bus.state(unit_);
         if (!state) return state;
-        for (Result<bool> const& written : {take_restart(supervision_drop_in(*state)), confine_triggered(bus, *state),
+        for (Result<bool> const& written : {holds_ ? manual_.install(state->id) : Result<bool>(manual_.uninstall()),
+                                            take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "")), confine_triggered(bus, *state),
                                             warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id)}) {
             changed = changed || !written || *written;
             if (!written) return Error{say(written.error())};
@@ -333,6 +372,7 @@ private:
         return true;
     }
     void give_back_restart() const {
+        manual_.uninstall();
         if (unlink(drop_in().c_str()) != 0) return;
         rmdir(std::filesystem::path(drop_in()).parent_path().c_str());
         if (auto bus = SystemdManager::connect(boot_now() + std::chrono::seconds(5))) [[maybe_unused]] auto const read_again = (*bus)->reload();
@@ -347,9 +387,11 @@ private:
     void watch_for_start() {
         if (!warm_) begin_watch(watched_offline_);
     }
-    void begin_watch(std::atomic<unsigned>& which, std::string const& warnings = {}) {
+    void begin_watch(std::atomic<unsigned>& which, std::string const& warnings = {}, Intervention intervention = Intervention::none, std::uint64_t started = 0) {
         std::lock_guard const lock(watch_mutex_);
         warnings_ = warnings;
+        intervention_ = intervention;
+        started_ = started;
         which = ++watches_;
         if (!watcher_.joinable()) watcher_ = std::thread([this] { run_watch(); });
         wake();
@@ -366,6 +408,8 @@ private:
             if (!state.runs() || !adopt(bus, state)) return;
             watched_offline_ = 0;
             watched_ = ++watches_;
+            intervention_ = Intervention::none;
+            started_ = state.started;
             warnings_ = warnings_about(bus, state);
             return context_.changed({ResourceState::online, warnings_, true});
         }
@@ -394,9 +438,38 @@ private:
         std::lock_guard const lock(watch_mutex_);
         if (watched_ != which) return;
         watched_ = 0;
+        has_failed_ = true;
         // During maintenance the next start is reported at once. Otherwise the cluster would restart the unit if the maintenance ended before its next probe.
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
         context_.changed(failed(how + logged));
+    }
+    // Follows `systemctl stop`, `start` and `restart`. While one of them is in effect, the unit's state is no failure.
+    Intervention follow_administrator(SystemdManager& bus, UnitState const& state, unsigned which) {
+        std::unique_lock lock(watch_mutex_);
+        Intervention const before = intervention_;
+        bool const was_restarted = state.runs() && started_ != 0 && state.started != 0 && state.started != started_;
+        lock.unlock();
+        bool const is_up = state.runs() && state.job_type != "stop" && state.job_type != "restart";
+        Intervention next = before == Intervention::stopped && !is_up ? before : Intervention::none;
+        if (next == Intervention::none && !is_up && holds_ && undeliberate_ != which && manual_.was_ordered(bus, state)) {
+            if (manual_.is_deliberate(bus, state)) next = Intervention::stopped;
+            else undeliberate_ = which;
+        }
+        if (next == Intervention::none && !is_up && (state.job_type == "restart" || state.job_type == "start")) next = Intervention::restarting;
+        lock.lock();
+        if (watched_ != which) return next;
+        auto const tell = [this](Intervention now) { context_.changed({.state = ResourceState::online, .message = warnings_, .intervention = intervention_ = now}); };
+        if (next != before && (next == Intervention::stopped || before == Intervention::stopped)) (void)condition_.allow_start(next == Intervention::stopped);
+        if (was_restarted && is_up && before == Intervention::none) tell(Intervention::restarting);
+        if (next != intervention_ && (is_up || next != Intervention::none)) tell(next);
+        if (is_up) started_ = state.started;
+        return next;
+    }
+    void renew_drop_ins(SystemdManager& bus) {
+        bus.deadline(boot_now() + std::chrono::seconds(30));
+        auto const state = take_control(bus);
+        if (!state) drop_ins_are_old_ = true;
+        if (state && holds_ && state->runs() && !state->job) manual_.arm(bus);
     }
     bool has_warnings() {
         std::lock_guard const lock(watch_mutex_);
@@ -424,10 +497,12 @@ private:
             std::uint64_t times;
             [[maybe_unused]] ssize_t const n = read(wake_fd_, &times, sizeof times);
             if (stopping_) return;
-            unsigned const which = watched_;  // taken first: what was seen before a start says nothing of what was started
+            if (drop_ins_are_old_.exchange(false)) renew_drop_ins(*bus);
+            unsigned which = watched_;  // taken first: what was seen before a start says nothing of what was started
             unsigned const offline = watched_offline_;
             auto const state = bus->state(unit_);
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
+            if (state && which != 0 && follow_administrator(*bus, *state, which) != Intervention::none) which = 0;
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, how_it_ended(*state));
             if (state)
@@ -450,12 +525,20 @@ private:
     std::string const unit_;
     bool const warm_;
     UnitCondition const condition_;
+    ManualStop const manual_;
+    std::atomic<bool> holds_;                    // The resource has manual-stop="hold".
+    std::atomic<bool> drop_ins_are_old_{false};  // That has changed.
+    std::atomic<bool> has_failed_{false};        // The next stop is the clean-up after a failure.
+    Instant armed_until_ = long_ago;             // Until then, the next start looks whether the unit was stopped since that clean-up.
+    unsigned undeliberate_ = 0;                  // The watch in which the unit got a stop job that is no hold.
     int wake_fd_ = -1;
     std::atomic<unsigned> watched_{0};  // which watch_online() it is whose end is told; 0: none
     std::atomic<unsigned> watched_offline_{0};  // likewise, of watch_for_start()
     std::atomic<bool> stray_{false};            // it was started outside the cluster, and the next stop reports that
     std::mutex watch_mutex_;                    // held while a watch begins or is ended by an action
     std::string warnings_;                      // as last reported; guarded by watch_mutex_
+    Intervention intervention_ = Intervention::none;  // Likewise.
+    std::uint64_t started_ = 0;                 // Likewise: UnitState::started of the run that is watched.
     unsigned watches_ = 0;
     std::atomic<bool> stopping_{false};
     std::thread watcher_;

@@ -39,6 +39,15 @@ std::string run_dir_of_agent_host() {
     return given != nullptr ? given : "/run/clusterd";
 }
 
+// Empty if the unit has no drop-in of clusterd's.
+std::string resource_of_unit(std::string const& id) {
+    for (auto const& directory : unit_files::unit_directories())
+        for (auto const& file : unit_files::entries_of_directory(directory / (id + ".d")))
+            if (std::string const name = file.stem(); name.starts_with(unit_files::drop_in_prefix) && file.extension() == ".conf")
+                return name.substr(std::strlen(unit_files::drop_in_prefix));
+    return {};
+}
+
 }  // namespace
 
 UnitCondition::UnitCondition(std::string resource, std::string unit, std::string rule)
@@ -52,7 +61,7 @@ std::string UnitCondition::drop_in_text() const {
     return unit_files::drop_in_title(resource_, unit_) + "# " + rule_ +
            "\n# clusterd removes this file when the resource is removed from the configuration.\n"
            "[Unit]\n" +
-           unit_files::condition_prefix(run_dir_) + resource_ + "\n";
+           condition_line() + "\n";
 }
 
 Result<bool> UnitCondition::install(std::string const& id) const {
@@ -63,10 +72,15 @@ Result<bool> UnitCondition::install(std::string const& id) const {
     return written ? Result<bool>(*written || removed) : written;
 }
 
-bool UnitCondition::is_installed(std::string const& id) const {
-    return std::ranges::any_of(unit_files::unit_directories(), [&](std::filesystem::path const& directory) {
-        return unit_files::read_text(directory / (id + ".d") / unit_files::drop_in_name(resource_)) == drop_in_text();
-    });
+std::string UnitCondition::installed_text(std::string const& id) const {
+    std::string text;
+    for (auto const& directory : unit_files::unit_directories())
+        if (text.empty()) text = unit_files::read_text(directory / (id + ".d") / unit_files::drop_in_name(resource_));
+    return text;
+}
+
+std::string UnitCondition::condition_line() const {
+    return unit_files::condition_prefix(run_dir_) + resource_;
 }
 
 bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
@@ -78,6 +92,27 @@ bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
     return false;
 }
 
+bool UnitCondition::is_held(std::string const& id) const {
+    std::string const resource = resource_of_unit(id);
+    return !resource.empty() && access((unit_files::holds_directory(run_dir_) / resource).c_str(), F_OK) == 0;
+}
+
+bool UnitCondition::any_is_held() const {
+    return !unit_files::entries_of_directory(unit_files::holds_directory(run_dir_)).empty();
+}
+
+bool UnitCondition::is_withdrawn(std::string const& id) const {
+    std::string const resource = resource_of_unit(id);
+    std::filesystem::path const markers = unit_files::marker_root(run_dir_) / resource;
+    return !resource.empty() && unit_files::entries_of_directory(markers).empty() &&
+           unit_files::entries_of_directory(markers.string() + unit_files::server_unit_suffix).empty();
+}
+
+// The worker recognizes its drop-ins by the title and by the text of the condition.
+Result<bool> UnitCondition::install_instead(std::string const& id, std::string const& lines) const {
+    return write_drop_in(id, unit_files::drop_in_title(resource_, unit_) + lines);
+}
+
 Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
     return write_drop_in(id, drop_in_text());
 }
@@ -85,7 +120,7 @@ Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
 // Debian 13's systemd tests no condition before an automatic restart, but it runs ExecCondition=. Another root may lack the shell
 // and the markers. The exit status is one that SuccessExitStatus= is unlikely to name.
 Result<bool> UnitCondition::confine_restarts(std::string const& id, bool has_own_root) const {
-    std::string const condition = unit_files::condition_prefix(run_dir_) + resource_;
+    std::string const condition = condition_line();
     std::string const test =
         fmt::format(R"(ExecCondition=+/bin/sh -c 'test -e "$$0/{}" || test -e "$$0/{}" || exit 199' "{}")",
                     unit_files::started_marker, unit_files::maintenance_marker, condition.substr(condition.find('=') + 1));
@@ -106,6 +141,7 @@ Result<bool> UnitCondition::write_drop_in(std::string const& id, std::string con
         auto const path = directory / (id + ".d") / name;
         if (unit_files::read_text(path) == text) return false;
         auto const written = write_drop_in_durably(path, text);
+        if (written) unlink((path.parent_path() / unit_files::removal_drop_in).c_str());
         if (written) return true;
         last_error = written.error();
     }
@@ -119,9 +155,13 @@ bool UnitCondition::uninstall(std::string const& id) const {
     return removed;
 }
 
-Result<Done> UnitCondition::allow_start() const {
+bool UnitCondition::start_is_held() const {
+    return !unit_files::read_text(markers_ / unit_files::started_marker).empty();
+}
+
+Result<Done> UnitCondition::allow_start(bool is_held) const {
     auto const marker = markers_ / unit_files::started_marker;
-    if (unit_files::create_marker(marker)) return Done{};
+    if (unit_files::create_marker(marker) && (!is_held || (std::ofstream(marker) << "held\n" << std::flush))) return Done{};
     return Error{fmt::format("cannot create {}: {}. Without this file systemd does not start the unit", marker.string(),
                              std::strerror(errno))};
 }

@@ -23,16 +23,26 @@ public:
     Result<bool> confine_restarts(std::string const& id, bool has_own_root) const;
     // Makes a reload of this unit, which only stands for the blocked units, run `clusterctl reload`.
     Result<bool> forward_reload(std::string const& id) const;
-    bool is_installed(std::string const& id) const;
+    std::string installed_text(std::string const& id) const;
+    std::string condition_line() const;
     // True if the unit has the condition of another resource.
     bool belongs_to_another_resource(std::string const& id) const;
+    // Whether the unit is that of a resource which has a hold, or which the cluster does not run here now.
+    bool is_held(std::string const& id) const;
+    bool is_withdrawn(std::string const& id) const;
+    bool any_is_held() const;
+    // Writes the drop-in with other lines. They must contain condition_line().
+    Result<bool> install_instead(std::string const& id, std::string const& lines) const;
     // Removes the drop-in. True if there was one.
     bool uninstall(std::string const& id) const;
 
-    Result<Done> allow_start() const;
+    // The marker also records that the unit is stopped on purpose, for the next agent host.
+    Result<Done> allow_start(bool is_held = false) const;
+    bool start_is_held() const;
     void forbid_start() const;
     bool start_allowed() const;  // by allow_start(), which may have been called in an earlier agent host
     bool in_maintenance() const;
+    std::filesystem::path const& markers() const { return markers_; }
 
 private:
     std::string drop_in_text() const;

@@ -6,12 +6,15 @@
 #include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/resource_types/mount_restrictions.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/data/copy_lease.hpp"
 #include "resources/data/data_home.hpp"
 #include "resources/data/data_survey.hpp"
 #include "resources/data/id_mapping.hpp"
+#include "resources/data/seal.hpp"
+#include "resources/data/seal_keeper.hpp"
 #include "resources/storage/namespace_mounts.hpp"
 #include "resources/volumes/plain_mount.hpp"
 
@@ -62,7 +65,8 @@ public:
           options_(Attributes(resource.attributes).text("options")),
           guard_(context.guard),
           mount_(make_plain_mount_driver(as_bind_mount(resource), context)),
-          renewals_(context.guard, context.events, context.changed) {
+          renewals_(context.guard, context.events, context.changed),
+          seal_(place_, Attributes(resource.attributes).yes("seal", false), [this] { return peer_has_mounted_it(); }) {
         if (Attributes(resource.attributes).text("storage") == copy_storage) lease_.emplace(resource.name);
     }
 
@@ -70,6 +74,7 @@ public:
     DriverOutcome probe(Instant deadline) override {
         renewals_.end();
         DriverOutcome const outcome = mount_->probe(deadline);
+        seal_.settle();
         if (outcome.state == ResourceState::offline) return finish_lease(outcome, deadline);
         return outcome.state == ResourceState::online ? keep_lease(outcome) : outcome;
     }
@@ -84,12 +89,15 @@ public:
             outcome = failed(error.what());
         }
         if (outcome.state == ResourceState::online) return keep_lease(outcome);
+        seal_.settle();
         if (lease_ && mount_->probe(deadline).state == ResourceState::offline) finish_lease(outcome, deadline);
         return outcome;
     }
 
     DriverOutcome stop(Instant deadline) override { return unmount(deadline, false); }
     DriverOutcome kill(Instant deadline) override { return unmount(deadline, true); }
+
+    void adjust(ResourceSpec const& resource) override { seal_.want(Attributes(resource.attributes).yes("seal", false)); }
 
     std::string obstacle(Instant deadline) override {
         try {
@@ -106,6 +114,11 @@ public:
 private:
     DriverOutcome failed(std::string const& what) const {
         return {ResourceState::failed, fmt::format("data {} ({}): {}", name_, place_.path, what)};
+    }
+
+    bool peer_has_mounted_it() const {
+        auto const peer = ask_peer_about(place_, boot_now() + peer_question_timeout);
+        return peer && !peer->facts.covered_by.empty();
     }
 
     // The standby cannot see what a filesystem holds.
@@ -130,14 +143,19 @@ private:
             home.adopt(deadline == forever ? forever : deadline - std::min(time_after_adoption, (deadline - boot_now()) / 4));
         if (lease_)
             if (auto const begun = lease_->begin(before_deadline(deadline)); !begun) return failed(begun.error());
-        UniqueFd const point = open_real_directory(place_.path, true);
-        UniqueFd const mapped = restricted_mount(has_numeric_owners_ ? UniqueFd() : home.mapped_files(), home.files(), options_);
+        UniqueFd mapped = restricted_mount(has_numeric_owners_ ? UniqueFd() : home.mapped_files(), home.files(), options_);
         home.cover();
+        Seal const seal(place_.path);
+        if (seal_.is_wanted()) seal.prepare();
+        // Without a detached mount, the path would be an empty directory for as long as mount(8) takes.
+        if (seal_.is_wanted() && !mapped && attributes_of_restrictions(options_) == 0) mapped = detached_mount(home.files());
         if (mapped) {
             auto const known = guard_.track_object(name_, guard::ObjectAction::start, guard::ObjectKind::mount, place_.path);
             if (!known) return failed(known.error());
-            attach_mount(mapped, point.get(), place_.path);
         }
+        if (seal.is_recorded()) seal.open();
+        UniqueFd const point = open_real_directory(place_.path, true);
+        if (mapped) attach_mount(mapped, point.get(), place_.path);
         return mount_->start(deadline);
     }
 
@@ -175,8 +193,9 @@ private:
             if (boot_now() > kill_from + foreign_users_grace) break;
             std::this_thread::sleep_for(std::chrono::milliseconds(50));
         }
-        DriverOutcome const outcome = by_force ? mount_->kill(deadline) : mount_->stop(deadline);
+        DriverOutcome outcome = by_force ? mount_->kill(deadline) : mount_->stop(deadline);
         if (outcome.state != ResourceState::offline) return outcome;
+        if (std::string const problem = seal_.settle(); !problem.empty()) outcome.message = "the path is not sealed: " + problem;
         if (mount) detach_in_other_namespaces(device, [] { return true; }, mount->root);
         return finish_lease(outcome, deadline);
     }
@@ -189,6 +208,7 @@ private:
     DriverPtr const mount_;
     std::optional<CopyLease> lease_;  // Only a copy has one.
     StatusWatch renewals_;            // Its thread uses the members above.
+    SealKeeper seal_;                 // Likewise.
 };
 
 }  // namespace

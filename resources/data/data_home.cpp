@@ -6,6 +6,7 @@
 #include "config/resource_types/data_layout.hpp"
 #include "resources/data/id_mapping.hpp"
 #include "resources/data/local_copy.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -115,7 +116,7 @@ bool DataHome::has_files() const {
 
 procedures::DataFacts DataHome::facts() const {
     DataContents contents = DataContents::missing;
-    if (std::filesystem::is_directory(place_.path))
+    if (Seal(place_.path).top() != Seal::Top::seal && std::filesystem::is_directory(place_.path))
         contents = std::filesystem::is_empty(place_.path) ? DataContents::empty : DataContents::filled;
     return {contents, has_files(), marked_home(prepared_mark) == place_.home, marked_home(covered_mark)};
 }
@@ -215,7 +216,12 @@ void DataHome::cover() const {
     clear_mark(prepared_mark);
 }
 
+bool DataHome::own_directory_is_old() const {
+    return marked_home(prepared_mark) != place_.home && (!marked_home(covered_mark).empty() || (is_copy() && has_files()));
+}
+
 void DataHome::uncover() const {
+    Seal(place_.path).lift();
     clear_mark(prepared_mark);
     clear_mark(covered_mark);
 }
@@ -237,9 +243,8 @@ procedures::Texts DataHome::retire() const {
 
 std::string DataHome::copy_back(bool is_last) const {
     std::filesystem::path const path = place_.path;
-    std::string const name = path.filename();
     UniqueFd const parent = open_real_directory(path.parent_path());
-    if (is_last && is_mount_root(parent.get(), name)) throw std::runtime_error(place_.path + " is still mounted");
+    if (is_last && Seal(place_.path).top() == Seal::Top::other) throw std::runtime_error(place_.path + " is still mounted");
     UniqueFd const mapped = mapped_files();
     UniqueFd const source(
         ::openat(mapped ? mapped.get() : AT_FDCWD, mapped ? "." : files().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -248,12 +253,31 @@ std::string DataHome::copy_back(bool is_last) const {
     UniqueFd const staging = open_private_directory(parent.get(), folder, path.parent_path() / folder);
     update_local_copy({source.get(), place_.path, staging.get(), "files"});
     if (!is_last) return {};
-    // Until the marks change, the next start covers the path again, also if it is missing.
+    std::string aside = replace_own_directory(staging.get(), "files");
+    discard_copy_back();
+    return aside;
+}
+
+std::string DataHome::move_back() const {
+    struct stat home{}, parent{};
+    UniqueFd const target = open_real_directory(std::filesystem::path(place_.path).parent_path(), true);
+    UniqueFd const source = open_real_directory(place_.home);
+    bool const is_near =
+        is_copy() && ::fstat(source.get(), &home) == 0 && ::fstat(target.get(), &parent) == 0 && home.st_dev == parent.st_dev;
+    if (Seal(place_.path).top() == Seal::Top::other) throw std::runtime_error(place_.path + " is still mounted");
+    return is_near ? replace_own_directory(source.get(), std::string(data_files_folder).c_str()) : copy_back(true);
+}
+
+// Until the marks change, the next start covers the path again, also if it is missing.
+std::string DataHome::replace_own_directory(int folder, char const* files_name) const {
+    std::filesystem::path const path = place_.path;
+    std::string const name = path.filename();
+    UniqueFd const parent = open_real_directory(path.parent_path());
+    Seal(place_.path).lift();
     std::filesystem::path const aside = entry_exists(path) ? unused_dated_name(place_.path + ".before-clusterd") : "";
     if (!aside.empty())
         require_call(::renameat(parent.get(), name.c_str(), parent.get(), aside.filename().c_str()) == 0, "rename", path);
-    require_call(::renameat(staging.get(), "files", parent.get(), name.c_str()) == 0 && ::fsync(parent.get()) == 0, "create", path);
-    discard_copy_back();
+    require_call(::renameat(folder, files_name, parent.get(), name.c_str()) == 0 && ::fsync(parent.get()) == 0, "create", path);
     set_mark(prepared_mark);
     clear_mark(covered_mark);
     return aside;

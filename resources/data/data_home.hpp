@@ -32,6 +32,10 @@ public:
     std::string copy_back(bool is_last) const;
     void discard_copy_back() const;
     void uncover() const;
+    // Like the last copy_back(), but it needs no space if the files can be renamed.
+    std::string move_back() const;
+    // Whether the node's own directory is known to be old, without asking the peer.
+    bool own_directory_is_old() const;
 
     // Completes the copy of this node's own directory, which nothing may write to any longer, and turns it into the files.
     void adopt(Instant deadline);
@@ -41,6 +45,7 @@ public:
 private:
     bool is_copy() const;
     UniqueFd open_home() const;
+    std::string replace_own_directory(int folder, char const* files_name) const;
     std::string mark_path(char const* kind) const;
     std::string marked_home(char const* kind) const;
     void set_mark(char const* kind) const;

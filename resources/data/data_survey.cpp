@@ -2,6 +2,7 @@
 
 #include "resources/data/id_mapping.hpp"
 #include "resources/data/local_copy.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/format.h>
 
@@ -49,12 +50,18 @@ std::string resolve_data_path(std::string const& path) {
 }
 
 procedures::DataSize measure_data(std::string const& path) {
+    if (Seal const seal(path); seal.top() == Seal::Top::seal)
+        throw std::runtime_error(
+            fmt::format("{} is sealed, because its data is in a store of the cluster. First put the data back, "
+                        "as the manual's page on data directories describes",
+                        path));
     TreeSummary const tree = measure_local_tree(open_real_directory(path).get(), path);
     return {tree.entries, tree.bytes, accounts_of(tree)};
 }
 
 std::string obstacle_to_covering(std::string const& path) {
     try {
+        if (Seal::Top const top = Seal(path).top(); top == Seal::Top::seal || top == Seal::Top::scratch) return {};
         std::filesystem::path const existing = nearest_existing(path);
         open_real_directory(existing);
         if (existing == path && is_mount_root(open_real_directory(existing.parent_path()).get(), existing.filename()))

@@ -219,11 +219,15 @@ std::string obstacle_to_mapping(std::string const& directory, bool is_storage) {
     return is_storage ? "the filesystem does not support them" : "";
 }
 
+UniqueFd detached_mount(std::string const& directory) {
+    return UniqueFd(static_cast<int>(::syscall(SYS_open_tree, AT_FDCWD, directory.c_str(), clone_tree | O_CLOEXEC)));
+}
+
 UniqueFd restricted_mount(UniqueFd mapped, std::string const& directory, std::string const& options) {
     MountAttributes attributes{.set = attributes_of_restrictions(options)};
     if (attributes.set == 0) return mapped;
     bool const is_mapped = static_cast<bool>(mapped);
-    if (!is_mapped) mapped.reset(static_cast<int>(::syscall(SYS_open_tree, AT_FDCWD, directory.c_str(), clone_tree | O_CLOEXEC)));
+    if (!is_mapped) mapped = detached_mount(directory);
     if (::syscall(SYS_mount_setattr, mapped.get(), "", AT_EMPTY_PATH, &attributes, sizeof attributes) == 0) return mapped;
     require_call(!is_mapped, "set the mount options of", directory);
     return {};

@@ -37,6 +37,8 @@ std::string obstacle_to_mapping(std::string const& directory, bool is_storage);
 // which does not reach the mount's copies in other namespaces.
 UniqueFd restricted_mount(UniqueFd mapped, std::string const& directory, std::string const& options);
 
+// A detached bind mount of the directory. It is empty if the kernel cannot make one.
+UniqueFd detached_mount(std::string const& directory);
 void attach_mount(UniqueFd const& mount, int point, std::string const& shown);
 
 }  // namespace clusterd

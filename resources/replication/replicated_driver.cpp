@@ -136,6 +136,8 @@ public:
         return obstacle_of(state_);
     }
 
+    void adjust(ResourceSpec const& resource) override { units_.adjust(resource); }
+
     Result<Done> copy_call(ActionKind kind, Instant deadline) override {
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return known.failure();
@@ -148,6 +150,7 @@ public:
         if (!start_failure_.empty()) trouble_.start_refused();
         if (kind == ActionKind::follow || kind == ActionKind::rejoin) trouble_.join_ended(done ? "" : done.error());
         auto const looked = look(true);
+        if (kind == ActionKind::stop_copy) units_.show(false, true);
         return done ? looked : done;
     }
 
@@ -515,6 +518,7 @@ private:
             (void)look(true);
         }
         guard_against_foreign_starts();
+        if (orders().adopted) units_.show(state_.role == CopyRole::primary || state_.role == CopyRole::replica);
         if (state_.role == CopyRole::stopped) return orders().adopted ? foreign_look_pace : stopped_look_pace;
         return boot_now() < quick_until_ ? quick_look_pace : usual_look_pace;
     }

@@ -1,5 +1,7 @@
 #include "resources/replication/server_units.hpp"
 
+#include "clusterd/core/model/hold.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "config/profiles/layouts.hpp"
 #include "config/resource_types/server_instance.hpp"
@@ -12,6 +14,9 @@
 
 namespace clusterd {
 namespace {
+
+constexpr Duration unit_show_timeout = std::chrono::seconds(2), unit_show_pace = std::chrono::seconds(15);
+constexpr Duration unit_stop_delay = std::chrono::seconds(2);
 
 // The systemd service whose cgroup contains the process, or nothing.
 std::string service_around(int pid) {
@@ -50,7 +55,43 @@ bool unit_is_busy(SystemdManager& systemd, std::string const& unit) {
 ServerUnits::ServerUnits(ResourceSpec resource)
     : resource_(std::move(resource)),
       condition_(resource_.name, server_instance(resource_),
-                 "This unit cannot start, because clusterd runs the server. Use 'clusterctl restart " + resource_.name + "'.") {}
+                 "This unit cannot start, because clusterd runs the server. Use 'clusterctl restart " + resource_.name + "'."),
+      stand_in_(resource_.name, condition_),
+      holds_(can_be_held(resource_)) {}
+
+ServerUnits::~ServerUnits() {
+    if (standing_in_.empty()) return;
+    if (auto const systemd = SystemdManager::connect(boot_now() + unit_show_timeout)) stand_in_.withdraw(**systemd, standing_in_);
+}
+
+void ServerUnits::adjust(ResourceSpec const& resource) {
+    holds_ = can_be_held(resource);
+}
+
+// A server that is restarted at once never appears as stopped. Failures are repeated at the next regular turn.
+void ServerUnits::show(bool server_runs, bool at_once) {
+    if ((!holds_ && standing_in_.empty()) || services_.empty()) return;
+    Instant const now = boot_now();
+    bool const is_new = std::exchange(shown_, server_runs) != server_runs;
+    if (is_new) next_show_ = now + (server_runs ? Duration{0} : unit_stop_delay);
+    if (now < next_show_ && !at_once) return;
+    // An order of systemctl may be in progress just after a change.
+    next_show_ = now + (is_new || at_once || standing_in_.empty() ? unit_stop_delay : unit_show_pace);
+    auto const systemd = SystemdManager::connect(now + unit_show_timeout);
+    if (systemd && install_conditions(**systemd) && !standing_in_.empty()) stand_in_.show(**systemd, standing_in_, server_runs);
+}
+
+// A unit that still runs the real server needs its own commands for the stop.
+Result<bool> ServerUnits::install_on(SystemdManager& systemd, std::string const& unit) {
+    bool const is_stand_in = stand_in_.is_installed(unit);
+    if (holds_ && !services_.empty() && unit == *services_.begin() && (is_stand_in || !unit_is_busy(systemd, unit))) {
+        standing_in_ = unit;
+        return stand_in_.install(unit);
+    }
+    if (is_stand_in) stand_in_.withdraw(systemd, unit);
+    if (unit == standing_in_) standing_in_.clear();
+    return condition_.install_on_triggered(unit);
+}
 
 Result<Done> ServerUnits::add_unit(SystemdManager& systemd, PackagedUnit const& unit) {
     auto const triggered_by = systemd.relations(unit.service).triggered_by;
@@ -80,12 +121,14 @@ Result<Done> ServerUnits::find_units(SystemdManager& systemd) {
 
 Result<Done> ServerUnits::install_conditions(SystemdManager& systemd) {
     for (std::string const& unit : units_) {
-        auto const changed = condition_.install_on_triggered(unit);
+        auto const changed = install_on(systemd, unit);
         if (!changed) return changed.failure();
         reload_due_ = reload_due_ || *changed;
     }
     if (std::ranges::any_of(services_, [](std::string const& unit) { return layouts::DebianCluster::of_unit(unit).has_value(); })) {
-        auto const changed = condition_.forward_reload(layouts::DebianCluster::parent_unit);
+        std::string const parent = layouts::DebianCluster::parent_unit;
+        auto const changed =
+            standing_in_.empty() ? condition_.forward_reload(parent) : stand_in_.install_on_parent(parent, standing_in_);
         if (!changed) return changed.failure();
         reload_due_ = reload_due_ || *changed;
     }
@@ -110,7 +153,7 @@ Result<std::string> ServerUnits::busy_service(bool or_enabled, Instant deadline)
     if (!may_manage_units()) return std::string();
     std::vector<PackagedUnit> units = packaged_units(resource_);
     std::erase_if(units, [](PackagedUnit const& unit) { return !unit.same_data; });
-    auto const is_blocked = [this](PackagedUnit const& unit) { return condition_.is_installed(unit.service); };
+    auto const is_blocked = [this](PackagedUnit const& unit) { return !condition_.installed_text(unit.service).empty(); };
     if (units.empty() || std::ranges::any_of(units, is_blocked)) return std::string();
     auto const systemd = SystemdManager::connect(deadline);
     if (!systemd) return systemd.failure();
@@ -133,7 +176,7 @@ Result<Done> ServerUnits::stop(int server, Instant deadline) {
         done = add_unit(systemd, {.service = unit, .same_data = true});
     if (done) done = install_conditions(systemd);
     for (std::string const& unit : services_)
-        if (done && unit_is_busy(systemd, unit)) done = systemd.stop(unit);
+        if (done && unit != standing_in_ && unit_is_busy(systemd, unit)) done = systemd.stop(unit);
     return done;
 }
 

@@ -1,7 +1,7 @@
 // See plain_mount.hpp.
 #include "resources/volumes/plain_mount.hpp"
 
-#include "clusterd/platform/os/mount_table.hpp"
+#include "clusterd/platform/os/seal_mounts.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -34,7 +34,7 @@ os::MountEntry const* top_mount_at(MountTable const& mounts, std::string const& 
     os::MountEntry const* top = nullptr;
     for (os::MountEntry const& mount : mounts)
         if (mount.mount_point == point) top = &mount;
-    return top;
+    return top == nullptr || os::is_seal(*top) || os::is_package_scratch(*top) ? nullptr : top;
 }
 
 // Whether `bind` shows the directory `source`.
@@ -175,6 +175,7 @@ private:
         Instant const began = boot_now();
         Instant const until = std::min(began + unmount_patience, deadline - mount_users_grace);
         std::optional<dev_t> unmounted;
+        std::string ended;
         for (std::string error;; std::this_thread::sleep_for(unmount_pause)) {
             auto const mount = own_mount();
             if (!mount) return unknown(mount.error());
@@ -190,8 +191,12 @@ private:
             int const signal = boot_now() < began + grace ? SIGTERM : SIGKILL;
             std::string const users = type_ == "bind" ? free_bind_mount(point_, signal) : signal_mount_users(point_, signal);
             if (!users.empty()) error += "; the filesystem is in use by " + users;
+            if (ended.empty()) ended = users;
         }
-        return confirm_unmounted(unmounted, until);
+        DriverOutcome outcome = confirm_unmounted(unmounted, until);
+        if (outcome.state == ResourceState::offline && !ended.empty())
+            outcome.message = fmt::format("these programs still used {}, and were ended: {}", point_, ended);
+        return outcome;
     }
 
     // `unmounted` is the device number of the mount that this stop has removed.

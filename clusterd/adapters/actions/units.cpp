@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "clusterd/adapters/actions/child_program.hpp"
-#include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/units.hpp"
 
@@ -61,7 +61,7 @@ void change_unit(UnitChange change, std::string const& unit) {
             run_systemctl({"enable", "--", unit});
             return flush_unit_links();
         case UnitChange::disable:
-            keep_socket_aliases(unit);
+            unit_files::keep_aliases(unit);
             run_systemctl({"disable", "--", unit});
             if (unit_properties(unit, "UnitFileState")["UnitFileState"] == "enabled-runtime")
                 run_systemctl({"disable", "--runtime", "--", unit});

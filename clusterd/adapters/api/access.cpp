@@ -114,6 +114,7 @@ Access needed_for(Verb verb) {
     case Verb::use:
     case Verb::rebuild:
     case Verb::verify:
+    case Verb::hold:
     case Verb::outdate: return Access::all;
     }
     return Access::all;

@@ -88,7 +88,7 @@ void Connection::opened(Result<int> fd) {
     fd_ = *fd;
     overdue_.clear();
     opened_at_ = now;
-    welcomed_ = knows_fourth_format_ = false;
+    welcomed_ = knows_fourth_format_ = knows_fifth_format_ = false;
     fcntl(fd_, F_SETFL, fcntl(fd_, F_GETFL) | O_NONBLOCK);
     int const size = static_cast<int>(host::max_frame) * 2;
     if (setsockopt(fd_, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size) != 0)
@@ -179,6 +179,10 @@ void Connection::one_frame(std::string_view frame, bool whole) {
         knows_fourth_format_ = true;
         return;
     }
+    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id == host::knows_fifth_format) {
+        knows_fifth_format_ = true;
+        return;
+    }
     if (!welcomed_) return;  // meant for the worker before us
     if (std::holds_alternative<host::Pong>(*message)) {
         pong_by_ = forever;
@@ -219,7 +223,7 @@ void Connection::ask(std::uint64_t ticket, InFlight action) {
 
 void Connection::ask_now(std::uint64_t ticket, InFlight& action) {
     action.sent = true;
-    send(host::Action{ticket, action.kind, action.resource, action.timeout});
+    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held});
 }
 
 void Connection::awaits(std::uint64_t ticket, InFlight action) {

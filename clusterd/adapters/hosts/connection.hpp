@@ -29,6 +29,7 @@ struct InFlight {
     Instant deadline;  // then the host is killed
     bool sent = false;
     bool again = false;  // asked once before, in a host that ended
+    bool held = false;
 };
 
 class Connection {
@@ -66,6 +67,7 @@ public:
     bool retired() const { return *ended_; }             // that is done
 
     Instant announcing_until = long_ago;  // it is told of the permit until then
+    bool is_of_fourth_format() const { return welcomed_ && !knows_fifth_format_; }
 
 private:
     void call_guard(bool kill_first, Instant not_before);
@@ -92,7 +94,7 @@ private:
 
     int fd_ = -1;
     bool opening_ = false, pausing_ = false, welcomed_ = false, overflow_ = false, retiring_ = false;
-    bool knows_fourth_format_ = false;
+    bool knows_fourth_format_ = false, knows_fifth_format_ = false;
     Loop::HandlePtr readable_, writable_, timer_, retry_;
     Instant armed_ = forever;
     std::thread call_;

@@ -67,7 +67,7 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
 }
 
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
-    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle};
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention};
 }
 
 }  // namespace
@@ -512,7 +512,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             c.announcing_until = forever;
             c.send(host::Permit{permit_end});
         }
-        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false});
+        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false, false, a.held});
     }
 
     void perform(effect::Checks const& c) {
@@ -601,6 +601,9 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
 void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->find_and_catch_up(resource);
     if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
+}
+bool Hosts::has_host_of_fourth_format() const {
+    return std::ranges::any_of(impl_->connections, [](auto const& entry) { return entry.second->is_of_fourth_format(); });
 }
 void Hosts::on_old_host(std::function<void(bool)> found) {
     impl_->old_host = std::move(found);

@@ -8,7 +8,7 @@
 
 namespace clusterd::store {
 
-Result<Done> verify_files(std::string const& directory) {
+Result<StoredFiles> verify_files(std::string const& directory) {
     std::string path;
     auto const content_of = [&](std::string const& name) {
         path = directory + "/" + name;
@@ -16,7 +16,8 @@ Result<Done> verify_files(std::string const& directory) {
         return bytes ? std::move(*bytes) : std::string();
     };
     auto const damaged = [&path] { return Error{path + " is missing or damaged"}; };
-    if (!decode_identity(content_of("store"))) return damaged();
+    auto const id = decode_identity(content_of("store"));
+    if (!id) return damaged();
     Commit newest;
     for (char const* const name : {"terms.0", "terms.1"}) {
         std::optional<Commit> const commit = decode_commit(content_of(name)).newest;
@@ -24,15 +25,16 @@ Result<Done> verify_files(std::string const& directory) {
         if (commit->sequence > newest.sequence) newest = *commit;
     }
     if (content_of("decision." + std::to_string(1 - newest.copy)).empty()) return damaged();
-    if (newest.length == 0) return Done{};
+    if (newest.length == 0) return StoredFiles{*id};
     std::string const file = content_of("decision." + std::to_string(newest.copy));
     auto const bytes = decode_decision_file(file, newest);
     if (!bytes) return damaged();
     auto const decoded = decode_decision(*bytes);
     if (!decoded) return damaged();
     Hash const& config = decoded->config;
-    if (config != Hash{} && hash_config(content_of("config-" + to_hex(config) + ".xml")) != config) return damaged();
-    return Done{};
+    std::string const xml = config == Hash{} ? "" : content_of("config-" + to_hex(config) + ".xml");
+    if (config != Hash{} && hash_config(xml) != config) return damaged();
+    return StoredFiles{*id, decoded->decision, xml};
 }
 
 }  // namespace clusterd::store

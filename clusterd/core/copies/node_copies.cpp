@@ -72,6 +72,11 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.move_can_wait = s.moves_away && !rights.peer_takes && rights.is_optional_move(group->cause);
     s.wanted = group->wanted_online && !group->held_offline.contains(name) && !makes_way;
     s.maintenance = group->maintenance_until != 0 && !makes_way;
+    if (Hold const* const hold = s.owns ? copy_entry(group->holds, name) : nullptr) {
+        s.wanted = s.wanted && !hold->keeps_stopped();
+        s.maintenance = false;
+    }
+    s.must_stop = s.must_stop || group->held_replica == self_;
     return s;
 }
 

@@ -23,7 +23,7 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
 // The attribute `trial` concerns only the standby, and the worker serves `http-port`, `reach` and `compare-every`.
 bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) {
     auto const without_live_parts = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "compare-every" || attribute.first == "reach" || attribute.first == "trial"; });
+        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "compare-every" || attribute.first == "reach" || attribute.first == "trial" || is_habit(attribute.first); });
         return attributes;
     };
     return was == is || without_live_parts(was) == without_live_parts(is);
@@ -35,6 +35,10 @@ bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec cons
 }
 
 }  // namespace
+
+bool is_habit(std::string_view attribute) {
+    return attribute == "manual-stop" || attribute == "hold-warning" || attribute == "fault-follows" || attribute == "seal";
+}
 
 // What it depends on belongs to how it was started: it must not be online without what it needs.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {

@@ -20,6 +20,9 @@ inline constexpr char const* replay_lag_ms_key = "replay-lag-ms";
 // On a primary: what a move would leave behind now, such as "the logical slot orders".
 inline constexpr char const* uncopied_key = "uncopied";
 
+// Why the running server could not start again, such as a mistake in one of its files.
+inline constexpr char const* start_obstacle_key = "start-obstacle";
+
 // The worker adds "ID VERB" to a driver's view, and the driver answers with the attribute "ID ERROR". No error means success.
 inline constexpr char const* server_request_key = " request";
 inline constexpr char const* server_response_key = "response";

@@ -1,6 +1,7 @@
 // The decision: one replicated document with everything the leader decided. Named by (term, index); immutable once made.
 #pragma once
 
+#include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/ids.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/core/model/transition.hpp"
@@ -32,6 +33,9 @@ struct GroupDecision {
     std::map<std::string, std::uint64_t> fail_orders;   // `fail R`: a counter per resource; the owner fails R when it rises
     std::map<std::string, std::uint64_t> reset_orders;  // `reset R`: likewise, forget failures
     std::set<std::string> on_probation = {};            // New resources that have not worked yet (probation.hpp).
+    std::map<std::string, Hold> holds = {};             // By resource. They move with the group.
+    std::optional<NodeIndex> held_replica = {};         // The standby, if its database server was stopped with systemctl.
+    std::optional<NodeIndex> pinned_to = {};            // During an update, the only node whose programs fit the data.
     bool operator==(GroupDecision const&) const = default;
 };
 

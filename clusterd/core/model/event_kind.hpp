@@ -55,6 +55,7 @@ enum class EventKind : std::uint8_t {
     repaired = 48,
     stray = 49,
     replica_problem = 50,
+    held = 51,
     group_check = 55,
     hook = 56,
     healthier_node = 57,

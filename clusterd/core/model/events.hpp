@@ -22,8 +22,8 @@ namespace clusterd {
 
 // ---- operators' commands -------------------------------------------------------------------------------------------------
 
-enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept_loss, discard, use, rebuild, verify };
-constexpr bool is_copy_verb(Verb verb) { return verb >= Verb::accept_loss; }
+enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept_loss, discard, use, rebuild, verify, hold };
+constexpr bool is_copy_verb(Verb verb) { return verb >= Verb::accept_loss && verb <= Verb::verify; }
 
 struct Command {
     std::string id;      // unique; drawn by the API
@@ -41,6 +41,7 @@ struct Command {
     std::string reason = {};  // the operator's own words, for the record; may be empty
     bool force = false;       // A command that moves groups: it is not cancelled for a failure that is known on the target.
     bool prove = false;       // online: the worker reports success only if the services stay up. It is not sent anywhere.
+    bool briefly = false;     // hold: it is the first half of a restart.
     bool moves_groups() const { return verb == Verb::move || drain || failback; }
     bool operator==(Command const&) const = default;
 };
@@ -155,6 +156,7 @@ struct ResourceChanged {
     std::string message;
     bool restart_here = true;  // false: a restart on this node can't help (the network is down, not installed, ...)
     std::string obstacle = {};  // The precondition that is missing on this node (Driver::obstacle), or empty.
+    Intervention intervention = Intervention::none;  // Only of a resource that is online.
 };
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
@@ -166,7 +168,7 @@ struct ReplicaRestartOrdered { std::string resource; };  // It is ignored unless
 struct CommandGiven { Command command; };
 struct CommandAbandoned { std::string id; };  // nobody waits for it any more
 struct EmergencyStopped { bool proven = true; std::string message; };  // everything of resources has ended (or can't be proven to)
-struct LeaveRequested {};                     // SIGTERM
+struct LeaveRequested { bool machine_stops = false; };  // SIGTERM
 // `quorum force`: an operator has made sure that the peer runs nothing and can't come back by itself, and says: go on alone.
 struct Forced { std::string user; };
 // What the leader must know before it changes the timing, the links or the third vote. The shell reports every change of it.
@@ -233,7 +235,8 @@ struct DiskStoreDecision { std::uint64_t id = 0; DecisionPtr decision; std::uint
 struct DiskLoadDecisions { std::uint64_t id = 0; DecisionId known; };  // only what is newer is of interest
 // The right to have resources online, told to guard and gate before anything else is done. end in the past = none.
 struct Permit { Instant end; };
-struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; };
+// A start that is `held` only allows an administrator to start the unit.
+struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; bool held = false; };
 struct Checks { std::string resource; bool run = false; };            // start or stop its health agents
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };

@@ -39,7 +39,11 @@ ResourceSpec const* replicated_resource(GroupSpec const& group) {
     return it == group.resources.end() ? nullptr : &*it;
 }
 
-bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n) { return group.possible[at(n)] && !old_copy(group, decision, n); }
+bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n) {
+    auto const decided = decision.groups.find(group.name);
+    bool const is_pinned_elsewhere = decided != decision.groups.end() && decided->second.pinned_to == other(n);
+    return group.possible[at(n)] && !old_copy(group, decision, n) && !is_pinned_elsewhere;
+}
 
 GroupSpec const* group_of_mirror(Spec const& spec, std::string const& drbd) {
     GroupSpec const* const group = group_of_mark(spec, drbd);

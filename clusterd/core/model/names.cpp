@@ -173,6 +173,7 @@ char const* word(Verb v) {
     case Verb::use: return "use";
     case Verb::rebuild: return "rebuild";
     case Verb::verify: return "verify";
+    case Verb::hold: return "hold";
     }
     return "";
 }

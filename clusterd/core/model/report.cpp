@@ -10,6 +10,7 @@ bool take(Report& report, ReportChange const& change) {
     report.under = n.under;
     report.leaving = n.leaving;
     report.giving_up = n.giving_up;
+    report.shuts_down = n.shuts_down;
     report.failed_groups = n.failed_groups;
     report.copies = n.copies;
     report.group_checks = n.group_checks;

@@ -20,6 +20,7 @@ struct CheckOutcome {
     bool starting = false;  // of a failure: the server says that it is still loading or recovering its data
     int http_status = 0;    // Of an http check that passed. It does not leave the process that ran the check.
     bool empty_page = false;  // Likewise: the response has the header "Content-Length: 0".
+    bool dropped = false;     // Of a failure: the server has closed the connection without an answer, as it may under load.
 };
 
 // See probation.hpp. `failed`: the resource is on probation, and has failed on this node at least once.
@@ -35,6 +36,8 @@ struct ResourceReport {
     std::string message;             // one line for people; empty = nothing to say
     bool blocked = false;            // A precondition is missing on this node, such as the carrier. `message` names it.
     Probation probation = Probation::none;
+    bool held = false;           // Its unit was stopped with systemctl, and is to stay stopped.
+    bool fault_follows = false;  // It has failed on both nodes, and is restarted in place.
     bool operator==(ResourceReport const&) const = default;
 };
 
@@ -60,6 +63,7 @@ struct Report {
     std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here, or is blocked only here
     std::map<std::string, CopyReport> copies = {};     // by a replicated resource's name
     std::map<std::string, std::vector<GroupCheckReport>> group_checks = {};  // by group, in the order of GroupSpec::checks
+    bool shuts_down = false;  // The node is leaving because its machine is being rebooted or powered off.
     bool operator==(Report const&) const = default;
 };
 

@@ -167,6 +167,7 @@ struct ResourceSpec {
     Duration retry_at_most = std::chrono::hours(1);
     Duration online_timeout = std::chrono::minutes(3);
     Duration offline_timeout = std::chrono::minutes(3);
+    Duration hold_warning = std::chrono::minutes(15);  // A longer hold counts as forgotten.
     bool isolate = false;
     bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
     ResourceTraits traits;

@@ -47,6 +47,12 @@ struct ReplicationStatus {
     std::optional<NodeIndex> last_primary;  // It is absent until a first copy is chosen.
     std::array<CopyStatus, 2> copies;
 };
+struct HoldStatus {
+    enum class State : std::uint8_t { held, forgotten, interrupted };
+    State state = State::held;
+    std::int64_t since_wall_ms = 0;
+    std::string unit = {};  // It is empty for a database.
+};
 struct ResourceStatus {
     std::string name, type;
     ResourceReport report;
@@ -56,6 +62,7 @@ struct ResourceStatus {
     bool held_offline = false;                 // An operator has taken it offline, or a resource that it depends on.
     std::string last_failure = {};             // The reason for the newest restart in the window.
     std::string address = {};                  // Of a floating address, as clients type it.
+    std::optional<HoldStatus> hold = {};
 };
 struct GroupCheckStatus {
     std::string label, type;

@@ -108,7 +108,7 @@ private:
         auto const& d = decision_.groups.at(g.name);
         auto const& node = nodes_[at(d.owner)];
         if (!node || !d.wanted_online) return false;
-        return std::all_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return d.held_offline.contains(r.name) || !r.possible[at(d.owner)] || node->state_of(r.name) == ResourceState::online; });
+        return std::all_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return d.held_offline.contains(r.name) || d.holds.contains(r.name) || !r.possible[at(d.owner)] || node->state_of(r.name) == ResourceState::online; });
     }
 
     // What a node said of it when the forecast was asked for.

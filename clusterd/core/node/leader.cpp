@@ -54,6 +54,8 @@ void Leader::note_resource_news(Report const& report, std::string const& group, 
     for (Report const* known : node_.known_reports())
         if (known && known->failed_groups.contains(group)) return plan_again();
     if (adopted && adopted->groups.contains(group) && adopted->groups.at(group).away_by_failure) return plan_again();
+    bool const has_holds = adopted && adopted->groups.contains(group) && !adopted->groups.at(group).holds.empty();
+    if (has_holds || report.resources.at(resource).held) return plan_again();
     if (handover_.is_moving(group) && all_stopped(*node_.groups.at(group), report)) return plan_again();
     if (handover_.is_moving(group) && report.resources.at(resource).state == ResourceState::failed) return plan_again();
     if (change_.pending() && report.resources.at(resource).state == ResourceState::failed) plan_again();

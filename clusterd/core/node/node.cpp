@@ -391,7 +391,10 @@ void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
     else out.push_back(record_of(Severity::critical, EventKind::not_all_stopped, reasons::emergency_stop_incomplete(e.message)));
 }
 
-void Node::Impl::on(Now, event::LeaveRequested const&, Effects& out) { leave.request(out); }
+void Node::Impl::on(Now, event::LeaveRequested const& e, Effects& out) {
+    if (e.machine_stops) reconciler.note_shutdown();
+    leave.request(out);
+}
 void Node::Impl::on(Now now, event::Forced const& e, Effects& out) {
     step_down.override_by_force();
     membership.force(now);

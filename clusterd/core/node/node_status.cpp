@@ -7,6 +7,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/node/copy_status.hpp"
+#include "clusterd/core/node/hold_status.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 #include "clusterd/core/model/warm.hpp"
 
@@ -298,6 +299,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             group.resources.push_back(std::move(e));
         }
         group.state = d ? state_of(g, d->owner, r) : GroupState::offline;
+        if (d) add_holds_to_status(now, g, *d, group, s);
         s.groups.push_back(std::move(group));
     }
 }

@@ -9,6 +9,15 @@ std::string operator_name(std::string const& user) {
     return user.empty() ? "an operator" : user;
 }
 
+namespace {
+
+std::string hold_in_words(Command const& command) {
+    if (command.to.empty()) return (command.on ? "pin " : "unpin ") + command.target;
+    return (command.on ? "stop the server of " : "start the server of ") + command.target + " on " + command.to;
+}
+
+}  // namespace
+
 Reason command_event(Command const& command) {
     std::string const user = operator_name(command.user);
     std::string const comment = because(command);
@@ -17,6 +26,7 @@ Reason command_event(Command const& command) {
                           : reasons::replica_mark_cleared(command.target, user, comment);
     }
     if (command.verb == Verb::accept_loss) return reasons::operator_accepted_loss(user, command.target, command.to, comment);
+    if (command.verb == Verb::hold) return reasons::operator_gave_command(user, hold_in_words(command), comment);
     if (is_copy_verb(command.verb)) {
         std::string const typed = "copy " + std::string(word(command.verb)) + " " + command.target;
         return reasons::operator_gave_command(user, command.to.empty() ? typed : typed + " --node " + command.to, comment);

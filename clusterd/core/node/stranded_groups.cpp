@@ -88,7 +88,7 @@ GroupSpec const* group_kept_offline(NodeView const& node) {
     GroupSpec const* kept = nullptr;
     for (GroupSpec const& group : node.spec().groups) {
         GroupDecision const* const decision = node.decided(group);
-        if (!is_wanted_and_managed(decision)) continue;
+        if (!is_wanted_and_managed(decision) || !decision->holds.empty()) continue;
         if (waits_for_ill_storage(node, group)) {
             kept = &group;
             continue;

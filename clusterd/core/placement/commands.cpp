@@ -9,6 +9,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/core/placement/hold_rules.hpp"
 
 namespace clusterd {
 
@@ -27,7 +28,12 @@ public:
         if (c_.verb == Verb::maintenance) return maintenance();
         if (c_.verb == Verb::confirm) return confirm();
         if (c_.verb == Verb::outdate) return outdate();
-        if (is_copy_verb(c_.verb)) return apply_copy_command(view_, c_, d_);
+        if (c_.verb == Verb::hold) return apply_hold_command(view_, c_, d_);
+        if (is_copy_verb(c_.verb)) {
+            CommandVerdict verdict = apply_copy_command(view_, c_, d_);
+            if (verdict.changed) end_hold_for_chosen_copy(view_.spec, c_, d_);
+            return verdict;
+        }
         Found const f = find_by_name(view_.spec, c_.target);
         if (!f.group) return refuse(reasons::no_such_group_or_resource(c_.target));
         auto const it = d_.groups.find(f.group->name);
@@ -123,6 +129,7 @@ private:
         case Verb::use:
         case Verb::rebuild:
         case Verb::verify:
+        case Verb::hold:
         case Verb::outdate: break;
         }
         return refuse(reasons::command_not_for_groups());
@@ -141,6 +148,7 @@ private:
                 if (part.attributes.contains("part-of") && part.attributes.at("part-of") == r->name) d.held_offline.erase(part.name);
         }
         d.wanted_online = true;
+        order_held_starts(r, d);
         for (auto const& each : g.resources)
             if (!r || with_dependencies(g, r->name).contains(each.name)) ++d.reset_orders[each.name];
         return changed();
@@ -185,6 +193,7 @@ private:
             return nothing(reasons::already_on_node(g.name, name(to)));
         }
         if (!g.possible[at(to)]) return refuse(reasons::move_not_possible(g.name, name(to)));
+        if (Reason const objection = objection_to_move(view_.spec, g, d, c_.force)) return refuse(objection);
         if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
         if (!g.follows_replica.empty()) return refuse(reasons::move_of_following_group(g.name, g.follows_replica));
         if (ResourceSpec const* r = failed_clone(g, view_.reports[at(to)]); r && !c_.force) return refuse(reasons::move_to_failed_clone(g.name, name(to), r->name));
@@ -238,6 +247,7 @@ private:
                     d_.paused[at(node)] = was;
                     return refuse_in_maintenance(g.name);
                 }
+                if (Reason const objection = objection_to_move(view_.spec, g, it->second, c_.force)) return undo_pause(node, was, objection);
                 if (old_copy(g, d_, to)) {
                     d_.paused[at(node)] = was;
                     return refuse_old_copy(g, to);
@@ -265,6 +275,7 @@ private:
             for (auto& [group, d] : d_.groups) {
                 GroupSpec const* g = find_group(view_.spec, group);
                 if (d.drained_from != node || d.owner == node || d.draining_to || d.maintenance_until != 0 || !g || !possible_now(*g, d_, node)) continue;
+                if (Reason const objection = objection_to_move(view_.spec, *g, d, c_.force)) return refuse(objection);
                 d.draining_to = node;  // drained_from stays until it is home: then a second try finds it
                 d.cause = cause_of_move({GroupCause::Kind::node_resumed, name(node)});
                 any = true;

@@ -108,7 +108,7 @@ bool is_managed_database(ResourceSpec const* resource) {
 }  // namespace
 
 Reason refusal_by_older_driver(Spec const& spec, std::array<Report const*, 2> const& reports, bool joined, Command const& command) {
-    if (command.verb <= Verb::discard) return {};
+    if (command.verb <= Verb::discard || !is_copy_verb(command.verb)) return {};
     if (!is_managed_database(find_by_name(spec, command.target).resource))
         return reasons::no_such_replicated_resource(command.target);
     for (NodeIndex const node : both_copy_nodes) {

@@ -23,6 +23,9 @@ CopyOutcome outcome_of_verify(Spec const& spec, Command const& command, CopyReco
 CopyOutcome outcome_of_use(Operations::View const& view, Command const& command, CopyRecord const& record,
                            GroupDecision const& group) {
     NodeIndex const node = record.last_primary;
+    auto const hold = group.holds.find(command.target);
+    if (hold != group.holds.end() && hold->second.keeps_stopped())
+        return {Outcome::done, reasons::use_done(command.target, command.to)};
     bool const starts = group.wanted_online && !group.held_offline.contains(command.target) && group.maintenance_until == 0;
     CopyReport const* const copy = copy_report_in(view.reports[at(node)], command.target);
     if (!starts || copy == nullptr || !CopyOrders::read(record.properties).chosen[at(node)])

@@ -80,7 +80,8 @@ private:
         if (copy(other(owner())) == nullptr) entries_.record->missing[at(other(owner()))] = true;
         // The servers of an offline resource stop one after the other, which must not move the group.
         GroupDecision const& placed = decision_.groups.at(group_.name);
-        if (!placed.wanted_online || placed.held_offline.contains(resource_.name)) entries_.record->missing = {};
+        if (!placed.wanted_online || placed.held_offline.contains(resource_.name) || placed.holds.contains(resource_.name))
+            entries_.record->missing = {};
         for (NodeIndex const node : both_copy_nodes) {
             if (copy(node) == nullptr) continue;
             for (auto const& [key, value] : copy(node)->state.properties) {

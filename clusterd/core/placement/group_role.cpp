@@ -24,6 +24,7 @@ bool serves_clients(GroupSpec const& group, GroupDecision const& decided, Report
     bool any_online = group.resources.empty();
     for (ResourceSpec const& resource : group.resources) {
         if (not_needed.contains(resource.name) || !resource.possible[at(report.node)]) continue;
+        if (decided.holds.contains(resource.name)) continue;
         if (reported_state(report, resource) != ResourceState::online) return false;
         any_online = true;
     }

@@ -138,7 +138,9 @@ constexpr Duration owner_awaited = std::chrono::seconds(10);  // that says nothi
 // Everything of the group that isn't held offline, nor needs what is, is online; `stuck` names what has given up.
 bool group_online(Looked const& l, Reason* stuck) {
     bool all = true;
-    auto const down = with_dependents(*l.group, l.decision->held_offline);
+    auto down = with_dependents(*l.group, l.decision->held_offline);
+    for (auto const& [resource, hold] : l.decision->holds)
+        if (hold.keeps_stopped()) down.insert(resource);
     for (auto const& r : l.group->resources) {
         if (down.contains(r.name) || (l.group->possible[at(l.decision->owner)] && !r.possible[at(l.decision->owner)])) continue;
         auto const* e = report_of(l, r.name);
@@ -226,6 +228,7 @@ Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
             return {Outcome::done, reasons::move_done_with_failing_checks(o.command.target, o.command.to, failing)};
         if (!l.decision->wanted_online) return {Outcome::done, reasons::move_done_offline(o.command.target, o.command.to)};
         if (auto const& held = l.decision->held_offline; online && !held.empty()) return {Outcome::done, reasons::move_done_partly_offline(o.command.target, o.command.to, *held.begin())};
+        if (auto const& holds = l.decision->holds; online && !holds.empty() && holds.begin()->second.keeps_stopped()) return {Outcome::done, reasons::move_done_partly_offline(o.command.target, o.command.to, holds.begin()->first)};
         if (online && !o.away) return {Outcome::done, reasons::move_done_without_downtime(o.command.target, o.command.to)};
         if (online) return {Outcome::done, reasons::move_done(o.command.target, o.command.to, to_ms(view.now.mono - *o.away))};
         if (l.report && l.report->under >= o.under && stuck) return {Outcome::failed, stuck};
@@ -334,6 +337,7 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
     case Verb::resume: return judge_drained(view, o);
     case Verb::apply: return judge_applied(view, o);
     case Verb::confirm: return {Outcome::done, reasons::confirm_done()};
+    case Verb::hold: return {Outcome::done, reasons::hold_done(o.command.target)};
     case Verb::accept_loss:
     case Verb::discard:
     case Verb::use:
@@ -355,7 +359,7 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
 
 void Operations::tell_progress(View const& view, Open& o, Effects& out) const {
     Verb const verb = o.command.verb;
-    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || is_copy_verb(verb) || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
+    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || verb == Verb::hold || is_copy_verb(verb) || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
     Looked const l = look(view, o.command.target);
     if (!l.group || !l.decision) return;
     for (auto n : {NodeIndex::a, NodeIndex::b}) {

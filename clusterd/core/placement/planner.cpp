@@ -5,6 +5,7 @@
 #include "clusterd/core/placement/copy_rules.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/core/placement/hold_rules.hpp"
 #include "clusterd/core/membership/fencing.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/companions.hpp"
@@ -84,6 +85,7 @@ public:
             if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
             if (ResourceSpec const* const replicated = replicated_resource(g)) d = &update_copies(g, *replicated);
             if (!d->on_probation.empty()) d = &end_probations(g, *d);
+            if (auto held = plan_holds(view_, g, *d, current_.id, plan_.reasons)) d = &(edit(g) = std::move(*held));
             consider(g, *d);
         }
         return std::move(plan_);
@@ -183,7 +185,7 @@ private:
         return !any_companion(view_.spec, g, [&](GroupSpec const& c) {
             GroupDecision const* const d = &c == &g ? nullptr : decided(c);
             if (!d || d->draining_to.value_or(d->owner) == to) return false;
-            return d->draining_to || d->maintenance_until != 0 || !able(c, to) || !can_run(c, *d, to);
+            return d->draining_to || d->maintenance_until != 0 || is_held_in_place(c, *d) || !able(c, to) || !can_run(c, *d, to);
         });
     }
 
@@ -335,6 +337,7 @@ private:
         d.cause = encode_cause(cause);
         auto const taken_over = let_go || view_.peer_reported_stop ? reasons::stopped_group_taken_over : reasons::group_taken_over;
         because(Severity::error, g, taken_over(name(from), name(self)), EventKind::takeover);
+        take_over_holds(view_, g, d, plan_.reasons);
     }
 
     void tell_old_copy(GroupSpec const& g, GroupDecision const& seen, std::string const& mirror) {
@@ -426,6 +429,8 @@ private:
             d.away_by_failure = d.away_by_failure || home(g, owner);
             drain(g, d, to, Severity::warning, {Why::node_stepping_down, name(owner)});
         } else if (seen.maintenance_until != 0) {
+            return;
+        } else if (is_held_in_place(g, seen) && !fails_here(g, seen)) {
             return;
         } else if (std::string const* const mirror = old_copy(g, decision(), owner)) {
             drain(g, edit(g), to, Severity::warning, {Why::replica_outdated, name(owner), *mirror});

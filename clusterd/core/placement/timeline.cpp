@@ -134,6 +134,7 @@ bool Timelines::follow_start(Now now, GroupSpec const& g, Decision const& acting
         if (o.online.contains(resource.name) || !resource.possible[at(o.to)]) continue;
         auto const it = target.resources.find(resource.name);
         if (it == target.resources.end() || down.contains(resource.name)) continue;
+        if (auto const hold = decided.holds.find(resource.name); hold != decided.holds.end() && hold->second.keeps_stopped()) continue;
         if (it->second.state != ResourceState::offline) o.starting.try_emplace(resource.name, now.mono);
         if (it->second.state == ResourceState::online) {
             o.online.insert(resource.name);

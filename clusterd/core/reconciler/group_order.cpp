@@ -116,7 +116,7 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     for (auto const& r : first.resources) {
         auto const told = rights.peer->resources.find(r.name);
         bool const failed = told != rights.peer->resources.end() && (told->second.retry_wall_ms != 0 || (told->second.blocked && !group_needs(r, d) && told->second.state == ResourceState::offline));
-        if (r.possible[at(d.owner)] && !failed && !d.held_offline.contains(r.name))
+        if (r.possible[at(d.owner)] && !failed && !d.held_offline.contains(r.name) && !d.holds.contains(r.name))
             there.emplace(r.name, told == rights.peer->resources.end() ? ResourceState::unknown : told->second.state);
     }
     for (bool shrank = true; shrank;) {

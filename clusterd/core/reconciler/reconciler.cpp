@@ -36,7 +36,9 @@ bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decisio
     if (!rights.may_run || !d) return false;
     if (!owns(g.name, *d) || d->draining_to.value_or(self_) != self_ || !d->wanted_online) return false;
     if (rights.leaving_now || (rights.peer_takes && !possible_now(g, *decision, other(self_)))) return false;
-    return !old_copy(g, *decision, self_);
+    // The files of a held database may be in the middle of a restore. follow_hold() keeps its server stopped.
+    ResourceSpec const* const database = d->holds.empty() ? nullptr : replicated_resource(g);
+    return !(database && d->holds.contains(database->name) ? old_storage : old_copy)(g, *decision, self_);
 }
 
 void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way) {
@@ -44,6 +46,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
     bool const soon = comes(*g.spec, rights, decision, d), finishes = g.finishing.phase == Finishing::Phase::serving && !mine;
     bool const clones = clones_run_here(rights, d) || finishes;
     g.is_mine = mine;
+    if (d) follow_holds(now, g, *d, mine, !d->holds.empty() && old_copy(*g.spec, *decision, self_));
     g.moves_here = d && d->draining_to == self_;
     bool any_clone = false;
     for (Local* l : g.members) {
@@ -55,13 +58,14 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
         else if (stays && serves) l->warm.stay_for_peer();
         else if (finishes && serves && l->warm.is_warm()) l->warm.stay_for_connections();
         else l->warm.follow_group();
-        l->wanted = (mine || l->warm.ahead() || l->warm.staying() || (l->clone && (clones || stays))) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
+        l->wanted = (mine || l->warm.ahead() || l->warm.staying() || (l->clone && (clones || stays))) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name) && !l->hold.server_stays_stopped;
+        l->hold.is_vacant = l->hold.is_vacant && !making_way.contains(l->spec->name);
     }
     // What needs something that isn't wanted isn't wanted either.
     for (bool shrank = mine || soon || stays || any_clone; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            if (!l->wanted || l->warm.finishing() || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
+            if (!l->wanted || l->warm.finishing() || fulfilled(l->needs, [l](Local const& n) { return n.wanted || n.hold.is_vacant || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
             l->wanted = false;
             shrank = true;
         }
@@ -70,6 +74,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
 
 void Reconciler::forgive(Local& l) {
     l.restarts.forgive();
+    l.fault.in_place_until = long_ago;
     l.repair.recent.clear();
     l.waiting.confirmed = l.waiting.holds_start = false;
 }
@@ -93,7 +98,7 @@ void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& 
         l.restarts.cancel_retry();
         if (l.state == ResourceState::offline) l.message.clear();
     } else if (now.mono >= l.restarts.retry_at()) {
-        if (l.restarts.retry()) out.push_back(record_of(Severity::info, EventKind::retried, reasons::resource_retried(), subject(l)));
+        if (l.restarts.retry() && !l.fault.lasts()) out.push_back(record_of(Severity::info, EventKind::retried, reasons::resource_retried(), subject(l)));
     }
 }
 
@@ -182,6 +187,8 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         if (d) follow_probation(now, g, *d);
         bool const staying = g.stays_until != forever && g.stays_until != long_ago;
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, l->clone && d ? d->owner : self_);
+        for (Local* l : g.members)
+            if (l->hold.is_vacant) l->maintained = l->hands_off = false;  // Its unit must work during maintenance too.
         bool const blocked = weigh_obstacles(now, g, rights, obstacles, d, out);
         agenda_.set_watched(i, staying || blocked || g.finishing.has_begun());
         if (ordered_) look_over(now, i);
@@ -207,14 +214,14 @@ bool Reconciler::hands_off(Rights const& rights, GroupDecision const* d, NodeInd
 }
 
 void Reconciler::look_only(Now now, Local& l, Effects& out) {
-    if (l.state == ResourceState::online) return run_checks(l, true, out);
+    if (l.state == ResourceState::online) return run_checks(l, l.hold.seen == Intervention::none, out);
     if (now.mono < l.attempts.not_before()) return;
     l.attempts.hold_until(now.mono + look_pace);
     act(now, l, ActionKind::probe, out);
 }
 
 bool Reconciler::needs_met(Local const& l) const {
-    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || (l.warm.ahead() && !n.warm.is_warm()); });
+    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || n.hold.is_vacant || (l.warm.ahead() && !n.warm.is_warm()); });
 }
 
 // All that rests on what is gone, however far above it: the topmost goes first, so each must know, not only the next one.
@@ -227,7 +234,7 @@ void Reconciler::mark_founded(Group const& g) {
     for (bool shrank = !all_online; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm.is_warm() && !n.warm.is_warm()) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown)); });
+            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm.is_warm() && !n.warm.is_warm()) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown || n.hold.is_vacant)); });
             if (!l->founded || stands) continue;
             l->founded = false;
             shrank = true;
@@ -237,6 +244,7 @@ void Reconciler::mark_founded(Group const& g) {
 
 // Nothing that can't be without this one is there any more.
 bool Reconciler::dependents_stopped(Local const& l) const {
+    if (l.hold.is_vacant && l.founded) return true;
     auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
     return std::none_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) {
         return active(d->state) && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there);  // one that isn't found out yet may be there
@@ -246,6 +254,7 @@ bool Reconciler::dependents_stopped(Local const& l) const {
 // Something is online that was started on an earlier run of this one, and is to go for that: were this one started now, it would stay. Where what is above it
 // can't be killed, it never goes, and isn't waited for.
 bool Reconciler::bears_what_is_to_go(Local const& l) const {
+    if (l.hold.is_vacant) return false;
     auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
     return std::none_of(l.dependents.begin(), l.dependents.end(), [](Local const* d) { return d->attempts.unstoppable(); }) &&
            std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there); });
@@ -264,6 +273,7 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
         break;
     case ResourceState::online:
         if (!(l.wanted && l.founded) && dependents_stopped(l) && !outlives(l)) act(now, l, ActionKind::stop, out);
+        else if (l.hold.start_is_due()) start_held_unit(l, rights, out);
         else run_checks(l, is_to_be_checked(l), out);  // they run already, unless a new configuration has brought the first
         break;
     case ResourceState::failed:
@@ -307,7 +317,8 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
         break;
     default: timeout = l.spec->online_timeout; break;
     }
-    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout});
+    l.hold.starts_held = kind == ActionKind::start && l.hold.unit_stays_stopped;
+    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout, l.hold.starts_held});
 }
 
 void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
@@ -319,13 +330,14 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
     if (s == ResourceState::online || s == ResourceState::offline) l.attempts.forget_failed_stops();  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
     l.start_due = l.start_due && s == ResourceState::offline;
+    if (s != ResourceState::online) l.hold.seen = Intervention::none;
     l.state = s;
     l.message = std::move(message);
 }
 
 // By clients' way to it, so not without its address: they would find the peer, or nobody.
 bool Reconciler::is_to_be_checked(Local const& l) {
-    if (l.warm.finishing()) return false;
+    if (l.warm.finishing() || l.hold.seen != Intervention::none) return false;
     return !l.warm.ahead() && (!l.warm.is_warm() || fulfilled(l.needs, [](Local const& n) { return n.state == ResourceState::online; }));
 }
 

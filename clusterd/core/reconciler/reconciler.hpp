@@ -14,6 +14,7 @@
 #include "clusterd/core/reconciler/group_agenda.hpp"
 #include "clusterd/core/reconciler/group_checks.hpp"
 #include "clusterd/core/reconciler/health_counter.hpp"
+#include "clusterd/core/reconciler/hold_state.hpp"
 #include "clusterd/core/reconciler/operator_orders.hpp"
 #include "clusterd/core/reconciler/recovery.hpp"
 #include "clusterd/core/reconciler/report_builder.hpp"
@@ -96,6 +97,7 @@ public:
     void assume_restarts(Now now, std::string const& resource, int used);
     void assume_checks(Report const& report);  // Likewise: the groups' checks have these results, and keep them.
     bool refresh_report(Now now, DecisionId under, bool leaving, bool giving_up);  // true: it changed
+    void note_shutdown() { report_.note_shutdown(); }
     using News = ReportNews;
     News const& news() const { return report_.news(); }              // what refresh_report() has changed
     SyncMessage told() const { return report_.message_for_peer(); }  // that, for the peer
@@ -140,6 +142,9 @@ private:
         Waiting waiting;
         StorageTrouble storage;
         Repair repair;
+        HoldState hold;
+        FollowedFault fault;
+        bool failed_during_hold = false;
         Probation probation = Probation::none;
         bool listed_as_new = false;  // By the decision, which may not know yet that the probation has ended.
 
@@ -177,6 +182,7 @@ private:
         Instant awaits_checks_until = forever;  // See awaits_checks(). forever: the wait has not begun; long_ago: it is over.
         bool is_mine = false, moves_here = false;
         Finishing finishing = {};
+        bool is_disturbed = false;  // A unit that the group needs is stopped or being restarted with systemctl.
     };
     struct CheckedGroup {
         std::size_t place = 0;  // in groups_
@@ -244,6 +250,15 @@ private:
     Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
     bool is_cut_off(Local const& subject) const;
     bool storage_trouble(Local const& subject, bool StorageTrouble::*effect) const;
+
+    // reconciler_holds.cpp
+    void follow_hold(Local& local, GroupDecision const& decided, bool is_mine, bool is_outdated) const;
+    void follow_holds(Now now, Group& group, GroupDecision const& decided, bool is_mine, bool is_outdated);
+    static void take_intervention(Now now, Local& local, Intervention seen);
+    void start_held_unit(Local& local, Rights const& rights, Effects& out);
+    bool is_excused(Local const& local) const;
+    bool restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const;
+    void note_followed_fault(Now now, Local& local, std::string const& why, Effects& out) const;
 
     // reconciler_probation.cpp
     static void follow_probation(Now now, Group const& group, GroupDecision const& decided);

@@ -77,6 +77,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     switch (e.state) {
     case ResourceState::online:
         l.warm.start_ended();
+        take_intervention(now, l, e.intervention);
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
         // A driver's remark replaces the one from the start or the probe.
         if (l.state == ResourceState::online && !asked && (l.message == why || l.health.has_no_complaint())) l.message.clear();
@@ -104,7 +105,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     if (!l.health.running() || l.state != ResourceState::online) return;
     auto const i = static_cast<std::size_t>(e.check);
     HealthSpec const& check = l.spec->health[i];
-    l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && is_cut_off(l));
+    l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && (is_cut_off(l) || is_excused(l)));
     HealthCounter::Check const& counted = l.health.checks()[i];
     bool const starting = counted.start_period.lasts(now.mono);
     if (l.health.has_no_complaint()) l.message.clear();
@@ -125,7 +126,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
 void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out) {
     std::string const seen = failure_evidence(now.mono, *l.spec, l.state, l.health, l.restarts);
     run_checks(l, false, out);
-    bool const news = l.state != ResourceState::failed;
+    bool const news = l.state != ResourceState::failed, was_online = l.state == ResourceState::online;
     set_state(now, l, ResourceState::failed, why, out);
     l.attempts.forget_failed_stops();
     l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
@@ -137,9 +138,11 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
         out.push_back(record_of(Severity::info, EventKind::note, reasons::warm_start_failed(why), subject(l, seen)));
         return;
     }
+    if (!restart_here || !l.restarts.has_restart_left(l.spec->restart)) note_followed_fault(now, l, why, out);
+    if (restarts_without_counting(now, l, why, was_online, out)) return;
     if (l.on_probation()) l.probation = Probation::failed;
     RestartSpec const& r = l.spec->restart;
-    if (restart_here && l.restarts.has_restart_left(r)) {
+    if (restart_here && l.restarts.has_restart_left(r) && !l.fault.lasts()) {
         l.restarts.restart(now.mono, r);
         Reason const reason = reasons::resource_restarted(why, l.restarts.used(), r.limit);
         out.push_back(caused_by(why, record_of(l.severity_of(Severity::warning), EventKind::restarted, reason, subject(l, seen))));
@@ -149,7 +152,7 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
 }
 
 void Reconciler::give_up(Now now, Local& l, std::string const& why, bool restart_here, std::string const& evidence, Effects& out) {
-    if (!l.restarts.give_up(now, *l.spec)) return;
+    if (!l.restarts.give_up(now, *l.spec) || l.fault.lasts()) return;
     auto const reason = l.on_probation() ? reasons::resource_failed_on_probation : restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
     std::int64_t const seconds = to_ms(l.restarts.retry_delay()) / 1000;
     out.push_back(caused_by(why, record_of(l.severity_of(Severity::error), EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
@@ -166,6 +169,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.attempts = {};
         l.waiting.rechecking = l.was_used = l.start_due = false;
         l.repair.cause.clear();
+        l.hold.seen = Intervention::none;
     }
     look_at_all();
     for (std::size_t i = 0; i < groups_.size(); ++i) look_over(now, i);

@@ -47,6 +47,7 @@ Instant Reconciler::wakeup(Now now, Group const& g) {
         if (Instant const proven = earliest_end_of_probation(*l); proven > now.mono) at = std::min(at, proven);
         if (l->repair.pending() && l->action == 0 && l->repair.due > now.mono) at = std::min(at, l->repair.due);
         if (l->restarts.retry_at() > now.mono) at = std::min(at, l->restarts.retry_at());
+        if (l->fault.in_place_until > now.mono) at = std::min(at, l->fault.in_place_until);
         bool const waits = l->action == 0 && l->attempts.not_before() > long_ago &&
                            (l->state == ResourceState::unknown || l->state == ResourceState::failed || (l->hands_off && l->state == ResourceState::offline));
         if (waits && l->attempts.not_before() > now.mono) at = std::min(at, l->attempts.not_before());
@@ -82,6 +83,7 @@ Health Reconciler::health_of(Local const& l) {
 
 // A resource whose restarts are used up is failed for everyone who looks, though it was cleaned up.
 ResourceState Reconciler::shown_state(Local const& l) {
+    if (l.hold.seen != Intervention::none) return l.hold.seen == Intervention::stopped ? ResourceState::offline : ResourceState::online_pending;
     return (l.restarts.gave_up() || l.warm.failed_ahead()) && l.state == ResourceState::offline ? ResourceState::failed : l.state;
 }
 
@@ -96,7 +98,9 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .retry_wall_ms = l.restarts.retry_wall_ms(),
             .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : l.waits ? text_of(l.waits) : l.start_due ? text_of(l.held) : own_message,
             .blocked = obstacle != nullptr,
-            .probation = l.probation};
+            .probation = l.probation,
+            .held = l.hold.unit_stays_stopped && l.hold.was_owner,
+            .fault_follows = l.fault.lasts()};
 }
 
 bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool giving_up) {
@@ -106,7 +110,7 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
         std::string const* gave_up = nullptr;  // the first by name
         for (Local const* l : g.members) {
             report_.set_resource(l->told, l->spec->name, report_of(*l));
-            if (l->restarts.gave_up() && l->is_needed() && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
+            if (l->restarts.gave_up() && l->is_needed() && !l->fault.lasts() && !is_excused(*l) && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
         if (g.leaves_for && g.leaves_for->told.value().blocked) gave_up = &g.leaves_for->spec->name;
         report_.set_failed_group(g.spec->name, gave_up);

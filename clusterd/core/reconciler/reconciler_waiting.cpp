@@ -150,7 +150,8 @@ Reconciler::Local const* Reconciler::better_on_peer(Group const& g, Rights const
     NodeFacts const peer{rights.peer, rights.peer_networks_up};
     if (blocked_only_on(*spec_, *g.spec, d, peer, {&report(), ~rights.networks_down}) != nullptr) return nullptr;
     auto const found = std::find_if(g.members.begin(), g.members.end(), [&](Local const* l) {
-        return l->wanted && l->is_needed() && shown_obstacle(*l) != nullptr && !is_blocked(*spec_, *l->spec, peer);
+        return l->wanted && l->is_needed() && shown_obstacle(*l) != nullptr && !is_blocked(*spec_, *l->spec, peer) &&
+               !is_excused(*l);
     });
     return found == g.members.end() ? nullptr : *found;
 }

@@ -30,6 +30,10 @@ void ReportBuilder::clear_group_checks() {
     report_.group_checks.clear();
 }
 
+void ReportBuilder::note_shutdown() {
+    report_.shuts_down = reshaped_ = true;
+}
+
 void ReportBuilder::begin_update(DecisionId under, bool leaving, bool giving_up) {
     changed_ = std::exchange(reshaped_, false);
     news_ = {.whole = changed_, .after = report_.sequence, .resources = {}};
@@ -73,7 +77,8 @@ SyncMessage ReportBuilder::message_for_peer() const {
                                  .resources = {},
                                  .failed_groups = report_.failed_groups,
                                  .copies = report_.copies,
-                                 .group_checks = report_.group_checks}};
+                                 .group_checks = report_.group_checks,
+                                 .shuts_down = report_.shuts_down}};
     for (std::string const* name : news_.resources) change.news.resources.emplace(*name, report_.resources.at(*name));
     return change;
 }

@@ -49,6 +49,7 @@ public:
     void clear_group_checks();
 
     void begin_update(DecisionId under, bool leaving, bool giving_up);
+    void note_shutdown();
     // news() keeps a pointer to `name`.
     void set_resource(Entry entry, std::string const& name, ResourceReport value);
     // `resource` is why the group should move. It is null if the group may stay.

@@ -17,6 +17,7 @@ public:
     void came_online(Instant now) { online_since_ = now; }
     // Uses one restart of the window.
     void restart(Instant now, RestartSpec const& spec);
+    void delay_start(Instant until) { start_after_ = until; }  // It uses no restart.
     // Schedules the next retry. Returns whether to log the failure: one that keeps coming back is logged only now and then.
     [[nodiscard]] bool give_up(Now now, ResourceSpec const& spec);
     // The retry is due. Returns whether to log it, which is the case if the failure before it was logged.

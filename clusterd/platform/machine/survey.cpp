@@ -152,8 +152,14 @@ private:
         if (main == packages_.end()) return;
         // These servers cannot replicate from a newer release series.
         bool const replicates = subject_->resource->type == "mariadb" || subject_->resource->type == "redis";
-        add({FactKind::package, name, main->second.version, replicates ? Need::not_older : Need::nothing,
-             release_series(main->second.version)});
+        // An upgrade may have migrated the data that the other node's program would get.
+        bool const has_state =
+            subject_->resource->type == "service" && std::ranges::any_of(subject_->group->resources, [](ResourceSpec const& each) {
+                return each.type == "data" || each.traits.replicated;
+            });
+        Need const usual = has_state ? Need::equal : Need::nothing;
+        add({FactKind::package, name, main->second.version, replicates ? Need::not_older : usual,
+             has_state ? main->second.version : release_series(main->second.version)});
         std::string const& extensions = subject_->footprint.extensions;
         for (auto const& [other, package] : packages_) {
             if (!extensions.empty() && other.starts_with(extensions) && !other.ends_with("-dbgsym") && !other.ends_with("-doc"))

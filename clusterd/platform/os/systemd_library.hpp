@@ -45,5 +45,7 @@ CLUSTERD_LAZY_FUNCTION(libsystemd_file, sd_journal_get_realtime_usec);
 CLUSTERD_LAZY_FUNCTION(libsystemd_file, sd_journal_open);
 CLUSTERD_LAZY_FUNCTION(libsystemd_file, sd_journal_previous);
 CLUSTERD_LAZY_FUNCTION(libsystemd_file, sd_journal_seek_tail);
+#undef sd_journal_sendv
+CLUSTERD_LAZY_FUNCTION(libsystemd_file, sd_journal_sendv);
 
 }  // namespace clusterd

@@ -199,15 +199,16 @@ bool SystemdManager::read_state_and_job(UnitState& state) {
     sd_bus_message* raw = nullptr;
     if (sd_bus_call_method(bus_, service, manager_path, manager, "ListUnitsByNames", nullptr, &raw, "as", 1, state.id.c_str()) < 0) return false;
     Message const reply(raw);
-    char const *load = nullptr, *active = nullptr, *sub = nullptr;
+    char const *load = nullptr, *active = nullptr, *sub = nullptr, *job_type = nullptr;
     std::uint32_t job = 0;
     if (sd_bus_message_enter_container(raw, 'a', "(ssssssouso)") < 0 ||
-        sd_bus_message_read(raw, "(ssssssouso)", nullptr, nullptr, &load, &active, &sub, nullptr, nullptr, &job, nullptr, nullptr) <= 0)
+        sd_bus_message_read(raw, "(ssssssouso)", nullptr, nullptr, &load, &active, &sub, nullptr, nullptr, &job, &job_type, nullptr) <= 0)
         return false;
     state.load = load;
     state.active = active;
     state.sub = sub;
     state.job = job != 0;
+    state.job_type = job_type;
     return true;
 }
 
@@ -219,6 +220,7 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
     if (s.id.empty()) s.id = unit;
     if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd did not report the unit's state", unit)};
     s.file = text(*path, unit_interface, "UnitFileState");
+    if (s.runs()) sd_bus_get_property_trivial(bus_, service, path->c_str(), unit_interface, "ActiveEnterTimestampMonotonic", nullptr, 't', &s.started);
     if (s.load == "loaded" && !s.id.ends_with(".service")) {
         s.result = text(*path, s.id.ends_with(".timer") ? timer_interface : socket_interface, "Result");
     } else if (s.load == "loaded") {
@@ -257,8 +259,22 @@ bool SystemdManager::has_job(std::string const& path) {
     return sd_bus_message_read(reply.get(), "(uo)", &id, &job) >= 0 && id != 0;
 }
 
-Result<Done> SystemdManager::start(std::string const& unit) {
-    return job_result("StartUnit", unit, queue_job("StartUnit", unit, "replace"));
+Result<Done> SystemdManager::start(std::string const& unit, char const* mode) {
+    return job_result("StartUnit", unit, queue_job("StartUnit", unit, mode));
+}
+
+void SystemdManager::order_alone(std::string const& unit, bool start) {
+    [[maybe_unused]] auto const queued = queue_job(start ? "StartUnit" : "StopUnit", unit, "ignore-dependencies");
+}
+
+std::vector<std::string> SystemdManager::related(std::string const& unit, char const* relation) {
+    auto const path = path_of(unit);
+    return path ? texts(*path, relation) : std::vector<std::string>();
+}
+
+bool SystemdManager::machine_is_stopping() {
+    limit();
+    return text(manager_path, manager, "SystemState") == "stopping";
 }
 
 // During a shutdown the unit already has a stop job, which is ordered after clusterd's own. A second request in the mode ignore-dependencies is

@@ -28,6 +28,8 @@ struct UnitState {
     std::string type;    // of a service: simple, oneshot, ...
     int main_code = 0, main_status = 0;  // as of waitid, of the main process that ended last
     bool job = false;                    // something is asked of it that isn't done yet
+    std::string job_type;                // Of that job: start, stop, restart, ...
+    std::uint64_t started = 0;           // When it last became active, in microseconds of the monotonic clock.
 
     bool runs() const { return active == "active" || active == "reloading" || active == "refreshing"; }
     bool ended() const { return active == "inactive" || active == "failed"; }
@@ -62,7 +64,11 @@ public:
     UnitAccount account(std::string const& unit);
     bool has_own_root(std::string const& unit);  // RootDirectory= or RootImage= of a service
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
-    Result<Done> start(std::string const& unit);
+    Result<Done> start(std::string const& unit, char const* mode = "replace");
+    // Starts or stops this unit alone, and does not wait.
+    void order_alone(std::string const& unit, bool start);
+    std::vector<std::string> related(std::string const& unit, char const* relation);  // Such as "Requires".
+    bool machine_is_stopping();
     // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.
     Result<Done> stop(std::string const& unit, int signal = 0);
     // systemd's word for the end of the last start or stop, such as "dependency". It is empty if that job has not ended.

@@ -21,6 +21,9 @@ namespace clusterd::unit_files {
 inline constexpr char const* started_marker = "started";
 inline constexpr char const* maintenance_marker = "maintenance";
 inline constexpr char const* drop_in_prefix = "zzz-clusterd-owner-";
+inline constexpr char const* removal_drop_in = "zzz-clusterd-removed.conf";  // It takes their place when the package is removed.
+// After a database's name, this names the markers that let its packaged unit stand for the server.
+inline constexpr char const* server_unit_suffix = "@unit";
 inline constexpr char const* shutdown_target =
     "clusterd-resources.target";  // see clusterd/programs/worker/standby/unit_drop_ins.hpp
 
@@ -32,6 +35,11 @@ inline std::array<std::filesystem::path, 2> unit_directories() {
 
 inline std::filesystem::path marker_root(std::string const& run_dir) {
     return (std::filesystem::absolute(run_dir) / "units").lexically_normal();
+}
+
+// The worker keeps a file for each resource that a hold keeps stopped on this node.
+inline std::filesystem::path holds_directory(std::string const& run_dir) {
+    return marker_root(run_dir) / "@holds";
 }
 
 inline std::string drop_in_name(std::string const& resource) {

@@ -1,6 +1,7 @@
 // The agent host's checks: when each runs, and what is said where one doesn't come back. See host.hpp.
 #include "clusterd/programs/agent/host.hpp"
 
+#include "agents/patience.hpp"
 #include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -19,6 +20,8 @@ namespace {
 constexpr Duration grace = std::chrono::milliseconds(150);
 
 constexpr Duration look_again = std::chrono::seconds(10);  // at one that is stuck
+// A patient check may run seldom, but a start or a failure must be confirmed soon.
+constexpr Duration retry_of_patient_check = std::chrono::seconds(1);
 
 // A thread that waits uninterruptibly (D) stays, whatever is done to its process.
 bool can_be_ended(int thread) {
@@ -56,7 +59,8 @@ void AgentHost::start_checks(Resource const& r) {
         c.resource = r.spec->name;
         c.index = i;
         c.spec = h;
-        c.agent = makers_.agent(h, *r.spec, guard_, events_);
+        c.agent = with_patience(makers_.agent(h, *r.spec, guard_, events_), h, *r.spec, guard_);
+        c.longest_run = longest_run_of(h);
         c.due = now + first_delay(r.spec->name, i, h.every);
         c.starting_until = now + Attributes(h.attributes).duration("start-period", Duration{0});  // the worker sets it to online-timeout
         checks_.emplace(++last_id_, std::move(c));
@@ -75,6 +79,10 @@ Instant AgentHost::run_due_checks() {
     Instant const now = boot_now();
     for (auto& [id, c] : checks_) {
         if (!c.running && c.due <= now) begin_check(id, c, now);
+        if (c.running && c.slow_at <= now) {
+            c.slow_at = forever;
+            if (!c.forgotten) tell(c, Health::degraded, c.spec.timeout, "slow: no answer within " + format_duration(c.spec.timeout));
+        }
         if (c.running && !c.told && c.overdue <= now) {
             c.told = true;
             c.stuck = now + makers_.stuck_after;
@@ -85,7 +93,7 @@ Instant AgentHost::run_due_checks() {
         if (!c.running)
             next = std::min(next, c.due);
         else if (!c.told)
-            next = std::min(next, c.overdue);
+            next = std::min({next, c.overdue, c.slow_at});
         else
             next = std::min(next, look_at_stuck(c, now));
     }
@@ -106,7 +114,8 @@ Instant AgentHost::look_at_stuck(Check& c, Instant now) {
 }
 
 void AgentHost::begin_check(std::uint64_t id, Check& c, Instant now) {
-    Instant const deadline = now + c.spec.timeout;
+    Instant const deadline = now + c.longest_run;
+    c.slow_at = c.is_patient() && c.has_passed ? now + c.spec.timeout : forever;
     c.running = true;
     c.told = false;
     c.due = now + c.spec.every;
@@ -143,6 +152,8 @@ void AgentHost::check_done(std::uint64_t id, CheckOutcome outcome, Duration late
     // A restart would only make a server begin its loading or recovery again.
     if (outcome.starting && boot_now() < c.starting_until) outcome.result = Health::degraded;
     if (outcome.result == Health::ok) c.starting_until = long_ago;
+    c.has_passed = outcome.result == Health::ok || (c.has_passed && outcome.result == Health::degraded);
+    if (c.is_patient() && !c.has_passed) c.due = std::min(c.due, boot_now() + retry_of_patient_check);
     if (!c.told) tell(c, outcome.result, latency, std::move(outcome.message));
 }
 

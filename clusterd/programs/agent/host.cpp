@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/programs/agent/hook.hpp"
 #include "clusterd/programs/agent/mail.hpp"
+#include "clusterd/core/model/change.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/commands/installation.hpp"
 
@@ -25,7 +26,15 @@ namespace {
 constexpr std::size_t max_threads = 256;  // checks of servers that answer late wait in one each
 
 host::State state_of(DriverOutcome const& o) {
-    return {o.state, on_single_line(o.message), o.restart_here, o.obstacle};
+    return {o.state, on_single_line(o.message), o.restart_here, o.obstacle, o.intervention};
+}
+
+bool differ_only_in_habits(AttributeMap const& was, AttributeMap const& is) {
+    auto const without_habits = [](AttributeMap::Map attributes) {
+        std::erase_if(attributes, [](auto const& attribute) { return is_habit(attribute.first); });
+        return attributes;
+    };
+    return was == is || without_habits(was) == without_habits(is);
 }
 
 DriverOutcome with_obstacle(DriverOutcome outcome, Driver& driver, ResourceSpec const& resource, Instant deadline) {
@@ -37,11 +46,11 @@ DriverOutcome with_obstacle(DriverOutcome outcome, Driver& driver, ResourceSpec 
 
 // The obstacle may also appear during the start, and is then the cause of its failure. Clients wait for a start, so the
 // installation is examined beforehand only if there is a reason to doubt it.
-DriverOutcome start_unless_blocked(Driver& driver, ResourceSpec const& resource, bool doubted, Instant deadline) {
+DriverOutcome start_unless_blocked(Driver& driver, ResourceSpec const& resource, bool doubted, bool held, Instant deadline) {
     std::string obstacle = driver.obstacle(deadline);
     if (obstacle.empty() && doubted) obstacle = missing_installation(resource, deadline);
     if (!obstacle.empty()) return {ResourceState::offline, obstacle, false, obstacle};
-    DriverOutcome const outcome = driver.start(deadline);
+    DriverOutcome const outcome = held ? driver.start_held(deadline) : driver.start(deadline);
     return outcome.state == ResourceState::online ? outcome : with_obstacle(outcome, driver, resource, deadline);
 }
 
@@ -135,6 +144,7 @@ void AgentHost::read_frames() {
 void AgentHost::on(host::Hello const& m) {
     outbox_.clear();
     outbox_.send(worker_fd_, host::Pong{host::knows_fourth_format});
+    outbox_.send(worker_fd_, host::Pong{host::knows_fifth_format});
     outbox_.send(worker_fd_, host::Welcome{m.session});
     Instant const now = boot_now();
     for (auto& [name, r] : resources_) {
@@ -150,7 +160,7 @@ void AgentHost::on(host::Hello const& m) {
 void AgentHost::on(host::Configure& m) {
     Resource& r = resources_[m.resource.name];
     if (makers_.resources) makers_.resources(resources_.size());
-    bool const driver_same = r.spec && r.spec->type == m.resource.type && r.spec->attributes == m.resource.attributes;
+    bool const driver_same = r.spec && r.spec->type == m.resource.type && differ_only_in_habits(r.spec->attributes, m.resource.attributes);
     bool const checks_same = driver_same && r.spec->health == m.resource.health;
     if (m.resource.attributes == last_attributes_) m.resource.attributes = last_attributes_;
     last_attributes_ = m.resource.attributes;
@@ -159,6 +169,8 @@ void AgentHost::on(host::Configure& m) {
         r.generation = ++last_id_;
         r.known.reset();
         end_elsewhere(std::move(r.driver));
+    } else if (r.driver) {
+        r.driver->adjust(*r.spec);
     }
     if (!checks_same && r.checked) {
         stop_checks(r.spec->name);
@@ -299,7 +311,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
                     outcome = with_obstacle(driver->probe(deadline), *driver, *spec, deadline);
                     break;
                 case ActionKind::start:
-                    outcome = start_unless_blocked(*driver, *spec, doubted, deadline);
+                    outcome = start_unless_blocked(*driver, *spec, doubted, action.held, deadline);
                     break;
                 case ActionKind::stop:
                     outcome = driver->stop(deadline);
@@ -328,7 +340,7 @@ void AgentHost::action_done(std::string const& name, std::uint64_t generation, s
     if (it != resources_.end()) {
         Resource& r = it->second;
         if (r.generation == generation) {
-            r.driver = driver;
+            if (!std::exchange(r.driver, driver) && driver) driver->adjust(*r.spec);
             if (action.kind < ActionKind::prepare) r.known = state_of(outcome);
         }
         if (r.running && r.running->action.ticket == action.ticket)

@@ -74,6 +74,10 @@ private:
         Instant starting_until = long_ago;   // until then a server that says that it is starting is degraded, not failed
         Instant stuck = forever;             // once told: when to look whether it still hasn't come back
         std::shared_ptr<std::atomic<int>> thread = std::make_shared<std::atomic<int>>(0);  // that runs it
+        Duration longest_run{};              // More than the timeout, if the check has patience.
+        Instant slow_at = forever;           // Then a patient check that is still waiting is reported as slow.
+        bool has_passed = false;             // It has not failed since.
+        bool is_patient() const { return longest_run != spec.timeout; }
     };
 
     // ---- frames

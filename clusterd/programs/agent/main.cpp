@@ -3,6 +3,7 @@
 // cluster-agent --try TYPE NAME=VALUE...: one check by hand (try.hpp).
 // cluster-agent --rehearse ...: a start in the sandbox, for `clusterctl protect` (trial/rehearsal.hpp).
 // cluster-agent job NAME: a job of the worker (jobs/job_channel.hpp).
+// cluster-agent --standalone STEP: the work of `clusterctl standalone` (standalone/departure.hpp).
 #include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/guard_events.hpp"
@@ -10,6 +11,7 @@
 #include "clusterd/programs/agent/host.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/memory.hpp"
+#include "clusterd/programs/agent/standalone/departure.hpp"
 #include "clusterd/programs/agent/trial/rehearsal.hpp"
 #include "clusterd/programs/agent/try.hpp"
 
@@ -43,6 +45,7 @@ int main(int argc, char** argv) {
     if (std::string const mode = argc > 1 ? argv[1] : ""; mode == "--try" || mode == "--try-json")
         return try_agent({argv + 2, argv + argc}, mode == "--try-json");
     if (argc == 5 && std::string_view(argv[1]) == "--rehearse") return trial::print_rehearsal(argv[2], argv[3], argv[4]);
+    if (argc == 3 && std::string_view(argv[1]) == "--standalone") return standalone::run_departure(argv[2]);
     if (argc == 3 && std::string_view(argv[1]) == "job") return run_job(argv[2]);
     int const guard_fd = fd_from("CLUSTERD_GUARD_FD"), worker_fd = fd_from("CLUSTERD_WORKER_FD");
     if (argc != 2 || guard_fd < 0 || worker_fd < 0) {

@@ -74,6 +74,15 @@ bool suggests_damage(std::string const& start_error) {
     return std::any_of(signs.begin(), signs.end(), [&](char const* sign) { return start_error.find(sign) != std::string::npos; });
 }
 
+// A backup of the configured files would copy old logs, or none.
+std::string ignored_log_warning(ServerOptions const& options) {
+    auto const given = options.find("log-bin");
+    if (given == options.end() || given->second.empty() || given->second == binary_log_name) return {};
+    return "The setting log_bin is ignored, and the binary logs are clusterd-bin.* in the data directory. Point your backups "
+           "there, "
+           "and set log_bin = clusterd-bin.";
+}
+
 void add_warning(CopyState& state, std::string const& sentences) {
     if (!sentences.empty()) state.warning += (state.warning.empty() ? "" : " ") + sentences;
 }
@@ -557,6 +566,7 @@ private:
         keep_up(*status, state, deadline);
         add_warning(state, version_warning(status->version));
         add_warning(state, run_.listener_warning);
+        add_warning(state, ignored_log_warning(options_));
         if (!status->durable)
             add_warning(state,
                         "A setting that protects the data was changed. Run: SET GLOBAL sync_binlog = 1, "

@@ -33,6 +33,7 @@ Result<std::string> Checkup::connect_anew(Instant deadline) {
 Result<std::string> Checkup::check_settings(Instant deadline) {
     auto const obstacle = server_.reload_obstacle(deadline);
     if (!obstacle) return obstacle.failure();
+    settings_obstacle_ = *obstacle;
     if (!obstacle->empty())
         return "The server cannot load its configuration: " + *obstacle +
                ". Correct that file now. Until then, the server cannot restart or take over, and a primary's commits hang if the "
@@ -45,6 +46,7 @@ Result<std::string> Checkup::check_settings(Instant deadline) {
     auto const loaded = Tools(installation_, context_).configured(installation_.data, "port", deadline);
     if (loaded) harmless_settings_ = unapplied->text(0);
     if (loaded || ms_left(deadline) <= 0) return std::string();
+    settings_obstacle_ = loaded.error();
     return "The next start will fail, because " + loaded.error() + ". Correct that setting. ";
 }
 
@@ -52,7 +54,8 @@ Result<std::string> Checkup::check_access_and_slots(Instant deadline) {
     auto const row = server_.query(access_and_slots_query, deadline);
     if (!row) return row.failure();
     std::string warning;
-    if (!row->text(0).empty()) warning = "The next start will fail: " + printable_line(row->text(0)) + ". Correct that line. ";
+    access_obstacle_ = printable_line(row->text(0));
+    if (!access_obstacle_.empty()) warning = "The next start will fail: " + access_obstacle_ + ". Correct that line. ";
     if (row->is_true(1)) warning += "A promotion needs a free replication slot. Drop a slot, or increase max_replication_slots. ";
     return warning;
 }

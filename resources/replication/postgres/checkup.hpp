@@ -14,6 +14,8 @@ public:
 
     // Returns the value of CopyState::warning, which is renewed every five seconds. It fails if the postmaster does not respond.
     Result<std::string> run(Instant deadline);
+    // Why the next start would fail, as of the last run. It is empty if no reason is known.
+    std::string const& start_obstacle() const { return settings_obstacle_.empty() ? access_obstacle_ : settings_obstacle_; }
 
 private:
     Result<std::string> connect_anew(Instant deadline);
@@ -26,6 +28,7 @@ private:
     ArchiveWatch archive_;
     Instant next_ = long_ago;
     std::string warning_;
+    std::string settings_obstacle_, access_obstacle_;
     std::string harmless_settings_;  // The server cannot apply these now, but can start with them.
 };
 

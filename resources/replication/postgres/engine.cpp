@@ -486,6 +486,7 @@ private:
 
     void describe_upkeep(ServerView const& view, CopyState& state, Instant deadline) {
         configuration_.add_pending_restart(state, deadline);
+        if (!checkup_.start_obstacle().empty()) state.attributes[start_obstacle_key] = checkup_.start_obstacle().substr(0, 200);
         slots_.look(view, state, deadline);
         CopyView const cluster = cluster_view();
         outside_.look(view, cluster, state, deadline);

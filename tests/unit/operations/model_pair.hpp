@@ -60,7 +60,8 @@ public:
                 [] { return std::vector<FailoverRecord>(); },
                 boot,
                 boot,
-                both_on()};
+                both_on(),
+                true};
     }
 
     // Returns the refusal, if there is one.
@@ -94,6 +95,8 @@ public:
     std::vector<std::string> acts;
     std::map<std::string, TaskResult> results;  // By act. Others succeed.
     int reboot_ticks = 5;
+    bool pinned = false;
+    std::array<bool, 2> has_new_application{};
 
 private:
     static void replace(Machine& machine, Operation const& with, bool inherited) {
@@ -104,7 +107,7 @@ private:
     void tick(std::size_t node) {
         Machine& machine = machines[node];
         if (machine.off_for > 0 && --machine.off_for > 0) return;
-        if (machines[owner()].off_for > 0 && !status.nodes[node].paused) web().owner = static_cast<NodeIndex>(node);
+        if (machines[owner()].off_for > 0 && !status.nodes[node].paused && !pinned) web().owner = static_cast<NodeIndex>(node);
         if (both_on() && supersedes(machines[1 - node].record, machine.record)) replace(machine, machines[1 - node].record, false);
         auto const task = machine.runner->advance(view(node));
         if (both_on() && supersedes(machine.record, machines[1 - node].record)) replace(machines[1 - node], machine.record, false);
@@ -120,6 +123,10 @@ private:
     std::string perform(std::size_t /*node*/, GiveCommands const& task) {
         Command const& command = task.commands.at(0);
         NodeIndex const named = command.target == "alpha" || command.to == "alpha" ? NodeIndex::a : NodeIndex::b;
+        if (command.verb == Verb::hold) {
+            pinned = command.on;
+            return pinned ? "pin" : "unpin";
+        }
         if (command.verb == Verb::online || command.verb == Verb::offline) {
             web().wanted_online = command.verb == Verb::online;
             return web().wanted_online ? "online" : "offline";
@@ -137,6 +144,13 @@ private:
     }
     std::string perform(std::size_t node, JobOrder const& task) {
         if (task.kind == StepKind::install) machines[node].installed_with = task.tried_versions;
+        if (task.kind == StepKind::survey) return "survey " + machines[node].name;
+        if (task.kind == StepKind::provide) return "provide " + machines[node].name;
+        if (task.kind == StepKind::stage || task.kind == StepKind::migrate) {
+            EXPECT_TRUE(pinned && (owner() == node) == (task.kind == StepKind::migrate));
+            has_new_application.at(node) = true;
+            return (task.kind == StepKind::stage ? "stage " : "migrate ") + machines[node].name;
+        }
         if (task.kind == StepKind::fetch) return "fetch " + machines[node].name;
         if (task.kind != StepKind::install && task.kind != StepKind::reboot) return {};
         if (!tokens_.insert(task.token).second) return {};

@@ -2,11 +2,11 @@
 
 #include "clusterd/adapters/actions/applications/needed_places.hpp"
 #include "clusterd/adapters/actions/applications/packages.hpp"
-#include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 
 #include <fmt/format.h>
@@ -86,7 +86,7 @@ void equip_node(Equip const& action) {
     for (NeededPlace const& place : equipment.places) create_place(place);
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
-        keep_socket_aliases(unit);
+        unit_files::keep_aliases(unit);
         bool const has_init_script = layouts::is_init_script(unit_property(unit, "SourcePath"));
         if (has_init_script || unit_property(unit, "UnitFileState") == "enabled")
             output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});

@@ -1,7 +1,6 @@
 #include "clusterd/adapters/actions/applications/packages.hpp"
 
 #include "clusterd/adapters/actions/child_program.hpp"
-#include "clusterd/adapters/actions/socket_aliases.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
@@ -9,6 +8,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -155,7 +155,7 @@ void disable_new_units(Equipment const& equipment) {
     for (std::string const& unit : units_wanted_at_boot()) {
         if (std::ranges::count(before, unit) > 0 || std::ranges::count(equipment.housekeeping, unit) > 0) continue;
         // An init script's name may belong to a masked unit, or to none.
-        keep_socket_aliases(unit);
+        unit_files::keep_aliases(unit);
         auto const failure = failure_from([&] { output_or_stop({"systemctl", "disable", "--no-reload", "--", unit}); });
         if (failure && !machine::paths_matching("/etc/systemd/system/*.target.wants/" + unit).empty()) throw Stop{*failure};
     }

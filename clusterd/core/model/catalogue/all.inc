@@ -8,6 +8,7 @@
 #include "clusterd/core/model/catalogue/commands.inc"
 #include "clusterd/core/model/catalogue/copies.inc"
 #include "clusterd/core/model/catalogue/group_checks.inc"
+#include "clusterd/core/model/catalogue/holds.inc"
 #include "clusterd/core/model/catalogue/live_changes.inc"
 #include "clusterd/core/model/catalogue/membership.inc"
 #include "clusterd/core/model/catalogue/node.inc"

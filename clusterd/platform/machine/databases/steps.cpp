@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/databases/programs.hpp"
 #include "clusterd/platform/machine/databases/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
 #include "config/profiles/database_type.hpp"
 #include "config/text/values.hpp"
 
@@ -145,6 +146,7 @@ DatabaseReply perform_database_request(DatabaseRequest const& request) {
             break;
         case DatabaseStep::retire:
             if (server.type == "postgres") retire_postgres(server);
+            unit_files::keep_aliases(server.unit.ends_with(".service") ? server.unit : server.unit + ".service");
             order_database_units("disable", server);
             try_database_tool({{"sync", "/etc/systemd/system/multi-user.target.wants"}});
             break;

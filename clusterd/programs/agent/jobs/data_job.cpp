@@ -17,17 +17,11 @@
 namespace clusterd {
 namespace {
 
-void start_released_unit(procedures::StartReleasedUnit const& action) {
+void start_unit_for_daemon(procedures::StartReleasedUnit const& action) {
     // A daemon that a test or the demo has started must leave the machine's own servers alone.
     if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
         throw std::runtime_error("clusterd does not run as clusterd.service");
-    UnitRequest const request{UnitStep::start, {.unit = action.unit}, {action.unit}};
-    UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
-    if (!reply.error.empty()) throw std::runtime_error(reply.error);
-    for (std::string const& whole : machine::words_between(procedures::unit_properties(action.unit, "PartOf")["PartOf"], " "))
-        if (auto wrapper = procedures::unit_properties(whole, "Type,UnitFileState");
-            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
-            procedures::run_systemctl({"enable", "--now", "--", whole});
+    start_released_unit(action.unit);
 }
 
 std::string perform_data_action(procedures::PackedAction const& wanted) {
@@ -42,7 +36,7 @@ std::string perform_data_action(procedures::PackedAction const& wanted) {
     performer.offer<CopyDataBack>([](auto const& action) { return DataHome(action.place).lock().copy_back(action.is_last); });
     performer.offer<DiscardCopyBack>([](auto const& action) { DataHome(action.place).lock().discard_copy_back(); });
     performer.offer<UncoverData>([](auto const& action) { DataHome(action.place).lock().uncover(); });
-    performer.offer<StartReleasedUnit>(start_released_unit);
+    performer.offer<StartReleasedUnit>(start_unit_for_daemon);
     performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
     offer_container_actions(performer);
     offer_equipment_actions(performer);
@@ -51,6 +45,16 @@ std::string perform_data_action(procedures::PackedAction const& wanted) {
 }
 
 }  // namespace
+
+void start_released_unit(std::string const& unit) {
+    UnitRequest const request{UnitStep::start, {.unit = unit}, {unit}};
+    UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
+    if (!reply.error.empty()) throw std::runtime_error(reply.error);
+    for (std::string const& whole : machine::words_between(procedures::unit_properties(unit, "PartOf")["PartOf"], " "))
+        if (auto wrapper = procedures::unit_properties(whole, "Type,UnitFileState");
+            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
+            procedures::run_systemctl({"enable", "--now", "--", whole});
+}
 
 void run_data_job(JobChannel& channel) {
     using namespace procedures;

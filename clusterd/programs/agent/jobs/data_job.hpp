@@ -7,4 +7,7 @@ namespace clusterd {
 
 void run_data_job(JobChannel& channel);
 
+// Enables and starts a unit that has left the cluster.
+void start_released_unit(std::string const& unit);
+
 }  // namespace clusterd

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <map>
 #include <sstream>
 #include <thread>
 
@@ -41,7 +42,11 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
         if (auto const written = os::replace_file(folder + "/command", order.order.command); !written) return written.failure();
     if (auto const written = os::replace_file(folder + "/tried", order.tried_versions.value_or("")); !written)
         return written.failure();
-    char const* const action = order.kind == StepKind::fetch ? "fetch" : order.kind == StepKind::install ? "install" : "check";
+    if (auto const written = os::replace_file(folder + "/applications", order.applications.value_or("")); !written)
+        return written.failure();
+    static std::map<StepKind, char const*> const actions{
+        {StepKind::fetch, "fetch"},     {StepKind::install, "install"}, {StepKind::rejoin, "check"},   {StepKind::survey, "survey"},
+        {StepKind::provide, "provide"}, {StepKind::stage, "stage"},     {StepKind::migrate, "migrate"}};
     std::vector<std::string> argv{"systemd-run",
                                   "--quiet",
                                   "--collect",
@@ -51,7 +56,7 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
                                   "--uid=0",
                                   "--",
                                   std::filesystem::read_symlink("/proc/self/exe").replace_filename("update-node").string(),
-                                  action,
+                                  actions.at(order.kind),
                                   folder,
                                   log,
                                   order.order.reboot};
@@ -86,7 +91,8 @@ TaskResult run_update_script(JobOrder const& order) {
         if (auto const started = start_update_script(order, folder, log); !started) return {State::failed, started.error()};
         await_update_unit();
     }
-    if (auto const result = os::read_file(folder + "/result", 100)) return with_node_check({State::done, *result}, folder);
+    if (auto const result = os::read_file(folder + "/result", largest_package_list))
+        return with_node_check({State::done, *result}, folder);
     auto const failure = os::read_file(folder + "/failure", 4096);
     return {State::failed, fmt::format("{}. The output is in {}", failure ? *failure : "it was interrupted", log)};
 }

@@ -74,6 +74,10 @@ TaskResult perform_job_order(JobOrder const& order, DrillClient& drill) {
         case StepKind::install:
         case StepKind::reboot:
         case StepKind::rejoin:
+        case StepKind::survey:
+        case StepKind::provide:
+        case StepKind::stage:
+        case StepKind::migrate:
             return update_this_node(order);
         default:
             return {State::failed, "this step is not done by a job"};

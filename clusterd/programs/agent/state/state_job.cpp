@@ -1,11 +1,13 @@
 #include "clusterd/adapters/applications/containers/containers.hpp"
 #include "clusterd/adapters/applications/found_paths.hpp"
+#include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/adapters/applications/observation.hpp"
 #include "clusterd/adapters/applications/places.hpp"
 #include "clusterd/adapters/applications/seen_writes.hpp"
 #include "clusterd/adapters/applications/separations.hpp"
 #include "clusterd/adapters/applications/state.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/agent/state/state_jobs.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
@@ -64,6 +66,7 @@ public:
                 report.states.push_back({group_.name, main_->name, path,
                                          "it has this node's name, so the service may start empty on the other node", ""});
         add_settings_to(report, facts);
+        add_jobs_to(report, facts);
         for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
@@ -121,6 +124,25 @@ private:
             report.states.push_back({group_.name, main_->name, sync_setting,
                                      "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file",
                                      command_for("", facts), true});
+    }
+
+    // A job that was added later would find no data after a move, and would not run where the data is.
+    void add_jobs_to(StateReport& report, Facts const& facts) const {
+        JobMarks marks;
+        for (ResourceSpec const& each : group_.resources)
+            if (each.type == "data") marks.paths.insert(each.attributes.at("path"));
+        NamedPaths named;
+        for (JobFacts const& job : marks.paths.empty() ? std::vector<JobFacts>() : find_jobs(marks, named)) {
+            std::string text = machine::text_of_file(job.name);
+            for (std::string const& file : job.files) text += machine::text_of_file(file);
+            bool const has_guard = text.find("is-owner") != std::string::npos || text.find("cron-shell") != std::string::npos;
+            bool const is_known = std::ranges::count(report.states, job.name, &procedures::UnprotectedState::name) > 0;
+            if (has_guard || is_known || !job.package.empty() || group_of_unit(spec_, job.name) != nullptr ||
+                lies_in(job.name, wishes_.without))
+                continue;
+            report.states.push_back({group_.name, main_->name, job.name,
+                                     "it is a job that uses the group's data, but runs only on this node", command_for("", facts)});
+        }
     }
 
     // A server that runs on both nodes is two servers.

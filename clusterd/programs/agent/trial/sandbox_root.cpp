@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/format.h>
 
@@ -123,6 +124,11 @@ private:
         files.mount_point = copy.files;
         if (!copy.files.empty() && overlay(files, target))
             std::erase(made_.hidden, copy.path);
+        else if (files.mount_point = Seal(copy.path).folder() + "/original";
+                 !fs::is_empty(files.mount_point, error) && overlay(files, target))
+            return;
+        else if (struct stat original{}; ::stat(files.mount_point.c_str(), &original) == 0 && original.st_uid != 0)
+            copy_owner_and_mode(original, target);
         else if (struct stat status{}; ::stat(target.c_str(), &status) == 0 && status.st_uid == 0 && fs::is_empty(target, error))
             fs::permissions(target, fs::perms::all, error);
     }

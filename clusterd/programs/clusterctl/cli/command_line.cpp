@@ -6,6 +6,8 @@
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
 #include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
+#include "clusterd/programs/clusterctl/commands/standalone_verb.hpp"
+#include "clusterd/programs/clusterctl/databases/unit_orders.hpp"
 #include "clusterd/programs/clusterctl/protect/protect_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
@@ -213,6 +215,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_editing(verbs, options, chosen);
     protect::add_protect(verbs, options, chosen);
     protect::add_is_owner(verbs, options, chosen);
+    add_standalone(verbs, options, chosen);
     add_plan(verbs, options, chosen);
     add_check(verbs, options, chosen);
     add_import(verbs, options, chosen);
@@ -247,6 +250,7 @@ int run_command_line(int argc, char** argv) {
     describe(app, options, chosen);
     if (argc > 1 && std::string_view(argv[1]) == complete_argument) return complete(app, options, {argv + 2, argv + argc});
     if (argc == 2 && argv[1] == setup::helper_argument) return setup::run_helper();
+    if (argc == 5 && argv[1] == unit_order_argument) return follow_unit_order(argv[2], argv[3], argv[4]);
     try {
         return parse_command_line(app, options, argc, argv) ? run_chosen(app, options, chosen) : exit_done;
     } catch (Stop const& stop) {

@@ -3,6 +3,7 @@
 #include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/programs/clusterctl/commands/agent_program.hpp"
 
 #include <unistd.h>
 #include <cerrno>
@@ -16,11 +17,7 @@ namespace clusterd::tool {
 namespace {
 
 int run_agent(std::vector<std::string> const& words, bool json) {
-    std::error_code failed;
-    auto const self = std::filesystem::read_symlink("/proc/self/exe", failed);
-    auto const here = failed ? std::filesystem::path("/usr/sbin") : self.parent_path();
-    std::string program = here / "cluster-agent";
-    if (access(program.c_str(), X_OK) != 0) program = here.parent_path() / "libexec/clusterd/cluster-agent";
+    std::string const program = agent_program();
     std::vector<std::string> arguments{program, json ? "--try-json" : "--try"};
     arguments.insert(arguments.end(), words.begin(), words.end());
     if (access(program.c_str(), X_OK) != 0)

@@ -187,6 +187,7 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
         chosen = [&options, command] {
             command->force = command->force && command->moves_groups();
             if (command->verb == Verb::move) confirm_risky_move(options, command->target, command->to);
+            if (command->verb == Verb::move && !command->force) command->force = confirm_move_of_held_group(options, command->target);
             if (command->verb == Verb::move) await_database_handover(options, command->target);
             if (command->drain) await_handover_from(options, command->target);
             return give_or_stop(options, *command);

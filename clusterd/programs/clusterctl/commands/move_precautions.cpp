@@ -3,6 +3,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/operations/evidence.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/commands/data_users.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -74,6 +75,9 @@ bool print_move_warnings(Options const& options, std::vector<std::string> const&
         for (std::string& text : failing_check_texts(*status, group, standby)) warnings.push_back(std::move(text));
         if (standby != status->self && !options.socket.starts_with("https://"))
             add_working_directory_warning(warnings, *active.spec, group.name);
+        if (std::string text = standby == status->self ? "" : warning_about_data_users(options, *active.spec, group.name);
+            !text.empty())
+            warnings.push_back(std::move(text));
     }
     for (std::string const& warning : warnings) fmt::print(stderr, "warning: {}\n", printable(warning));
     return !warnings.empty();
@@ -89,7 +93,25 @@ bool warn_about_move(Options const& options, std::vector<std::string> const& gro
     return print_move_warnings(options, groups, "");
 }
 
+bool confirm_move_of_held_group(Options const& options, std::string const& name) {
+    if (options.json || !user_can_answer()) return false;
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status) return false;
+    for (GroupStatus const& group : status->groups)
+        for (ResourceStatus const& resource : group.resources) {
+            if (group.name != name || !resource.hold) continue;
+            fmt::print(
+                stderr,
+                "warning: {} was stopped with systemctl, so somebody may be working on its data. It stays stopped after a move.\n",
+                printable(resource.name));
+            if (!user_agrees("Move " + name + " anyway?")) throw Stop{exit_failed, "the group was not moved"};
+            return true;
+        }
+    return false;
+}
+
 void confirm_risky_move(Options const& options, std::string const& group, std::string const& node) {
+    if (!options.json && !user_can_answer()) print_data_users(options, group, node);
     if (options.json || !user_can_answer() || !print_move_warnings(options, {group}, node)) return;
     if (!user_agrees("Move " + group + " anyway?")) throw Stop{exit_failed, "the group was not moved"};
 }

@@ -20,4 +20,7 @@ inline constexpr char const* force_help = "Go ahead even if a check shows that a
 // `node` is the destination; empty means the standby.
 void confirm_risky_move(Options const& options, std::string const& group, std::string const& node);
 
+// Asks if a unit of the group has a hold. True: the user wants the move, which then needs `force`.
+bool confirm_move_of_held_group(Options const& options, std::string const& name);
+
 }  // namespace clusterd::tool

@@ -290,6 +290,7 @@ private:
         editing::Attributes attributes{{"name", name_}, {"path", path_}, {"storage", storage}};
         if (!wishes_.max_loss.empty()) attributes.emplace_back("max-loss", wishes_.max_loss);
         if (!mount_options_.empty()) attributes.emplace_back("options", mount_options_);
+        attributes.emplace_back("seal", "yes");
         edit_ = procedures::value_or_stop(editing::with_data(xml, running_.name, attributes), exit_refused);
         ParseResult const parsed = parse_config(edit_.xml, "the new configuration");
         for (Problem const& problem : parsed.problems)

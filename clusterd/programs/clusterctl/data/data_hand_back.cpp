@@ -1,5 +1,6 @@
 // `clusterctl remove NAME --hand-back` for a <data>.
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/operations/procedures/additions/configuration_steps.hpp"
 #include "clusterd/operations/procedures/additions/data_steps.hpp"
@@ -108,8 +109,9 @@ void note_abandoned_data(Spec const& before, editing::Edit& removal) {
         for (ResourceSpec const& data : group.resources)
             if (is_data(data) && data_at(*after.spec, data_path_of(data)) == nullptr)
                 removal.notes.push_back(fmt::format(
-                    "{} will show its old contents again. The newest data stays in {}/{}. To keep it at its path, use --hand-back.",
-                    data_path_of(data), data_home_of(data), data_files_folder));
+                    "{} will {}. The newest data stays in {}/{}. To keep it at its path, use --hand-back.", data_path_of(data),
+                    attribute_is(data, "seal", "yes") ? "stay sealed on both nodes" : "show its old contents again",
+                    data_home_of(data), data_files_folder));
 }
 
 std::optional<int> hand_back_data(Options const& options, std::string const& name, editing::Dependents dependents,

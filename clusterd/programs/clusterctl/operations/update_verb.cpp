@@ -70,7 +70,7 @@ void print_update_plan(Daemon& daemon, PairSnapshot const& pair, ops::Operation 
         if (!step.text.empty()) std::printf("  %s\n", step.text.c_str());
     Table table;
     for (NodeStatus const& node : pair.status.nodes)
-        add_expected_downtime(table, daemon, pair.spec, node.name, plan.order.failback || node.name == plan.steps.front().node);
+        add_expected_downtime(table, daemon, pair.spec, node.name, plan.order.failback || node.name == first_node_of(plan));
     std::string const downtime = table.text(stdout_paint());
     std::printf("\nExpected downtime:%s\n%s", downtime.empty() && plan.notes.empty() ? " none" : "", downtime.c_str());
     for (std::string const& note : plan.notes) std::printf("  %s\n", note.c_str());

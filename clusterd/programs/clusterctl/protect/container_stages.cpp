@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/container_engine.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/habits.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/sizes.hpp"
@@ -156,9 +157,7 @@ procedures::Texts container_elements(applications::Plan const& plan, procedures:
         std::string const needed = index == 0 ? fmt::format("{}", fmt::join(base, " ")) : names[index - 1];
         if (!needed.empty()) attributes.emplace_back("depends", needed);
         procedures::Texts inner;
-        if (int const port = checked_port_of(facts, host); port != 0)
-            inner.push_back(
-                editing::start_tag("health", {{"type", "tcp"}, {"address", host}, {"port", std::to_string(port)}}, true));
+        if (int const port = checked_port_of(facts, host); port != 0) inner.push_back(editing::port_check_line(host, port));
         if (index > 0) inner.push_back(editing::start_tag("restart", {{"limit", "15"}, {"period", "2min"}, {"delay", "2s"}}, true));
         lines.push_back(editing::start_tag("container", attributes, inner.empty()));
         for (std::string const& line : inner) lines.push_back("\t" + line);

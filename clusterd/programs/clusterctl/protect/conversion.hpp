@@ -9,6 +9,9 @@ namespace clusterd::tool::protect {
 // Two servers that run at once cannot share state, so a group that gets some no longer lets connections finish. Adds a note.
 std::string without_finishing(std::string const& xml, applications::Plan& plan);
 
+// Gives the group's existing elements the attributes that this version writes. Adds a note for each kind.
+std::string with_newer_habits(std::string const& xml, Spec const& spec, applications::Plan& plan);
+
 // Makes the group's services start after its databases. `spec` is the parsed `xml`.
 std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& group);
 

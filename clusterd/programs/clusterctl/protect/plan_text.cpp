@@ -1,6 +1,7 @@
 // A plan as a screen and as JSON.
 #include "clusterd/adapters/applications/jobs.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/protect/plan_output.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
@@ -115,7 +116,8 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
         listed(Texts(former_units.begin(), former_units.end())), " will run.");
     add("Database", "", listed(plan.databases), ": replicated. It restarts once. " + reach_in_words(surroundings.reach));
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
-    if (!plan.data.empty()) add("Data", "", surroundings.promise);
+    for (std::string_view const line : split_lines(plan.data.empty() ? std::string_view() : surroundings.promise))
+        add("Data", "", std::string(line));
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
     if (!plan.synced.empty())

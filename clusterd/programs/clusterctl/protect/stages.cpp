@@ -137,6 +137,7 @@ private:
         AdoptionOrder order;
         order.addition.group = plan_.group;
         order.addition.address = protection_.address;
+        order.addition.attributes.emplace_back("manual-stop", "hold");
         if (std::string const& reach = protection_.surroundings.reach; reach != reach_of_all)
             order.addition.attributes.emplace_back("reach", reach);
         order.wish = adoption_wish(unit, here().name, "");

@@ -17,7 +17,9 @@
 namespace clusterd::tool::protect {
 namespace {
 
-constexpr char promise_of_copies[] = "Copied. A move loses nothing, and a failover normally at most 5 s.";
+constexpr char promise_of_copies[] =
+    "Copied. A move loses nothing, and a failover normally at most 5 s.\n"
+    "Each copy pauses the programs briefly, which can disturb docker exec or a timed wait. A mirror needs no pause.";
 
 // The wish, or the storage that the group has for it.
 std::string storage_of_group(GroupSpec const* group, std::string const& wish) {

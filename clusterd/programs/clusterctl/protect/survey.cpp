@@ -418,8 +418,9 @@ private:
 
     void preview_configuration() {
         std::string const& active = site_.active.xml;
-        auto const founded =
-            with_foundation(without_finishing(remembering_choices(active, wishes_.without), found_.plan), found_.plan, address_);
+        auto const founded = with_foundation(
+            with_newer_habits(without_finishing(remembering_choices(active, wishes_.without), found_.plan), spec_, found_.plan),
+            found_.plan, address_);
         auto const whole = founded ? with_application(*founded, found_.plan, found_.address, copy_storage, {}) : founded.failure();
         if (!whole) throw data_refusal(whole.error());
         found_.foundation = *founded;

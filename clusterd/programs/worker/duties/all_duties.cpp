@@ -22,6 +22,7 @@
 #include "clusterd/programs/worker/servers/server_duties.hpp"
 #include "clusterd/programs/worker/space/space_duty.hpp"
 #include "clusterd/programs/worker/space/storage_duty.hpp"
+#include "clusterd/programs/worker/standby/holds_duty.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/state/standby_writes_duty.hpp"
 #include "clusterd/programs/worker/state/state_duty.hpp"
@@ -62,6 +63,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"storage", make_storage_duty});
     all.push_back({"state", make_state_duty});
     all.push_back({"standby-writes", make_standby_writes_duty});
+    all.push_back({"holds", make_holds_duty});
     all.push_back({"trials", make_trials});
     return all;
 }

@@ -18,7 +18,8 @@ namespace {
 // After these acts, a new worker has something to undo or must not repeat them.
 bool needs_stored_record(Operation const& operation) {
     StepKind const kind = operation.steps[operation.step].kind;
-    return operation.ending == State::running && (!operation.memo.empty() || kind == StepKind::stop || kind == StepKind::drain);
+    return operation.ending == State::running &&
+           (!operation.memo.empty() || kind == StepKind::stop || kind == StepKind::drain || kind == StepKind::separate);
 }
 
 }  // namespace

@@ -71,14 +71,15 @@ public:
     }
 
     void peer_connected() override {
-        peer_has_sent_ = false;
-        post_.tell_peer(all_json());
+        peer_has_sent_ = peer_migrates_ = false;
+        post_.tell_peer(greeting_json(each_json()));
     }
 
     void from_peer(std::string_view payload) override {
         auto received = read_operations(payload);
         if (!received) return;
         peer_has_sent_ = true;
+        peer_migrates_ = peer_migrates_ || is_greeting(payload);
         for (Operation& theirs : *received)
             if (OperationEntry const* const ours = find(theirs.id); ours == nullptr || supersedes(theirs, ours->record))
                 keep(std::move(theirs), false);
@@ -141,7 +142,8 @@ private:
                 [this] { return context_.recorder.history().failovers(); },
                 boot_,
                 fmt::format("{}/{}", boot_, getppid()),
-                is_synced()};
+                is_synced(),
+                peer_migrates_};
     }
 
     OperationEntry* find(std::string const& id) {
@@ -301,7 +303,7 @@ private:
             post_.tell_peer(operations_json({entry.json}));
         }
         forget_old();
-        if (must_store) file_.save(all_json());
+        if (must_store) file_.save(operations_json(each_json()));
         post_.report(findings());
     }
 
@@ -315,10 +317,10 @@ private:
         }
     }
 
-    std::string all_json() const {
+    std::vector<std::string> each_json() const {
         std::vector<std::string> all;
         for (OperationEntry const& entry : entries_) all.push_back(entry.json);
-        return operations_json(all);
+        return all;
     }
 
     std::vector<Finding> findings() {
@@ -337,7 +339,7 @@ private:
     OperationFile file_;
     EvidenceChecks checks_{context_, post_};
     std::list<OperationEntry> entries_;  // The oldest is first.
-    bool peer_has_sent_ = false;
+    bool peer_has_sent_ = false, peer_migrates_ = false;
     Loop::HandlePtr timer_;
 };
 

@@ -29,7 +29,7 @@ public:
             auto const placed = decision->groups.find(group.name);
             bool const stands_by = placed != decision->groups.end() && placed->second.owner == other(context_.self);
             for (ResourceSpec const& each : group.resources) {
-                if (!is_data(each)) continue;
+                if (!is_data(each) || attribute_is(each, "seal", "yes")) continue;
                 std::string const& path = each.attributes.at("path");
                 Watched& before = known[path];
                 if (before.stands_by && !stands_by) end_search();  // The job must not meet the mount.

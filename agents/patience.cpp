@@ -1,0 +1,143 @@
+#include "agents/patience.hpp"
+
+#include "agents/service_activity.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "config/attributes.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+namespace clusterd {
+namespace {
+
+constexpr int patience_for_work = 20;  // A service that works without answering gets this many times the patience.
+constexpr Duration activity_sample = std::chrono::seconds(2), own_answer_timeout = std::chrono::seconds(2);
+constexpr Duration least_work = std::chrono::milliseconds(20);  // Within one sample.
+constexpr Duration timeout_tolerance = std::chrono::milliseconds(200);
+
+class PatientAgent final : public Agent {
+public:
+    PatientAgent(AgentPtr plain, HealthSpec const& check, std::string resource, GuardClient& guard)
+        : plain_(std::move(plain)),
+          resource_(std::move(resource)),
+          guard_(guard),
+          patience_(patience_of(check)),
+          timeout_(check.timeout) {
+        Attributes const given(check.attributes);
+        port_ = given.number("port", 0);
+        only_knocks_ = check.type == "tcp" && given.text("expect").empty();
+        auto const url = check.type == "http" ? parse_url(given.text("url")) : Result<Url>(Error{""});
+        if (url) port_ = url->port;
+        if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
+    }
+
+    CheckOutcome check(Instant /*deadline*/) override {
+        Instant const began = boot_now();
+        Instant const deadline = began + (has_failed_ ? timeout_ : std::max(patience_, timeout_));
+        CheckOutcome outcome = plain_->check(deadline);
+        Duration const took = boot_now() - began;
+        bool const timed_out = outcome.result != Health::ok && boot_now() + timeout_tolerance >= deadline;
+        if (timed_out || outcome.dropped) return has_failed_ ? outcome : judge_silence(began, timed_out, outcome.message);
+        if (outcome.result == Health::ok && only_knocks_ && has_stuck_clients(began)) {
+            std::string const why = "clients are waiting to be accepted";
+            return has_failed_ ? CheckOutcome{Health::failed, why} : judge_silence(waiting_since_, true, why);
+        }
+        silent_since_ = forever;
+        has_failed_ = false;
+        // The first request after a start may have waited for that start.
+        if (outcome.result != Health::ok || !std::exchange(has_passed_, true) || took <= timeout_) return outcome;
+        return {Health::degraded, fmt::format("slow: the answer took {:.1f} s", static_cast<double>(to_ms(took)) / 1000)};
+    }
+
+private:
+    // The kernel completes the connections of a server that hangs.
+    bool has_stuck_clients(Instant now) {
+        if (now < next_look_) return false;
+        std::set<std::uint64_t> waiting = activity_at_port(port_, patience_).waiting;
+        if (waiting_.empty() || !std::ranges::includes(waiting, waiting_)) {
+            waiting_ = std::move(waiting);
+            waiting_since_ = now;
+        }
+        bool const is_stuck = now - waiting_since_ >= patience_;
+        if (!is_stuck) next_look_ = now + patience_ / 3;
+        return is_stuck;
+    }
+
+    // A service that has never answered is still starting, which only the start period may judge.
+    CheckOutcome judge_silence(Instant began, bool timed_out, std::string const& message) {
+        silent_since_ = std::min(silent_since_, began);
+        auto const tolerated = [this](std::string const& why) {
+            return CheckOutcome{has_passed_ ? Health::degraded : Health::unknown, why};
+        };
+        if (!timed_out && !has_passed_) return {Health::failed, message};
+        if (!timed_out && boot_now() - silent_since_ < patience_) return tolerated("overloaded: " + message);
+        PortActivity const before = port_ == 0 ? PortActivity() : activity_at_port(port_, patience_);
+        bool const serves = before.has_sent || (timed_out && before.has_closed);
+        if (serves || (timed_out && answers_by_itself())) {
+            silent_since_ = forever;
+            return tolerated(serves ? "slow: it answers clients, but has not answered the check"
+                                    : "slow: the server answers, but what is behind it does not");
+        }
+        std::int64_t const seconds = to_ms(boot_now() - silent_since_) / 1000;
+        bool const works = is_working(before);
+        if (works && boot_now() - silent_since_ < patience_for_work * patience_)
+            return tolerated(fmt::format("busy: it is working, but has answered nobody for {} s", seconds));
+        has_failed_ = true;
+        return {Health::failed, fmt::format("it has answered nobody for {} s, and is {} ({})", seconds,
+                                            works ? "still busy" : "doing no work", message)};
+    }
+
+    // A web server answers this request without asking the application behind it.
+    bool answers_by_itself() const {
+        if (!web_server_ || !web_server_->broken.empty()) return false;
+        Instant const deadline = boot_now() + own_answer_timeout;
+        Connection server(*web_server_);
+        std::string answer;
+        return server.open(deadline).result == Health::ok &&
+               server.say("OPTIONS * HTTP/1.0\r\n\r\n", deadline).result == Health::ok &&
+               server.hear(answer, deadline) == Connection::Heard::more;
+    }
+
+    bool is_working(PortActivity const& before) const {
+        std::vector<std::string> const cgroups = cgroups_of_resource(resource_, guard_);
+        Duration const worked = time_at_work(cgroups);
+        std::this_thread::sleep_for(activity_sample);
+        if (time_at_work(cgroups) - worked >= least_work) return true;
+        return !before.waiting.empty() && !std::ranges::includes(activity_at_port(port_, patience_).waiting, before.waiting);
+    }
+
+    AgentPtr const plain_;
+    std::string const resource_;
+    GuardClient& guard_;
+    Duration const patience_, timeout_;
+    int port_ = 0;
+    std::optional<Endpoint> web_server_;
+    Instant silent_since_ = forever;
+    bool only_knocks_ = false;  // The check passes without an answer of the server itself.
+    std::set<std::uint64_t> waiting_;
+    Instant waiting_since_ = forever, next_look_ = long_ago;
+    bool has_passed_ = false;
+    bool has_failed_ = false;  // The patience is used up, so the next runs only confirm that.
+};
+
+}  // namespace
+
+Duration patience_of(HealthSpec const& check) {
+    return Attributes(check.attributes).duration("patience", Duration{0});
+}
+
+Duration longest_run_of(HealthSpec const& check) {
+    Duration const patience = patience_of(check);
+    return patience == Duration{0} ? check.timeout : std::max(patience, check.timeout) + 2 * (activity_sample + own_answer_timeout);
+}
+
+AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard) {
+    if (patience_of(check) == Duration{0}) return plain;
+    return std::make_unique<PatientAgent>(std::move(plain), check, resource.name, guard);
+}
+
+}  // namespace clusterd

@@ -1,0 +1,28 @@
+// Finds out whether a service that does not answer its health check is serving others, or working.
+#pragma once
+
+#include "clusterd/core/model/time.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+class GuardClient;
+
+// The TCP connections to one port of this machine.
+struct PortActivity {
+    bool has_sent = false;            // The server has sent data within the given time.
+    bool has_closed = false;          // It has closed a connection first within that time, as it does after an answer.
+    std::set<std::uint64_t> waiting;  // The connections that it has not accepted yet.
+};
+PortActivity activity_at_port(int port, Duration within);
+
+// The directories of the cgroups that hold the resource's processes.
+std::vector<std::string> cgroups_of_resource(std::string const& resource, GuardClient& guard);
+// How long their processes have run, or have waited for a processor, a disk or memory.
+Duration time_at_work(std::vector<std::string> const& cgroups);
+
+}  // namespace clusterd

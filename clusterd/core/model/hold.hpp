@@ -1,0 +1,47 @@
+// A hold keeps a resource stopped after `systemctl stop`, while its dependents and its data stay online (docs/internals/holds.md).
+#pragma once
+
+#include "clusterd/core/model/spec.hpp"
+
+#include <cstdint>
+
+namespace clusterd {
+
+// What an administrator is doing to a unit that the cluster has put online on this node.
+enum class Intervention : std::uint8_t { none, stopped, restarting };
+
+struct Hold {
+    enum class Phase : std::uint8_t {
+        stopped,
+        interrupted,  // The node on which it was stopped is lost, so the work on its data may be unfinished.
+        restarting,   // The first half of a database's `systemctl restart`.
+        starting,     // The start is ordered. The hold ends when the resource is online.
+    };
+    std::int64_t since_wall_ms = 0;
+    Phase phase = Phase::stopped;
+
+    bool keeps_stopped() const { return phase != Phase::starting; }
+    bool operator==(Hold const&) const = default;
+};
+
+inline bool attribute_is(ResourceSpec const& resource, std::string const& name, std::string_view value) {
+    auto const found = resource.attributes.find(name);
+    return found != resource.attributes.end() && found->second == value;
+}
+
+inline bool can_be_held(ResourceSpec const& resource) {
+    return attribute_is(resource, "manual-stop", "hold");
+}
+
+// A failure that has followed the group to the other node causes no further failover.
+inline bool stays_with_its_fault(ResourceSpec const& resource) {
+    return attribute_is(resource, "fault-follows", "restart");
+}
+
+// An address, a disk or a database does not fail because a program of its group is stopped.
+inline bool is_foundation(ResourceSpec const& resource) {
+    ResourceTraits const& traits = resource.traits;
+    return traits.floating_address || traits.uses_block_device() || traits.copied || traits.replicated;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,30 @@
+// What the reconciler keeps about one resource's hold, and about a fault that has followed its group. See reconciler_holds.cpp.
+#pragma once
+
+#include "clusterd/core/model/hold.hpp"
+
+namespace clusterd {
+
+struct HoldState {
+    Intervention seen = Intervention::none;  // By the driver, while the resource is online.
+    // A unit is to stay stopped. The owner learns that from its driver, and any other node from the decision.
+    bool unit_stays_stopped = false;
+    bool was_owner = false;
+    bool start_was_ordered = false;
+    bool starts_held = false;  // The driver's next report only repeats what it was told.
+    // A database has a hold. Its server is really stopped, but counts as online for what depends on it.
+    bool is_vacant = false;
+    bool server_stays_stopped = false;
+
+    bool disturbs_group() const { return unit_stays_stopped || is_vacant || seen != Intervention::none; }
+    bool start_is_due() const { return seen == Intervention::stopped && !unit_stays_stopped; }
+};
+
+struct FollowedFault {
+    std::int64_t failover_wall_ms = 0;  // When a failure of this resource brought the group here, or 0.
+    Instant in_place_until = long_ago;  // Each further failure extends it.
+
+    bool lasts() const { return in_place_until != long_ago; }
+};
+
+}  // namespace clusterd

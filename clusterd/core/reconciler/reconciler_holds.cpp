@@ -1,0 +1,102 @@
+// Failures that are none: stops and restarts with systemctl (docs/internals/holds.md), and a fault that no failover cures.
+// A part of the reconciler.
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/caused_event.hpp"
+#include "clusterd/core/reconciler/reconciler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration restart_pace_during_hold = std::chrono::seconds(2);
+// A program that fails sooner cannot start at all, and is retried with growing delays.
+constexpr Duration shortest_useful_run = std::chrono::seconds(1);
+
+}  // namespace
+
+void Reconciler::follow_hold(Local& local, GroupDecision const& decided, bool is_mine, bool is_outdated) const {
+    HoldState& state = local.hold;
+    auto const found = decided.holds.find(local.spec->name);
+    bool const has_hold = found != decided.holds.end();
+    bool const keeps_stopped = has_hold && found->second.keeps_stopped();
+    if (local.spec->traits.replicated) {
+        state.is_vacant = has_hold && is_mine && !decided.held_offline.contains(local.spec->name);
+        state.server_stays_stopped = keeps_stopped || is_outdated;
+        return;
+    }
+    bool const is_owner = decided.owner == self_;
+    if (!std::exchange(state.was_owner, is_owner) || !is_owner)
+        state.unit_stays_stopped = local.state == ResourceState::online ? state.seen == Intervention::stopped : keeps_stopped;
+    bool const start_is_ordered = has_hold && !keeps_stopped;
+    if (!std::exchange(state.start_was_ordered, start_is_ordered) && start_is_ordered) state.unit_stays_stopped = false;
+    if (state.unit_stays_stopped && !can_be_held(*local.spec)) state.unit_stays_stopped = false;
+}
+
+// What has failed during a hold gets a fresh start afterwards, and its checks get time to pass again.
+void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decided, bool is_mine, bool is_outdated) {
+    bool is_disturbed = false;
+    for (Local* member : group.members) {
+        follow_hold(*member, decided, is_mine, is_outdated);
+        is_disturbed = is_disturbed || (member->hold.disturbs_group() && member->spec->affects_group);
+        bool const came_for_it = decided.owner == self_ && !decided.failovers.empty() && decided.failovers.back().from != self_ &&
+                                 decided.failovers.back().resource == member->spec->name;
+        member->fault.failover_wall_ms = came_for_it ? decided.failovers.back().wall_ms : 0;
+        if (decided.owner != self_ || now.mono >= member->fault.in_place_until) member->fault.in_place_until = long_ago;
+    }
+    if (!std::exchange(group.is_disturbed, is_disturbed) || is_disturbed) return;
+    for (Local* member : group.members) {
+        if (member->state == ResourceState::online && !is_foundation(*member->spec))
+            member->health.begin_start_periods(now.mono, member->spec->health);
+        if (std::exchange(member->failed_during_hold, false)) member->restarts.delay_start(long_ago);
+    }
+}
+
+void Reconciler::take_intervention(Now now, Local& local, Intervention seen) {
+    Intervention const before = std::exchange(local.hold.seen, seen);
+    bool const is_news = !std::exchange(local.hold.starts_held, false) && seen != before;
+    if (is_news || seen != Intervention::stopped) local.hold.unit_stays_stopped = seen == Intervention::stopped;
+    if (before != Intervention::none && seen == Intervention::none) local.health.begin_start_periods(now.mono, local.spec->health);
+}
+
+// The resource stays online meanwhile, so that its dependents keep running.
+void Reconciler::start_held_unit(Local& local, Rights const& rights, Effects& out) {
+    if (!rights.may_start || !local.wanted || local.maintained || !needs_met(local)) return;
+    local.action = next_action_++;
+    local.kind = ActionKind::start;
+    local.hold.seen = Intervention::restarting;
+    out.push_back(effect::ResourceAction{ActionKind::start, local.spec->name, local.action, local.spec->online_timeout});
+}
+
+bool Reconciler::is_excused(Local const& local) const {
+    if (is_foundation(*local.spec)) return local.hold.is_vacant;
+    Group const& group = groups_[local.place];
+    auto const is_disturbed = [this](std::optional<std::size_t> place) { return place && groups_[*place].is_disturbed; };
+    return group.is_disturbed || is_disturbed(group.after) || is_disturbed(group.with);
+}
+
+bool Reconciler::restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const {
+    if (is_excused(local)) {
+        local.restarts.delay_start(now.mono + restart_pace_during_hold);
+        if (!std::exchange(local.failed_during_hold, true))
+            out.push_back(record_of(Severity::info, EventKind::note, reasons::failure_during_hold(why), subject(local)));
+        return true;
+    }
+    if (!local.fault.lasts()) return false;
+    local.fault.in_place_until = now.mono + local.spec->restart.period;
+    return was_online && now.mono - local.restarts.online_since() >= shortest_useful_run;
+}
+
+// Called when the restarts are used up. A much later failure may have a new cause, which a failover could cure.
+void Reconciler::note_followed_fault(Now now, Local& local, std::string const& why, Effects& out) const {
+    ResourceSpec const& spec = *local.spec;
+    std::int64_t const since = local.fault.failover_wall_ms;
+    if (since == 0 || local.fault.lasts() || !stays_with_its_fault(spec) || is_excused(local)) return;
+    if (now.wall_ms - since > to_ms(spec.restart.period + spec.online_timeout)) return;
+    local.fault.in_place_until = now.mono + spec.restart.period;
+    out.push_back(caused_by(
+        why, record_of(Severity::error, EventKind::restarts_used_up, reasons::fault_followed_group(why), subject(local))));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,41 @@
+// Diagnoses the resources that were stopped with systemctl.
+#include "clusterd/diagnosis/diagnosis_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::diagnosing {
+namespace {
+
+bool awaits_choice_of_copy(Status const& status, std::string const& resource) {
+    auto const replicated = status.replicated.find(resource);
+    return replicated != status.replicated.end() && std::ranges::any_of(replicated->second.copies, [](CopyStatus const& copy) {
+               return copy.undecided || copy.kept || copy.state.cannot_start;
+           });
+}
+
+}  // namespace
+
+bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource) {
+    if (!resource.hold || !group.owner) return false;
+    HoldStatus const& hold = *resource.hold;
+    std::string const& owner = found.status.nodes[at(*group.owner)].name;
+    std::string const& name = hold.unit.empty() ? resource.name : hold.unit;
+    std::string const start = hold.unit.empty() ? fmt::format("start the database's unit on {}", owner)
+                                                : fmt::format("run 'systemctl start {}' on {}", hold.unit, owner);
+    std::string const fact = fmt::format("{} was stopped with systemctl at {}", name, found.time(hold.since_wall_ms));
+    Finding* finding = nullptr;
+    if (hold.state == HoldStatus::State::interrupted)
+        finding = &found.add(Cause::hold_interrupted, fact + ", and its node was then lost. Its data may be half restored.",
+                             "Check the data, and then " + start + ".");
+    else
+        finding = &found.add(hold.state == HoldStatus::State::held ? Cause::unit_held : Cause::hold_forgotten,
+                             fact + ". It stays stopped, and its data stays available.", "When your work is done, " + start + ".");
+    finding->summary = name + (hold.state == HoldStatus::State::forgotten ? " is still stopped" : " is stopped");
+    finding->group = group.name;
+    finding->resource = resource.name;
+    return resource.report.state != ResourceState::failed && !awaits_choice_of_copy(found.status, resource.name);
+}
+
+}  // namespace clusterd::diagnosing

@@ -1,0 +1,30 @@
+// The attributes that let a protected application behave as on one machine. A change of them restarts nothing.
+// None has a default value, so that the attributes of existing resources stay the same in an upgrade.
+#pragma once
+
+#include "config/types.hpp"
+
+namespace clusterd {
+
+inline Attribute manual_stop_attribute(std::string_view description) {
+    return {.name = "manual-stop", .kind = AttributeKind::choice, .description = description, .choices = {"undo", "hold"}};
+}
+
+inline Attribute hold_warning_attribute() {
+    return {.name = "hold-warning",
+            .kind = AttributeKind::duration,
+            .description = "a hold that lasts longer than this causes an alert; the default is 15min",
+            .min = "1s",
+            .max = "365d"};
+}
+
+inline Attribute fault_follows_attribute() {
+    return {.name = "fault-follows",
+            .kind = AttributeKind::choice,
+            .description =
+                "what happens if the resource keeps failing after its failure has moved the group. move (the default): "
+                "the group fails over again; restart: the resource is restarted where it is",
+            .choices = {"move", "restart"}};
+}
+
+}  // namespace clusterd

@@ -1,0 +1,100 @@
+#include "resources/commands/manual_stop.hpp"
+
+#include "clusterd/platform/os/unit_files.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+constexpr int longest_chain_of_stops = 4;
+
+bool is_going_down(UnitState const& state) {
+    return state.ended() || state.job_type == "stop" || state.active == "deactivating";
+}
+
+Result<UnitState> state_unless_slice(SystemdManager& bus, std::string const& unit) {
+    return unit.ends_with(".slice") ? Result<UnitState>(Error{""}) : bus.state(unit);
+}
+
+}  // namespace
+
+ManualStop::ManualStop(std::string const& resource, UnitCondition const& condition)
+    : companion_("clusterd-hold-" + resource + ".target"), condition_(condition) {}
+
+Result<bool> ManualStop::install(std::string const& id) const {
+    auto const path = unit_files::unit_directories().back() / companion_;
+    std::string const text = fmt::format(
+        "# Written by clusterd.\n[Unit]\nDescription=clusterd's watch for 'systemctl stop' of {0}\nDefaultDependencies=no\n"
+        "IgnoreOnIsolate=yes\nStartLimitIntervalSec=0\nPartOf={0}\n",
+        id);
+    if (unit_files::read_text(path) == text) return false;
+    if (unit_files::replace_text(path, text)) return true;
+    return Error{path.string() + " cannot be written. Without it, 'systemctl stop' would count as a failure"};
+}
+
+bool ManualStop::uninstall() const {
+    std::error_code error;
+    return std::filesystem::remove(unit_files::unit_directories().back() / companion_, error);
+}
+
+void ManualStop::arm(SystemdManager& bus) const {
+    (void)bus.start(companion_, "ignore-dependencies");
+}
+
+void ManualStop::show_in_wrapper(SystemdManager& bus, std::string const& unit, bool runs) {
+    std::string const wrapper = unit.substr(0, unit.find('@')) + ".service";
+    if (unit.find('@') == std::string::npos || std::ranges::count(bus.related(unit, "PartOf"), wrapper) == 0) return;
+    auto const is_running = [&bus](std::string const& part) {
+        auto const state = bus.state(part);
+        return state && state->runs();
+    };
+    auto const state = bus.state(wrapper);
+    if (state && state->type == "oneshot" && !state->job &&
+        (runs || std::ranges::none_of(bus.related(wrapper, "ConsistsOf"), is_running)))
+        bus.order_alone(wrapper, runs);
+}
+
+bool ManualStop::was_ordered(SystemdManager& bus, UnitState const& state) const {
+    if (state.job || !state.ended()) return state.job_type == "stop";
+    auto const companion = bus.state(companion_);
+    if (!companion || companion->load != "loaded" || !companion->ended() || companion->job) return false;
+    auto const again = bus.state(state.id);  // Another job may have begun between the two questions.
+    return again && again->job_type != "restart";
+}
+
+bool ManualStop::is_deliberate(SystemdManager& bus, UnitState const& state) const {
+    return !bus.machine_is_stopping() && !has_spread(bus, state.id, longest_chain_of_stops);
+}
+
+// With the first two relations, any end of the other unit stops this one. With the others only a stop job does, and the cluster
+// gives such a job to a unit that has failed.
+bool ManualStop::has_spread(SystemdManager& bus, std::string const& unit, int depth) const {
+    std::vector<std::pair<std::string, int>> open{{unit, depth}};
+    while (!open.empty()) {
+        auto const [stopped, left] = open.back();
+        open.pop_back();
+        for (std::string_view const relation : {"BindsTo", "StopPropagatedFrom", "Requires", "Requisite", "PartOf"})
+            for (std::string const& other : bus.related(stopped, relation.data())) {
+                auto const state = state_unless_slice(bus, other);
+                if (!state || !is_going_down(*state) || condition_.is_held(other)) continue;
+                bool const follows_any_end = relation == "BindsTo" || relation == "StopPropagatedFrom";
+                if (condition_.is_withdrawn(other) || (follows_any_end && state->job_type != "stop")) return true;
+                if (left > 1) open.emplace_back(other, left - 1);
+            }
+    }
+    return false;
+}
+
+char const* ManualStop::start_mode(SystemdManager& bus, std::string const& unit) const {
+    if (!condition_.any_is_held()) return "replace";
+    auto const is_held = [this](std::string const& other) { return condition_.is_held(other); };
+    for (char const* const relation : {"Wants", "Requires", "BindsTo"})
+        for (std::string const& other : bus.related(unit, relation))
+            if (is_held(other) || std::ranges::any_of(bus.related(other, "ConsistsOf"), is_held)) return "ignore-requirements";
+    return "replace";
+}
+
+}  // namespace clusterd

@@ -1,0 +1,133 @@
+#include "resources/data/seal.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/seal_mounts.hpp"
+#include "config/resource_types/data_layout.hpp"
+#include "resources/data/local_copy.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <filesystem>
+#include <thread>
+
+namespace clusterd {
+namespace {
+
+bool has_entry(std::string const& path) {
+    struct stat status{};
+    return ::lstat(path.c_str(), &status) == 0;
+}
+
+void make_closed_directory(std::string const& path, mode_t mode) {
+    require_call(::mkdir(path.c_str(), mode) == 0 || errno == EEXIST, "create", path);
+}
+
+}  // namespace
+
+Seal::Seal(std::string path)
+    : path_(std::move(path)), folder_(fmt::format("{}/sealed/{}", data_directory, data_home_name(path_))) {}
+
+Seal::Top Seal::top() const {
+    auto const mounts = os::read_mount_table();
+    if (!mounts) throw std::runtime_error(mounts.error());
+    Top found = Top::nothing;
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.mount_point == path_)
+            found = os::is_seal(mount) ? Top::seal : os::is_package_scratch(mount) ? Top::scratch : Top::other;
+    return found;
+}
+
+bool Seal::is_recorded() const {
+    return has_entry(folder_ + "/path");
+}
+
+void Seal::record() const {
+    if (is_recorded()) return;
+    for (std::string const& folder : {std::string(data_directory), fmt::format("{}/sealed", data_directory), folder_})
+        make_closed_directory(folder, 0700);
+    require_call(::symlink(path_.c_str(), (folder_ + "/path").c_str()) == 0, "create", folder_ + "/path");
+    for (std::filesystem::path entry = folder_ + "/path"; entry != data_directory; entry = entry.parent_path())
+        (void)os::sync_directory_of(entry);
+}
+
+bool Seal::is_placeholder() const {
+    struct stat status{};
+    return ::lstat(path_.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && std::filesystem::is_empty(path_) &&
+           ((status.st_mode & 0777) == 0 || has_entry(folder_ + "/original"));
+}
+
+// A directory cannot be renamed to another filesystem. It then goes into a private directory beside the path.
+void Seal::set_aside() const {
+    std::string const dated = fmt::format("written-{:%Y%m%d-%H%M%S}", fmt::localtime(std::time(nullptr)));
+    std::string const name = has_entry(folder_ + "/original") ? dated : "original", kept = folder_ + "/" + name;
+    if (::rename(path_.c_str(), kept.c_str()) == 0) return;
+    require_call(errno == EXDEV, "move away", path_);
+    std::filesystem::path const path = path_;
+    std::string const beside = path.parent_path() / ("." + path.filename().string() + ".clusterd");
+    make_closed_directory(beside, 0700);
+    UniqueFd const parent = open_real_directory(beside);
+    struct stat status{};
+    if (::fstat(parent.get(), &status) != 0 || status.st_uid != ::geteuid())
+        throw std::runtime_error(beside + " must belong to root");
+    if (::renameat(AT_FDCWD, path_.c_str(), parent.get(), dated.c_str()) != 0) {
+        int const error = errno;
+        ::rmdir(beside.c_str());
+        if (error == EXDEV) return;  // An overlay cannot rename a directory of its lower layer. The seal hides it all the same.
+        errno = error;
+        require_call(false, "move away", path_);
+    }
+    require_call(::symlink((beside + "/" + dated).c_str(), kept.c_str()) == 0, "create", kept);
+}
+
+// A seal from the boot may hide files that were not moved yet.
+void Seal::prepare() const {
+    record();
+    if (top() != Top::nothing && has_entry(folder_ + "/original")) return;
+    open();
+    UniqueFd const parent = open_real_directory(std::filesystem::path(path_).parent_path(), true);
+    if (has_entry(path_) && !is_placeholder()) set_aside();
+    make_closed_directory(path_, 0);
+    if (is_placeholder()) make_closed_directory(folder_ + "/original", 0700);
+}
+
+void Seal::close() const {
+    if (top() == Top::other) return;
+    prepare();
+    if (top() == Top::seal) return;
+    open();
+    UniqueFd const point = open_real_directory(path_);
+    int error = 0;
+    std::thread([&] {
+        std::string const own = fmt::format("/proc/{}", ::gettid()), target = fmt::format("/proc/self/fd/{}", point.get());
+        if (::mount(own.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0) error = errno;
+    }).join();
+    errno = error;
+    require_call(error == 0, "seal", path_);
+}
+
+void Seal::open() const {
+    for (Top found = top(); found == Top::seal || found == Top::scratch; found = top())
+        require_call(::umount2(path_.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0, "unseal", path_);
+}
+
+void Seal::lift() const {
+    if (!is_recorded() || top() == Top::other) return;
+    open();
+    std::string const original = folder_ + "/original";
+    bool const is_beside = std::filesystem::is_symlink(original);
+    std::filesystem::path const kept = is_beside ? std::filesystem::read_symlink(original) : std::filesystem::path(original);
+    if (has_entry(kept) && (!has_entry(path_) || is_placeholder())) {
+        require_call(::rename(kept.c_str(), path_.c_str()) == 0, "restore", path_);
+        if (is_beside && ::unlink(original.c_str()) == 0) ::rmdir(kept.parent_path().c_str());
+    }
+    for (char const* const name : {"/scratch", "/scratch-work", "/path"}) std::filesystem::remove_all(folder_ + name);
+    (void)os::sync_directory_of(folder_ + "/path");
+    ::rmdir(folder_.c_str());
+}
+
+}  // namespace clusterd

@@ -1,0 +1,17 @@
+"""Mutants of the rules for stops with systemctl, and for the pins of an update."""
+from rules.listing import mutant
+
+RULES = "hold_rules.cpp"
+
+mutant("failover-ends-a-hold", "After a failover, a unit starts on data that may be half restored.",
+       (RULES, "return «!has_data» || entry.second.phase", "true"))
+mutant("restart-of-the-daemon-ends-a-hold", "A restart of clusterd counts as a reboot.",
+       (RULES, "report != nullptr && «report->shuts_down» &&", "true"))
+mutant("move-ignores-a-hold", "A move interrupts the work on a stopped unit's data without asking.",
+       (RULES, "if («is_forced» || !decided.wanted_online", "true"))
+mutant("failover-ignores-a-pin", "A program starts on the data of another version.",
+       ("mirrors.cpp", "«decided->second.pinned_to == other(n)»", "false"))
+mutant("held-replica-runs", "A replica that was stopped with systemctl is started again.",
+       ("node_copies.cpp", "«group->held_replica == self_»", "false"))
+mutant("fault-keeps-moving-its-group", "A fault that has followed the group causes further failovers.",
+       ("reconciler_holds.cpp", "«!stays_with_its_fault(spec)»", "true"))

@@ -1,0 +1,50 @@
+"""One node gets its data back without a daemon or a peer, and a removal of the package leaves it safe."""
+import pytest
+
+from harness.protect_steps import audit, store
+
+from ..protect.trial import await_copies
+from .migrations import KINDS, protected
+from .notes import ON_A_MIRROR, Notes
+
+pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
+MIRROR = pytest.param(Notes, id="mirror", marks=pytest.mark.pair(**ON_A_MIRROR))
+
+
+def serves_alone(app, node):
+    app.address = node.address
+    audit(app)
+    store(app, "alone")
+    node.power_off()
+    node.boot()
+    audit(app)
+    assert not node.has_address(app.service_address)
+
+
+@pytest.mark.parametrize("kind", [*KINDS, MIRROR])
+def test_standalone(pair, kind):
+    app = protected(pair, kind)
+    await_copies(pair.alpha)
+    assert "answers" in pair.beta.clusterctl("standalone", "--yes", code=5)
+    pair.beta.systemctl("stop", "clusterd")
+    assert "answers" in pair.beta.clusterctl("standalone", "--yes", code=5)
+    pair.alpha.power_cut()
+    assert "NOT CURRENT" in pair.beta.clusterctl("standalone", code=2)
+    pair.beta.clusterctl("standalone", "--yes")
+    serves_alone(app, pair.beta)
+    assert pair.beta.systemctl("start", "clusterd", check=False).returncode != 0
+
+
+@pytest.mark.parametrize("kind", [*KINDS, MIRROR])
+def test_purge(pair, kind):
+    app = protected(pair, kind)
+    pair.beta.power_off()
+    assert "README" in pair.alpha.sh("apt-get purge -y clusterd")
+    pair.alpha.power_off()
+    pair.alpha.boot()
+    for command in ("systemctl start notes", "ls /var/lib/notes/"):
+        assert pair.alpha.run(["sh", "-c", command], check=False).returncode != 0
+    text = pair.alpha.sh("cat /var/lib/clusterd-data/README.txt")
+    print(text)
+    pair.alpha.sh("\n".join(line for line in text.splitlines() if line.startswith("    ")))
+    serves_alone(app, pair.alpha)

@@ -1,0 +1,59 @@
+// A check with patience tells a slow server from one that hangs.
+#include "agents/patience.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "tests/unit/agents/servers.hpp"
+
+#include <gtest/gtest.h>
+
+namespace clusterd {
+namespace {
+
+class Patience : public testing::Test {
+protected:
+    AgentPtr patient_check(int port, char const* patience, char const* expected) {
+        HealthSpec check;
+        check.type = "tcp";
+        check.timeout = std::chrono::milliseconds(20);
+        check.attributes = {{"address", "127.0.0.1"}, {"port", std::to_string(port)}, {"patience", patience}};
+        if (expected != nullptr) check.attributes["expect"] = expected;
+        return with_patience(make_agent(check, ResourceSpec{}, guard_, events_), check, ResourceSpec{}, guard_);
+    }
+
+private:
+    GuardEvents events_;
+    SpawningGuard guard_{events_};
+};
+
+TEST_F(Patience, ASlowAnswerIsAWarning) {
+    Server const slow([](int client) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+        say(client, "hello");
+    });
+    AgentPtr const agent = patient_check(slow.port(), "30s", "hello");
+    EXPECT_EQ(agent->check(within(20)).result, Health::ok);
+    EXPECT_EQ(agent->check(within(20)).result, Health::degraded);
+}
+
+TEST_F(Patience, ARefusalIsAFailure) {
+    RefusingPort const port;
+    EXPECT_EQ(patient_check(port.port(), "30s", "hello")->check(within(20)).result, Health::failed);
+}
+
+TEST_F(Patience, AServerThatLeavesItsClientsWaitingFails) {
+    std::atomic<Server const*> self = nullptr;
+    Server const hanging([&self](int client) { self.load()->hold(client); });
+    self = &hanging;
+    Endpoint const address = endpoint("127.0.0.1", hanging.port());
+    Connection served(address), waiting(address);
+    for (Connection* const client : {&served, &waiting}) ASSERT_EQ(client->open(within(10'000)).result, Health::ok);
+    AgentPtr const agent = patient_check(hanging.port(), "300ms", nullptr);
+    CheckOutcome outcome{Health::ok, ""};
+    for (Instant const end = within(30'000); outcome.result != Health::failed && boot_now() < end;) {
+        outcome = agent->check(within(20));
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    EXPECT_NE(outcome.message.find("doing no work"), std::string::npos) << outcome.message;
+}
+
+}  // namespace
+}  // namespace clusterd
