@@ -85,7 +85,8 @@ class AdoptionFault(Fault):
         super().judge()
         last = pair.lab[pair.group(self.owner)["owner"]]
         below_mounts = pathlib.Path(self.standby.data_disk.path("var-lib"))
-        if self.token not in (path.read_text() for path in below_mounts.glob("stores*/own-file")):
+        places = ("stores*/own-file", "clusterd-data/sealed/*/*/own-file")
+        if self.token not in (path.read_text() for place in places for path in below_mounts.glob(place)):
             raise Violation(f"the file that {self.standby.name} had at the path is gone")
         pair.move(pair.other(last))
         inside(last, GENUINE).unlink(missing_ok=True)

@@ -90,6 +90,10 @@ std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan)
     return checks;
 }
 
+std::vector<std::string_view> lines_of_promise(Plan const& plan, Surroundings const& surroundings) {
+    return split_lines(plan.data.empty() ? std::string_view() : surroundings.promise);
+}
+
 std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings) {
     std::vector<std::pair<std::string, std::string>> rows;
     std::string last;
@@ -116,8 +120,7 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
         listed(Texts(former_units.begin(), former_units.end())), " will run.");
     add("Database", "", listed(plan.databases), ": replicated. It restarts once. " + reach_in_words(surroundings.reach));
     for (std::string const& path : plan.data) add("Data", "", data_in_words(path, facts));
-    for (std::string_view const line : split_lines(plan.data.empty() ? std::string_view() : surroundings.promise))
-        add("Data", "", std::string(line));
+    for (std::string_view const line : lines_of_promise(plan, surroundings)) add("Data", "", std::string(line));
     add("Files", "", listed(each_of(plan.files, &FilesSpec::path)), ": kept equal");
     for (ServerSetting const& each : plan.settings) add("Settings", "", each.text, " (" + each.name + ")");
     if (!plan.synced.empty())

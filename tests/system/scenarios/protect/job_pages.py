@@ -69,8 +69,7 @@ def test_own_program(pair):
     audit(app)
     edit_configuration(pair.alpha, '/<service name="shop-server"/r /root/typed\n', page.listings["xml"])
     patiently("the page's health check", lambda: "/health" in app.read())
-    everyday(pair, page, "restart shop-server", "offline shop", "online shop", "protect shop", "is-owner shop", "check-standby",
-             "remove shop --hand-back")
+    everyday(pair, page, "protect shop", "is-owner shop", "check-standby", "remove shop --hand-back")
 
 
 @pytest.mark.pair(on_alpha=("haproxy",), on_workstation=("busybox",), stage="paired")

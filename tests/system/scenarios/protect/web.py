@@ -43,7 +43,6 @@ class WordPress(Application):
 
     def check_jobs(self, owner, standby):
         folder = "/var/lib/wordpress/wp-content"
-        for node in (standby, owner):
-            node.sh(f"rm -f {folder}/job-on-*")
+        owner.sh(f"rm -f {folder}/job-on-*")
         wait_for("the job", lambda: "job-on-" in owner.sh("ls " + folder), limit=90, every=2)
-        expect("job-on-" not in standby.sh("ls " + folder), "no job on the standby", "its file")
+        expect(standby.run(["ls", folder], check=False).returncode != 0, "no data on the standby", "a directory")
