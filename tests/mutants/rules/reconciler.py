@@ -37,7 +37,7 @@ mutant("killed-in-vain-counts-as-stopped", "A resource that survived a kill is c
 # ---- another configuration while the cluster runs -------------------------------------------------------------------------------
 
 mutant("way-not-made", "Resources that a new configuration removes or replaces are not taken offline.",
-       (RECONCILER, "!d->held_offline.contains(l->spec->name) && «!making_way.contains(l->spec->name)»;", "true"))
+       (RECONCILER, "!d->held_offline.contains(l->spec->name) && «!making_way.contains(l->spec->name)» &&", "true"))
 mutant("started-in-maintenance", "An offline resource is started although its group is in maintenance.",
        (RECONCILER, "if («l.hands_off») return look_only(now, l, out);", "false"))
 mutant("fails-over-in-maintenance", "A failure during maintenance is counted as a normal failure.",

@@ -1,7 +1,7 @@
 """An application in a Debian package, whose second version migrates its data. It uses SQLite, PostgreSQL or MariaDB."""
+import base64
 import hashlib
 import pathlib
-import shutil
 import tempfile
 
 from harness.application import Application, fetch
@@ -73,7 +73,8 @@ def publish(machines, version):
         machine.write("/srv/packages/Packages",
                       f"{control}Filename: ./notes.deb\nSize: {len(data)}\nSHA256: {hashlib.sha256(data).hexdigest()}\n\n")
         machine.write("/etc/apt/sources.list.d/notes.list", "deb [trusted=yes] file:/srv/packages ./\n")
-        shutil.copy(package, machine.root + "/srv/packages")
+        machine.write("/srv/packages/notes.txt", base64.b64encode(data).decode())
+        machine.sh("base64 -d /srv/packages/notes.txt >/srv/packages/notes.deb")
 
 
 class Notes(Application):
