@@ -44,6 +44,12 @@ void ManualStop::arm(SystemdManager& bus) const {
     (void)bus.start(companion_, "ignore-dependencies");
 }
 
+// The order of the questions matters: a stop job that has ended the companion shows in the unit's later state.
+void ManualStop::arm_for_running(SystemdManager& bus, std::string const& unit) const {
+    if (auto const companion = bus.state(companion_); companion && !companion->ended()) return;
+    if (auto const state = bus.state(unit); state && state->runs() && !state->job) arm(bus);
+}
+
 void ManualStop::show_in_wrapper(SystemdManager& bus, std::string const& unit, bool runs) {
     std::string const wrapper = unit.substr(0, unit.find('@')) + ".service";
     if (unit.find('@') == std::string::npos || std::ranges::count(bus.related(unit, "PartOf"), wrapper) == 0) return;

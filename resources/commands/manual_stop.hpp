@@ -23,6 +23,8 @@ public:
     bool uninstall() const;
     // Starts the companion of a unit that did not start it.
     void arm(SystemdManager& bus) const;
+    // For a unit that was seen running. It leaves the companion stopped if `systemctl stop` has come since.
+    void arm_for_running(SystemdManager& bus, std::string const& unit) const;
     // An instance such as postfix@-.service is part of postfix.service, which must be active for `systemctl reload postfix`.
     static void show_in_wrapper(SystemdManager& bus, std::string const& unit, bool runs);
 

@@ -87,7 +87,7 @@ public:
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
             if (auto const adopted = adopt(**bus, *state); !adopted) return unknown(adopted.error());
-            if (holds_ && !state->job) manual_.arm(**bus);
+            if (holds_) manual_.arm_for_running(**bus, unit_);
             return watch_online(**bus, *state);
         }
         if (holds_ && condition_.start_allowed() && (condition_.start_is_held() || is_stopped_by_hand(**bus, *state))) return watch_held(**bus, *state);
@@ -469,7 +469,7 @@ private:
         bus.deadline(boot_now() + std::chrono::seconds(30));
         auto const state = take_control(bus);
         if (!state) drop_ins_are_old_ = true;
-        if (state && holds_ && state->runs() && !state->job) manual_.arm(bus);
+        if (state && holds_) manual_.arm_for_running(bus, unit_);
     }
     bool has_warnings() {
         std::lock_guard const lock(watch_mutex_);

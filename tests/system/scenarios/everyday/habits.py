@@ -159,7 +159,13 @@ def test_holds_and_faults(pair):
         return node.systemctl("is-active", "notes", check=False).returncode == 0
 
     wait_for("the end of the probation", lambda: not any("probation" in each for each in pair.alpha.group("notes")["resources"]))
-    pair.alpha.systemctl("stop", "notes")
+    for seconds in range(20, 0, -1):  # After each change of the configuration, the driver probes the unit.
+        pair.alpha.sh(f"""systemctl start notes; clusterctl show config |
+            sed -E 's/ hold-warning="[^"]*"//; s/manual-stop="hold"/& hold-warning="{seconds}s"/' | clusterctl apply --yes -
+            sleep 0.0{seconds % 5}; systemctl stop notes""")
+        wait_for("the hold", lambda: any("hold" in each for each in pair.alpha.group("notes")["resources"]))
+    wait_for("the alert", lambda: findings(pair.alpha, "hold-forgotten"))
+    pair.alpha.sh("clusterctl show config | sed 's/ hold-warning=.1s.//' | clusterctl apply --yes -")
     for verb in ("reload", "restart"):
         pair.alpha.systemctl(verb, "clusterd")
         wait_for("the hold", lambda: all(node.status() and findings(node, "unit-held") for node in pair.both), limit=60)
