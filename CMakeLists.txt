@@ -65,13 +65,22 @@ function(room name folder)
   endif()
 endfunction()
 
+# feature_part(TARGET PART): each feature's folder PART is built into the library of the layer or the program that runs it.
+function(feature_part target part)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/features/*.cpp)
+  list(FILTER sources INCLUDE REGEX "/clusterd/features/[a-z]+/${part}/")
+  unity_sources(sources ${target} ${sources})
+  target_sources(${target} PRIVATE ${sources})
+endfunction()
+
 room(core clusterd/core)                                 # PURE: standard library only
 room(simulation clusterd/simulation core)                # PURE: two cores and the world around them, in virtual time
 room(config config core PkgConfig::TINYXML2 fmt::fmt)
 add_shipped_profiles(config)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 room(diagnosis clusterd/diagnosis wire)                  # PURE: the status document, and what it means
-room(operations clusterd/operations diagnosis config)    # PURE: the steps of updates, restarts and drills
+room(operations clusterd/operations diagnosis config)    # PURE: the runner of procedures, and the features' models
+feature_part(operations model)
 
 if(NOT CLUSTERD_CORE_ONLY)
   # The platform layer.
@@ -88,20 +97,22 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
   room(machine clusterd/platform/machine databases)
 
-  # Adapters, resources and agents. Only the copies and the actions of procedures use another adapter.
+  # Adapters, resources, agents, and what the features' jobs and commands share.
   room(link clusterd/adapters/link wire net)
   room(quorum clusterd/adapters/quorum wire net)
   room(store clusterd/adapters/store wire os)
-  room(files clusterd/adapters/files machine Boost::headers)
-  room(accounts clusterd/adapters/accounts os)
-  room(copies clusterd/adapters/copies files PkgConfig::XXHASH)
+  room(files clusterd/features/data/machine/files machine Boost::headers)
+  room(accounts clusterd/features/data/machine/accounts os)
+  room(copies clusterd/features/data/machine/copies files PkgConfig::XXHASH)
   room(gate clusterd/adapters/gate net PkgConfig::MNL)
   room(connections clusterd/adapters/connections net PkgConfig::MNL)
   room(hosts clusterd/adapters/hosts wire guardclient)
   room(metrics clusterd/adapters/metrics diagnosis os Boost::headers PkgConfig::PROMETHEUS)
   room(api clusterd/adapters/api diagnosis os Boost::headers)
   room(actions clusterd/adapters/actions operations machine quorum daemonclient)
-  room(applications clusterd/adapters/applications machine accounts)
+  room(servers clusterd/features/databases/machine actions)
+  room(installation clusterd/features/setup/machine actions)
+  room(applications clusterd/features/protect/machine machine accounts)
   room(resources resources guardclient daemonclient net databases machine ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
@@ -113,7 +124,10 @@ if(NOT CLUSTERD_CORE_ONLY)
   # Programs.
   room(agenthost clusterd/programs/agent resources agents diagnosis)
   target_link_libraries(agenthost PUBLIC hosts store)
-  room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
+  feature_part(agenthost job)
+  room(duties clusterd/duties loop api)
+  room(worker clusterd/programs/worker duties link quorum store gate hosts metrics)
+  feature_part(worker duty)
   target_link_libraries(worker PUBLIC operations connections accounts)
   target_link_libraries(agenthost PUBLIC files copies)
   target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
@@ -155,8 +169,9 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(sentinel clusterd/programs/sentinel daemonclient diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases daemonclient Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
-  target_link_libraries(clusterctlverbs PUBLIC actions applications)
-  target_link_libraries(agenthost PUBLIC actions applications)
+  feature_part(clusterctlverbs command)
+  target_link_libraries(clusterctlverbs PUBLIC servers installation applications)
+  target_link_libraries(agenthost PUBLIC servers applications)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

@@ -11,7 +11,7 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE AND NOT CLUSTERD_
     endforeach()
   endif()
   foreach(target worker agenthost resources agents wire operations diagnosis api metrics quorum machine applications actions
-                 os net guardclient databases accounts connections store clusterctlverbs)
+                 os net guardclient databases accounts connections store clusterctlverbs duties servers installation)
     target_compile_options(${target} PRIVATE ${size_options})
   endforeach()
   set_property(SOURCE ${PROJECT_BINARY_DIR}/unity/config/config_import.cpp APPEND PROPERTY COMPILE_OPTIONS ${size_options})

@@ -21,10 +21,17 @@ unity_own_names(resources/storage/filesystem.cpp look_again)
 
 # The largest libraries are divided, which limits the compiler's memory and the wait after an edit. Single files are listed because
 # they define a file-local name that a file of the other batch defines too.
-unity_batch(clusterd/programs/worker clients accounts adoption audit compare console copies duties farewell files finishing mirrors
-            moves operations procedures servers space starts state trials
+unity_batch(clusterd/programs/worker console duties farewell finishing procedures
             peer/key_change standby/standby history/log votes/next_disk configuration/revisions)
-unity_batch(clusterd/programs/clusterctl setup cutover data databases disks mirrors procedures protect)
+unity_batch(clusterd/features standby/model update/model data/model databases/model protect/model setup/model)
+unity_batch(clusterd/features standby/model/messages data/model/messages)
+unity_batch(clusterd/features standby/duty)
+unity_batch(clusterd/features data/duty update/duty databases/duty protect/duty)
+unity_batch(clusterd/features standby/job)
+unity_batch(clusterd/features data/job update/job databases/job protect/job)
+unity_batch(clusterd/features setup/command)
+unity_batch(clusterd/features protect/command standby/command)
+unity_batch(clusterd/features data/command databases/command update/command)
 unity_batch(resources replication)
 unity_batch(resources replication/postgres shares/kernel_export shares/print_queue shares/samba_words)
 unity_batch(clusterd/programs/console http)
@@ -37,12 +44,13 @@ unity_batch(clusterd/programs/clusterctl cli/command_line cli/complete cli/synta
 
 # These define a file-local name that another file of the library defines too.
 unity_batch(clusterd/programs/clusterctl commands/check_verb text/concerns commands/fence_verb commands/new_quorum_disk
-            commands/rehearse_verb client/remote_request commands/show_verb text/status_text setup/survey_codec)
+            commands/rehearse_verb client/remote_request commands/show_verb text/status_text)
+unity_batch(clusterd/features setup/command/survey_codec)
 unity_batch(clusterd/platform/net neighbours routes)
 unity_batch(clusterd/programs/guard mount_stop requests)
 unity_batch(clusterd/adapters/quorum init session reseal)
 unity_batch(clusterd/wire decision host_message)
-unity_batch(clusterd/wire api key_news readiness start_checks)
+unity_batch(clusterd/wire api key_news readiness)
 unity_batch(clusterd/wire report)
 unity_batch(clusterd/wire sync)
 unity_batch(clusterd/wire slot)

@@ -12,14 +12,14 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/postgres/formats resources/replication/settings_exchange resources/replication/copy_stamps resources/replication/mariadb/skip_notes
       clusterd/platform/machine/texts clusterd/platform/machine/system
       clusterd/platform/machine/packages/package_manager clusterd/platform/machine/packages/dpkg clusterd/platform/machine/packages/rpm
-      clusterd/adapters/accounts/record clusterd/adapters/accounts/tables clusterd/adapters/accounts/selection
-      clusterd/adapters/accounts/recording clusterd/adapters/accounts/applying
+      clusterd/features/data/machine/accounts/record clusterd/features/data/machine/accounts/tables clusterd/features/data/machine/accounts/selection
+      clusterd/features/data/machine/accounts/recording clusterd/features/data/machine/accounts/applying
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
-      clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/procedures/join_cipher clusterd/programs/clusterctl/procedures/messages
-      clusterd/platform/machine/cron_text clusterd/adapters/applications/places clusterd/adapters/applications/preparation_text
-      clusterd/adapters/applications/containers/inspection clusterd/adapters/applications/containers/podman_command
+      clusterd/features/setup/command/answers clusterd/features/setup/command/remote/join_cipher clusterd/features/setup/command/remote/messages
+      clusterd/platform/machine/cron_text clusterd/features/protect/machine/places clusterd/features/protect/machine/preparation_text
+      clusterd/features/protect/machine/containers/inspection clusterd/features/protect/machine/containers/podman_command
       clusterd/platform/os/child_process clusterd/platform/os/run_child
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
@@ -28,15 +28,15 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/redis/info resources/replication/redis/replica_losses resources/replication/redis/records resources/replication/redis/file_formats
       resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
-      clusterd/programs/agent/mirrors/drbd_file
-      clusterd/programs/agent/clients/answers clusterd/programs/agent/clients/mentions
+      clusterd/features/data/job/mirrors/drbd_file
+      clusterd/features/standby/job/clients/answers clusterd/features/standby/job/clients/mentions
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
       resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/common/tool_records resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
-  file(GLOB file_copying CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/adapters/files/*/*.cpp)
+  file(GLOB file_copying CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/features/data/machine/files/*/*.cpp)
   list(FILTER file_copying EXCLUDE REGEX "/files/running/")
-  file(GLOB moments CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/adapters/copies/model/*.cpp
-       ${PROJECT_SOURCE_DIR}/clusterd/adapters/copies/receiving/*.cpp)
+  file(GLOB moments CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/features/data/machine/copies/model/*.cpp
+       ${PROJECT_SOURCE_DIR}/clusterd/features/data/machine/copies/receiving/*.cpp)
   list(APPEND sources ${file_copying} ${moments})
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})

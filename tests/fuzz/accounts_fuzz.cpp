@@ -1,5 +1,5 @@
 // Any bytes as a record of accounts, as the account files and as sudoers. No record makes a node touch a privileged account.
-#include "clusterd/adapters/accounts/applying.hpp"
+#include "clusterd/features/data/machine/accounts/applying.hpp"
 
 #include <cstdlib>
 

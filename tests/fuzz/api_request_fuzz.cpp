@@ -3,10 +3,10 @@
 // libFuzzer's entry point. The first byte picks the reader; for targets the second the method.
 #include "clusterd/adapters/api/request.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/client_survey.hpp"
+#include "clusterd/features/standby/model/messages/client_survey.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
-#include "clusterd/wire/space.hpp"
+#include "clusterd/features/data/model/messages/space.hpp"
 #include "clusterd/diagnosis/role_endpoints.hpp"
 #include "clusterd/diagnosis/status.hpp"
 

@@ -1,7 +1,7 @@
 // Any bytes as a profile, a preparation, a cron file and a server's configuration.
 // A guard keeps the jobs, and is added only once.
-#include "clusterd/adapters/applications/places.hpp"
-#include "clusterd/adapters/applications/preparation_text.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/protect/machine/preparation_text.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "config/edit/edits.hpp"
 #include "config/profiles/profile.hpp"

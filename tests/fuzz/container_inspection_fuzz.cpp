@@ -1,6 +1,6 @@
 // Any bytes as an engine's answers. A container that clusterd creates never gets a restart policy from its original's command.
-#include "clusterd/adapters/applications/containers/inspection.hpp"
-#include "clusterd/adapters/applications/containers/podman_command.hpp"
+#include "clusterd/features/protect/machine/containers/inspection.hpp"
+#include "clusterd/features/protect/machine/containers/podman_command.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 
 #include <cstdlib>

@@ -2,8 +2,8 @@
 //
 // The input is used as a parcel, as a call, as PEM, and as a script of well-formed changes, which get past the hashes: lines of "f
 // PATH", "d PATH", "l PATH TARGET" or "x PATH", with an empty line after each change.
-#include "clusterd/adapters/files/model/pem.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/machine/files/model/pem.hpp"
 #include "tests/unit/files/file_pair.hpp"
 
 namespace {

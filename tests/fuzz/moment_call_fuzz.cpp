@@ -2,9 +2,9 @@
 //
 // The input is used as a line, as a call, as records, and as a script of well-formed records: lines of "f PATH", "u PATH",
 // "d PATH", "l PATH TARGET" or "x PATH", with an empty line for a commit.
-#include "clusterd/adapters/copies/model/parcel_lines.hpp"
-#include "clusterd/adapters/copies/receiving/moment_receiver.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/machine/copies/model/parcel_lines.hpp"
+#include "clusterd/features/data/machine/copies/receiving/moment_receiver.hpp"
 
 #include <filesystem>
 #include <fstream>

@@ -3,7 +3,7 @@
 // The seeds of text formats are written by hand. Nothing random goes in, so an unchanged format gives unchanged files.
 #include "clusterd/adapters/store/record.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/client_survey.hpp"
+#include "clusterd/features/standby/model/messages/client_survey.hpp"
 #include "clusterd/wire/decision.hpp"
 #include "clusterd/wire/disk.hpp"
 #include "clusterd/wire/heartbeat.hpp"

@@ -1,10 +1,10 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
+#include "clusterd/features/data/job/mirrors/drbd_file.hpp"
+#include "clusterd/features/standby/job/starts/line_formats.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
-#include "clusterd/programs/agent/mirrors/drbd_file.hpp"
-#include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "clusterd/wire/adopted_server.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "clusterd/wire/machine_facts.hpp"

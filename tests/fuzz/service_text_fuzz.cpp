@@ -1,7 +1,7 @@
 // Any bytes as a service's configuration and as its answer. No link-local address may come out as a back end.
-#include "clusterd/programs/agent/clients/answers.hpp"
-#include "clusterd/programs/agent/clients/mentions.hpp"
-#include "clusterd/wire/usual_answers.hpp"
+#include "clusterd/features/standby/job/clients/answers.hpp"
+#include "clusterd/features/standby/job/clients/mentions.hpp"
+#include "clusterd/features/standby/model/messages/usual_answers.hpp"
 
 #include <cstdlib>
 

@@ -1,10 +1,10 @@
 // Any bytes as a line between `clusterctl setup` and its helper, as a journal, and as a value of setup's options. An accepted
 // message must survive being written and read again, and nothing may be opened without the join code.
-#include "clusterd/operations/procedures/cutover/pacemaker_state.hpp"
+#include "clusterd/features/setup/command/answers.hpp"
+#include "clusterd/features/setup/command/remote/join_cipher.hpp"
+#include "clusterd/features/setup/command/remote/messages.hpp"
+#include "clusterd/features/setup/model/cutover/pacemaker_state.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
-#include "clusterd/programs/clusterctl/procedures/join_cipher.hpp"
-#include "clusterd/programs/clusterctl/procedures/messages.hpp"
-#include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/wire/actions/setup/stored_plan.hpp"
 
 #include <cstdlib>

@@ -38,6 +38,8 @@ def family(path, text):
     if tree.is_test(path):
         has_helpers = is_header(path) or re.search(r'^#include "tests/.+/', text, re.MULTILINE)
         return tuple(folders if has_helpers else folders[:2])
+    if path.startswith("clusterd/features/"):
+        return (folders[1], folders[3])
     return tuple(folders[:3 if path.startswith("clusterd/programs/") else 2 if path.startswith("clusterd/") else 1])
 
 

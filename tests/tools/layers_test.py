@@ -9,6 +9,14 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
+# Bottom to top: a feature's duty, job or command may use the same part of the features before it.
+FEATURES = ("standby", "update", "data", "databases", "protect", "setup")
+
+
+def parts(part):
+    return [[f"clusterd/features/{feature}/{part}"] for feature in FEATURES]
+
+
 # Bottom to top. A module may include itself and the modules of earlier rows. Modules of one row do not include each other.
 LAYERS = [
     ["clusterd/core/model"],
@@ -18,22 +26,31 @@ LAYERS = [
     ["clusterd/wire", "clusterd/simulation", "config"],
     ["clusterd/diagnosis"],
     ["clusterd/operations"],
+    *parts("model"),
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard", "clusterd/platform/daemon"],
     ["clusterd/platform/databases"],
     ["clusterd/platform/machine"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
-    + ["clusterd/adapters/files", "clusterd/adapters/accounts", "agents"],
-    ["resources", "clusterd/adapters/actions", "clusterd/adapters/applications", "clusterd/adapters/copies"],
+    + ["agents"],
+    ["resources", "clusterd/adapters/actions", "clusterd/duties"],
+    *parts("machine"),
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name
      for name in ("agent", "clusterctl", "crm", "disk", "ganesha", "guard", "login", "remote", "sentinel", "witness", "worker")],
 ]
 LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
 EVERYWHERE = "clusterd/revision.hpp"
+# These parts belong to a program, and may use its services.
+PROGRAMS = {"duty": "clusterd/programs/worker", "job": "clusterd/programs/agent", "command": "clusterd/programs/clusterctl"}
+PART = re.compile(rf"clusterd/features/({'|'.join(FEATURES)})/({'|'.join(PROGRAMS)})/")
+# The duty interface refers to the worker's options, whose file stays where the first release has it.
+EXCEPTIONS = {("clusterd/duties/duty.hpp", "clusterd/programs/worker/options.hpp")}
 
 
 def module_of(path):
+    if part := PART.match(path):
+        return PROGRAMS[part[2]]
     return next((module for module in LEVELS if path.startswith(module + "/")), None)
 
 
@@ -42,7 +59,10 @@ def violation(path, included):
     user, used = module_of(path), module_of(included)
     if used is None:
         return None if included == EVERYWHERE else f"{path} includes {included}, which is in no layer"
-    if user == used or LEVELS[used] < LEVELS[user]:
+    own, other = PART.match(path), PART.match(included)
+    if own and other and FEATURES.index(other[1]) > FEATURES.index(own[1]):
+        return f"{path} includes {included}, but the feature {other[1]} is not below {own[1]}"
+    if user == used or LEVELS[used] < LEVELS[user] or (path, included) in EXCEPTIONS:
         return None
     return f"{path} includes {included}, but {used} is not below {user}"
 
@@ -106,6 +126,9 @@ class Layers(unittest.TestCase):
         self.assertTrue(violation("clusterd/core/model/ids.hpp", "clusterd/wire/bytes.hpp"))
         self.assertTrue(violation("agents/tcp.cpp", "resources/driver.hpp"))
         self.assertTrue(violation("clusterd/adapters/gate/gate.cpp", "../link/link.hpp"))
+        self.assertTrue(violation("clusterd/features/data/model/growth.cpp", "clusterd/platform/os/files.hpp"))
+        self.assertTrue(violation("clusterd/features/data/duty/space_duty.cpp", "clusterd/features/data/job/space_job.hpp"))
+        self.assertTrue(violation("clusterd/features/protect/job/data_job.cpp", "clusterd/features/protect/job/packages.hpp"))
         self.assertIsNone(violation("agents/tcp.cpp", "clusterd/platform/net/connection.hpp"))
 
 

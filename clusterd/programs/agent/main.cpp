@@ -11,8 +11,8 @@
 #include "clusterd/programs/agent/host.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/memory.hpp"
-#include "clusterd/programs/agent/standalone/departure.hpp"
-#include "clusterd/programs/agent/trial/rehearsal.hpp"
+#include "clusterd/features/protect/job/standalone/departure.hpp"
+#include "clusterd/features/standby/job/trial/rehearsal.hpp"
 #include "clusterd/programs/agent/try.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // The element <accounts>, and what `clusterctl add accounts` does to it.
-#include "clusterd/adapters/accounts/selection.hpp"
+#include "clusterd/features/data/machine/accounts/selection.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/parse.hpp"
 #include "config/third_format.hpp"

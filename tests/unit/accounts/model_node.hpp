@@ -1,7 +1,7 @@
 // A node's accounts in memory. It carries out the commands of the account tools, as both an administrator and clusterd give them.
 #pragma once
 
-#include "clusterd/adapters/accounts/applying.hpp"
+#include "clusterd/features/data/machine/accounts/applying.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>

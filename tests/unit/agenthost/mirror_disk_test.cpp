@@ -1,7 +1,7 @@
 // The disk below a mirror, with loop devices and the real drbdmeta and drbdadm. The suite vm-file-server has DRBD's kernel module.
-#include "clusterd/programs/agent/mirrors/backing_disk.hpp"
-#include "clusterd/programs/agent/mirrors/drbd_file.hpp"
-#include "clusterd/programs/agent/mirrors/preconditions.hpp"
+#include "clusterd/features/data/job/mirrors/backing_disk.hpp"
+#include "clusterd/features/data/job/mirrors/drbd_file.hpp"
+#include "clusterd/features/data/job/mirrors/preconditions.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "tests/loop_device.hpp"

@@ -1,6 +1,6 @@
 // The file below a mirror, with real loop devices. The suite drbd has DRBD's kernel module.
-#include "clusterd/programs/agent/mirrors/backing_disk.hpp"
-#include "clusterd/programs/agent/mirrors/backing_file.hpp"
+#include "clusterd/features/data/job/mirrors/backing_disk.hpp"
+#include "clusterd/features/data/job/mirrors/backing_file.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "tests/loop_device.hpp"
 

@@ -1,5 +1,5 @@
-#include "clusterd/programs/agent/clients/answers.hpp"
-#include "clusterd/programs/agent/clients/mentions.hpp"
+#include "clusterd/features/standby/job/clients/answers.hpp"
+#include "clusterd/features/standby/job/clients/mentions.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <gmock/gmock.h>

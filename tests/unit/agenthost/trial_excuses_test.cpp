@@ -1,5 +1,5 @@
 // Which failures in a trial are blamed on the sandbox.
-#include "clusterd/programs/agent/trial/excuses.hpp"
+#include "clusterd/features/standby/job/trial/excuses.hpp"
 
 #include <gtest/gtest.h>
 

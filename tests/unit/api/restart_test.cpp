@@ -1,6 +1,6 @@
 // `clusterctl restart`: which commands it gives, and that the start follows the stop however the command ends.
 // The fake daemon has no operations, like a released version, so clusterctl runs the steps itself.
-#include "clusterd/operations/restart_plan.hpp"
+#include "clusterd/features/update/model/restart_plan.hpp"
 #include "config/parse.hpp"
 #include "shop_daemon.hpp"
 

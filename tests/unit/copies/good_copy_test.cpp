@@ -1,7 +1,7 @@
 // The newer copy is never overwritten, and what a resynchronisation or a mass deletion replaces is kept.
 #include "tests/unit/copies/moment_pair.hpp"
 
-#include "clusterd/adapters/copies/home_texts.hpp"
+#include "clusterd/features/data/machine/copies/home_texts.hpp"
 
 #include <fcntl.h>
 

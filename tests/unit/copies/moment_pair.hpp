@@ -1,8 +1,8 @@
 // A sender and a receiver in two temporary directories, with one home, and a description of a tree that uses none of their code.
 #pragma once
 
-#include "clusterd/adapters/copies/receiving/moment_receiver.hpp"
-#include "clusterd/adapters/copies/sending/moment_sender.hpp"
+#include "clusterd/features/data/machine/copies/receiving/moment_receiver.hpp"
+#include "clusterd/features/data/machine/copies/sending/moment_sender.hpp"
 
 #include <gmock/gmock.h>
 

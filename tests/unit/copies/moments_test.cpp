@@ -1,6 +1,6 @@
 #include "tests/unit/copies/moment_pair.hpp"
 
-#include "clusterd/adapters/copies/model/parcel_lines.hpp"
+#include "clusterd/features/data/machine/copies/model/parcel_lines.hpp"
 
 #include <gmock/gmock.h>
 

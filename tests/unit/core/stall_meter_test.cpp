@@ -1,4 +1,4 @@
-#include "clusterd/programs/agent/storage/stall_meter.hpp"
+#include "clusterd/features/data/job/stall_meter.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // What is copied between two replicas, and what is not.
-#include "clusterd/adapters/files/running/programs.hpp"
-#include "clusterd/adapters/files/running/watcher.hpp"
+#include "clusterd/features/data/machine/files/running/programs.hpp"
+#include "clusterd/features/data/machine/files/running/watcher.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "tests/unit/files/file_pair.hpp"
 

@@ -1,9 +1,9 @@
 // Two real replicas in a temporary directory, with disks that can lose power and a connection that can break.
 #pragma once
 
-#include "clusterd/adapters/files/exchange/exchange.hpp"
-#include "clusterd/adapters/files/exchange/parcels.hpp"
-#include "clusterd/adapters/files/exchange/replica.hpp"
+#include "clusterd/features/data/machine/files/exchange/exchange.hpp"
+#include "clusterd/features/data/machine/files/exchange/parcels.hpp"
+#include "clusterd/features/data/machine/files/exchange/replica.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

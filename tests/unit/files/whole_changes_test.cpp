@@ -1,10 +1,10 @@
 // The standby takes a change whole or not at all, and only if it can start with it.
-#include "clusterd/adapters/files/model/pem.hpp"
-#include "clusterd/adapters/files/running/findings.hpp"
-#include "clusterd/adapters/files/running/programs.hpp"
-#include "clusterd/adapters/files/running/recent_edits.hpp"
-#include "clusterd/adapters/files/running/validator.hpp"
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/data/machine/files/model/pem.hpp"
+#include "clusterd/features/data/machine/files/running/findings.hpp"
+#include "clusterd/features/data/machine/files/running/programs.hpp"
+#include "clusterd/features/data/machine/files/running/recent_edits.hpp"
+#include "clusterd/features/data/machine/files/running/validator.hpp"
 #include "tests/unit/files/file_pair.hpp"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Surveys one directory in two states, as if it were on two machines, and compares the results.
-#include "clusterd/diagnosis/machine_differences.hpp"
+#include "clusterd/features/standby/model/machine_differences.hpp"
 #include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/platform/machine/survey.hpp"
 #include "clusterd/platform/machine/texts.hpp"

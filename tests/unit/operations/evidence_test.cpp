@@ -1,8 +1,8 @@
 // The checks before and after a planned move.
-#include "clusterd/operations/evidence.hpp"
+#include "clusterd/features/update/model/evidence.hpp"
 
 #include "clusterd/core/model/cause.hpp"
-#include "clusterd/operations/proof.hpp"
+#include "clusterd/features/update/model/proof.hpp"
 #include "model_pair.hpp"
 
 namespace clusterd::ops {

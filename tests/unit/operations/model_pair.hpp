@@ -1,9 +1,9 @@
 // Two step machines on a crude model of a pair with one group. Each task takes a tick, and a record passes only as JSON.
 #pragma once
 
-#include "clusterd/operations/plans.hpp"
-#include "clusterd/operations/record.hpp"
-#include "clusterd/operations/runner.hpp"
+#include "clusterd/features/update/model/plans.hpp"
+#include "clusterd/features/update/model/record.hpp"
+#include "clusterd/features/update/model/runner.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>

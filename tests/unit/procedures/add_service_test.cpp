@@ -1,4 +1,4 @@
-#include "clusterd/operations/procedures/additions/resource_addition.hpp"
+#include "clusterd/features/protect/model/resource_addition.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 
 namespace clusterd::procedures::model {

@@ -1,5 +1,5 @@
 // `protect`, on a model whose unit writes at every moment, first under systemd and then in the cluster.
-#include "clusterd/operations/procedures/additions/application_steps.hpp"
+#include "clusterd/features/protect/model/application_steps.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 

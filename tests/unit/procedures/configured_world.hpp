@@ -1,8 +1,8 @@
 // A model of a running pair, whose configuration has the group "new" or not.
 #pragma once
 
-#include "clusterd/operations/procedures/additions/configuration_steps.hpp"
-#include "clusterd/operations/procedures/additions/unfinished.hpp"
+#include "clusterd/features/protect/model/unfinished.hpp"
+#include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "tests/unit/procedures/model.hpp"

@@ -1,5 +1,5 @@
 // The cut-over from keepalived and the way back, broken at every moment.
-#include "clusterd/operations/procedures/cutover/cutover.hpp"
+#include "clusterd/features/setup/model/cutover/cutover.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-#include "clusterd/operations/procedures/additions/database_adoption.hpp"
-#include "clusterd/operations/procedures/additions/database_hand_back.hpp"
+#include "clusterd/features/databases/model/database_adoption.hpp"
+#include "clusterd/features/databases/model/database_hand_back.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "clusterd/operations/procedures/additions/filesystem_steps.hpp"
+#include "clusterd/features/data/model/filesystem_steps.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 
 namespace clusterd::procedures::model {

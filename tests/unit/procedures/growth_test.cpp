@@ -1,6 +1,6 @@
-#include "clusterd/operations/procedures/additions/growth.hpp"
+#include "clusterd/features/data/model/growth.hpp"
 
-#include "clusterd/wire/actions/mirrors.hpp"
+#include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "config/parse.hpp"
 #include "config/text/sizes.hpp"
 #include "tests/unit/procedures/configured_world.hpp"

@@ -1,7 +1,7 @@
 // Model machines with the actions of setup's helper. A daemon's state and a witness's pair are files.
 #pragma once
 
-#include "clusterd/operations/procedures/setup/new_pair.hpp"
+#include "clusterd/features/setup/model/new_pair.hpp"
 #include "tests/unit/procedures/model.hpp"
 
 namespace clusterd::procedures::model {

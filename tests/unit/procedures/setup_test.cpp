@@ -1,8 +1,8 @@
 // `setup` and `replace-node`, broken at every moment.
 #include <gtest/gtest.h>
 
-#include "clusterd/operations/procedures/setup/replacement_steps.hpp"
-#include "clusterd/operations/procedures/setup/setup_steps.hpp"
+#include "clusterd/features/setup/model/replacement_steps.hpp"
+#include "clusterd/features/setup/model/setup_steps.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"
 #include "clusterd/wire/key_news.hpp"

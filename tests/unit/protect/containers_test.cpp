@@ -1,7 +1,7 @@
 // What `protect` makes of the engines' answers, and which unit it takes for a container's.
-#include "clusterd/adapters/applications/containers/inspection.hpp"
-#include "clusterd/adapters/applications/containers/podman_command.hpp"
-#include "clusterd/adapters/applications/containers/starters.hpp"
+#include "clusterd/features/protect/machine/containers/inspection.hpp"
+#include "clusterd/features/protect/machine/containers/podman_command.hpp"
+#include "clusterd/features/protect/machine/containers/starters.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 
 #include <gtest/gtest.h>

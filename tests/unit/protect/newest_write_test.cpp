@@ -1,4 +1,4 @@
-#include "clusterd/adapters/applications/newest_write.hpp"
+#include "clusterd/features/protect/machine/newest_write.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // What `clusterctl protect` decides for the observed facts.
-#include "clusterd/adapters/applications/separations.hpp"
-#include "clusterd/programs/clusterctl/protect/plan_output.hpp"
+#include "clusterd/features/protect/command/plan_output.hpp"
+#include "clusterd/features/protect/machine/separations.hpp"
 #include "config/parse.hpp"
 #include "config/resource_types/reach.hpp"
 

@@ -1,4 +1,4 @@
-#include "clusterd/adapters/applications/plan.hpp"
+#include "clusterd/features/protect/machine/plan.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // The command's names, the remembered choices, and the conversion of a service that `add service` has written.
-#include "clusterd/programs/clusterctl/protect/request.hpp"
-#include "clusterd/programs/clusterctl/protect/conversion.hpp"
+#include "clusterd/features/protect/command/conversion.hpp"
+#include "clusterd/features/protect/command/request.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>

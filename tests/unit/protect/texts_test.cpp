@@ -1,5 +1,5 @@
 // The paths in a configuration.
-#include "clusterd/adapters/applications/places.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
 
 #include <gmock/gmock.h>
 

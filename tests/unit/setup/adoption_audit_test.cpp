@@ -1,7 +1,7 @@
-#include "clusterd/programs/clusterctl/databases/adoption_audit.hpp"
-#include "clusterd/diagnosis/database_findings.hpp"
+#include "clusterd/features/databases/command/adoption_audit.hpp"
+#include "clusterd/features/databases/command/data_offer.hpp"
+#include "clusterd/features/databases/model/database_findings.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/programs/clusterctl/databases/data_offer.hpp"
 
 #include <gtest/gtest.h>
 

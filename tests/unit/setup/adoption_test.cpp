@@ -1,6 +1,6 @@
-#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
-#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
-#include "clusterd/programs/clusterctl/setup/answers.hpp"
+#include "clusterd/features/databases/command/adoption_plan.hpp"
+#include "clusterd/features/databases/command/adoption_survey.hpp"
+#include "clusterd/features/setup/command/answers.hpp"
 #include "config/parse.hpp"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // The messages between setup and its helpers, and the encryption of `clusterctl join`.
 #include "clusterd/programs/clusterctl/procedures/channel.hpp"
 
-#include "clusterd/programs/clusterctl/procedures/messages.hpp"
+#include "clusterd/features/setup/command/remote/messages.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"
 #include "tests/unit/setup/sample_machines.hpp"
 

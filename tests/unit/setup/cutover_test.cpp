@@ -1,6 +1,6 @@
 // The pure parts of a cut-over. The suite `cutover` runs the command.
-#include "clusterd/operations/procedures/cutover/pacemaker_state.hpp"
-#include "clusterd/operations/procedures/cutover/stages.hpp"
+#include "clusterd/features/setup/model/cutover/pacemaker_state.hpp"
+#include "clusterd/features/setup/model/cutover/stages.hpp"
 #include "config/parse.hpp"
 
 #include <gtest/gtest.h>

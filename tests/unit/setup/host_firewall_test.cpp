@@ -1,5 +1,5 @@
 // The choice of the firewalld zone that gets setup's rules.
-#include "clusterd/adapters/actions/setup/host_firewall.hpp"
+#include "clusterd/features/setup/machine/host_firewall.hpp"
 
 #include <gtest/gtest.h>
 

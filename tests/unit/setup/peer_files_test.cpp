@@ -1,8 +1,8 @@
 // What setup and replace-node do to the files of the other machine.
 #include "clusterd/adapters/actions/journal_file.hpp"
-#include "clusterd/adapters/actions/setup/file_rights.hpp"
-#include "clusterd/adapters/actions/setup/offers.hpp"
-#include "clusterd/adapters/actions/setup/saved_tree.hpp"
+#include "clusterd/features/setup/machine/file_rights.hpp"
+#include "clusterd/features/setup/machine/offers.hpp"
+#include "clusterd/features/setup/machine/saved_tree.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"

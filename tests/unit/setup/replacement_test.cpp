@@ -1,5 +1,5 @@
 // When a node may be replaced, and which files and programs the new machine needs.
-#include "clusterd/programs/clusterctl/setup/replacement_rules.hpp"
+#include "clusterd/features/setup/command/replacement_rules.hpp"
 #include "config/credential_files.hpp"
 #include "config/file_sets.hpp"
 #include "tests/unit/setup/sample_machines.hpp"

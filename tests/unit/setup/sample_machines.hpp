@@ -1,7 +1,7 @@
 // Two machines on one network, and a plan for them, which the tests of setup vary.
 #pragma once
 
-#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/features/setup/command/plan_output.hpp"
 #include "config/parse.hpp"
 #include "config/profiles/shipped.hpp"
 

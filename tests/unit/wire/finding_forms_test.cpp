@@ -1,7 +1,7 @@
 // The documents that carry findings are read and written as version 0.3.0 writes them.
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/wire/duty_message.hpp"
-#include "clusterd/wire/start_checks.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Which position a half of a mirror must have reached.
-#include "clusterd/wire/mirror_position.hpp"
+#include "clusterd/features/data/model/messages/mirror_position.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 #include "clusterd/core/model/cause.hpp"
-#include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/features/standby/duty/clients/verdicts.hpp"
 
 #include <gtest/gtest.h>
 

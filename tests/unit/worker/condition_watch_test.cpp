@@ -1,4 +1,4 @@
-#include "clusterd/programs/worker/clients/condition_watch.hpp"
+#include "clusterd/features/standby/duty/clients/condition_watch.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
 
 #include <gmock/gmock.h>

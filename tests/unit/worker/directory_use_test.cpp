@@ -1,4 +1,4 @@
-#include "clusterd/programs/worker/copies/directory_use.hpp"
+#include "clusterd/features/data/duty/copies/directory_use.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "clusterd/core/model/cause.hpp"
-#include "clusterd/programs/worker/clients/back_end_watch.hpp"
-#include "clusterd/programs/worker/clients/inquirer.hpp"
+#include "clusterd/features/standby/duty/clients/back_end_watch.hpp"
+#include "clusterd/features/standby/duty/clients/inquirer.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
-#include "clusterd/programs/worker/clients/heartbeat_loss.hpp"
-#include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/features/standby/duty/clients/heartbeat_loss.hpp"
+#include "clusterd/features/standby/duty/clients/verdicts.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tasks run at their intervals and triggers, and heavy ones wait for each other and for a failover, but never for long.
-#include "clusterd/programs/worker/duties/scheduler.hpp"
+#include "clusterd/duties/scheduler.hpp"
 
 #include "tests/unit/worker/still_loop.hpp"
 

@@ -1,5 +1,5 @@
 // When a filesystem counts as nearly full.
-#include "clusterd/programs/worker/space/space_duty.hpp"
+#include "clusterd/features/data/duty/space_duty.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Which failures count as failed starts, and which commands may get their files from another resource.
-#include "clusterd/programs/worker/starts/start_ledger.hpp"
+#include "clusterd/features/standby/duty/starts/start_ledger.hpp"
 
 #include "clusterd/adapters/hosts/resource_context.hpp"
 

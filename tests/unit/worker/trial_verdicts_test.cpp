@@ -1,7 +1,7 @@
 // What a trial means beside earlier trials and real starts, and when a group counts as having run.
-#include "clusterd/programs/worker/trials/trial_verdicts.hpp"
+#include "clusterd/features/standby/duty/trials/trial_verdicts.hpp"
 
-#include "clusterd/programs/worker/trials/run_records.hpp"
+#include "clusterd/features/standby/duty/trials/run_records.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

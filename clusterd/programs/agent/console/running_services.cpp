@@ -1,7 +1,7 @@
 // The services that run on this node, from which the console's wizard lets the user choose.
-#include "clusterd/adapters/applications/processes.hpp"
-#include "clusterd/adapters/applications/scene.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/machine/processes.hpp"
+#include "clusterd/features/protect/machine/scene.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/edit/edits.hpp"
 

@@ -2,14 +2,14 @@
 //
 // A revocation takes the roles once, so a later grant counts. Deleting a local account is a revocation. Locking one, or its expiry,
 // suspends the user until that ends. Each fact only grows, so two records merge in any order.
-#include "clusterd/adapters/accounts/account_files.hpp"
+#include "clusterd/features/data/machine/accounts/account_files.hpp"
+#include "clusterd/features/data/model/messages/access.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
-#include "clusterd/wire/actions/access.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

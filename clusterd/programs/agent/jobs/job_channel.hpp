@@ -1,4 +1,4 @@
-// A job's end of its connection to the worker (programs/worker/duties/job.hpp). all_jobs.cpp lists the jobs.
+// A job's end of its connection to the worker (duties/job.hpp). all_jobs.cpp lists the jobs.
 #pragma once
 
 #include "clusterd/wire/job_lines.hpp"

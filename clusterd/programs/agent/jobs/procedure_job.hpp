@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 
 #include "clusterd/adapters/actions/journal_file.hpp"
-#include "clusterd/programs/agent/disks/disk_actions.hpp"
+#include "clusterd/features/data/job/disks/disk_actions.hpp"
+#include "clusterd/features/data/job/mirrors/growth_actions.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
-#include "clusterd/programs/agent/mirrors/growth_actions.hpp"
 
 namespace clusterd::procedures {
 

@@ -1,4 +1,4 @@
-// Sends a request to a duty of the daemon (programs/worker/duties/duty.hpp), and waits up to ten minutes for the answer.
+// Sends a request to a duty of the daemon (duties/duty.hpp), and waits up to ten minutes for the answer.
 #pragma once
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"

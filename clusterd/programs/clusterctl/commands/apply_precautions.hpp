@@ -2,8 +2,8 @@
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/wire/start_checks.hpp"
 
 namespace clusterd::tool {
 

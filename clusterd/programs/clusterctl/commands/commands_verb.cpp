@@ -3,8 +3,8 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
-#include "clusterd/programs/clusterctl/commands/database_handover.hpp"
-#include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
+#include "clusterd/features/update/command/database_handover.hpp"
+#include "clusterd/features/update/command/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 

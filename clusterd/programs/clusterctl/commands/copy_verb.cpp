@@ -6,11 +6,11 @@
 #include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/data/command/directory_copies.hpp"
+#include "clusterd/features/update/command/following.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
-#include "clusterd/programs/clusterctl/commands/directory_copies.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
-#include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 // `clusterctl events` and `clusterctl failovers`: what happened, and how long each part of a failover took.
-#include "clusterd/operations/proof.hpp"
+#include "clusterd/features/update/model/proof.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/client/history.hpp"
-#include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
+#include "clusterd/features/update/command/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "config/text/values.hpp"
 

@@ -4,8 +4,8 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
-#include "clusterd/programs/clusterctl/disks/disk_commands.hpp"
-#include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
+#include "clusterd/features/data/command/disks/disk_commands.hpp"
+#include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/update/command/following.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
-#include "clusterd/programs/clusterctl/operations/following.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>

@@ -1,9 +1,9 @@
 // See channel.hpp.
 #include "clusterd/programs/clusterctl/procedures/channel.hpp"
 
+#include "clusterd/features/setup/command/remote/messages.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/procedures/messages.hpp"
 
 #include <poll.h>
 #include <sys/socket.h>

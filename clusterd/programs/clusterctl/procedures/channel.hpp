@@ -3,8 +3,8 @@
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/features/setup/command/remote/join_cipher.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "clusterd/programs/clusterctl/procedures/join_cipher.hpp"
 
 #include <mutex>
 

@@ -7,12 +7,12 @@
 
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/data/command/files_verb.hpp"
+#include "clusterd/features/data/model/messages/growth.hpp"
+#include "clusterd/features/data/model/messages/shared_disks.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
-#include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
-#include "clusterd/wire/actions/growth.hpp"
-#include "clusterd/wire/actions/shared_disks.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/parse.hpp"
 

@@ -1,12 +1,12 @@
 #include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/procedures/data_actions.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "clusterd/wire/actions/databases.hpp"
-#include "clusterd/wire/actions/mirrors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

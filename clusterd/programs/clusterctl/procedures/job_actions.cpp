@@ -1,12 +1,12 @@
 #include "clusterd/programs/clusterctl/procedures/job_actions.hpp"
 
-#include "clusterd/platform/machine/databases/steps.hpp"
+#include "clusterd/features/data/model/messages/mirrors.hpp"
+#include "clusterd/features/databases/machine/steps.hpp"
+#include "clusterd/features/protect/command/offer.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/programs/clusterctl/procedures/channel.hpp"
-#include "clusterd/programs/clusterctl/protect/offer.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/databases.hpp"
-#include "clusterd/wire/actions/mirrors.hpp"
 #include "clusterd/wire/job_lines.hpp"
 
 #include <sys/socket.h>

@@ -3,7 +3,7 @@
 
 #include "clusterd/operations/procedures/runner.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
-#include "clusterd/programs/clusterctl/setup/dialog.hpp"
+#include "clusterd/programs/clusterctl/text/dialog.hpp"
 
 namespace clusterd::tool {
 

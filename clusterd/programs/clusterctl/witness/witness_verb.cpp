@@ -2,9 +2,9 @@
 
 #include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/setup/command/setup_verb.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
-#include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/console/api/json.hpp"

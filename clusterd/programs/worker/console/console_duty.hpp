@@ -1,7 +1,7 @@
 // The duty "console" does the web console's work on either node. Its verbs are `log`, `units`, `enable` and `disable`.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
 

@@ -2,9 +2,9 @@
 // rules.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
+#include "clusterd/features/data/model/messages/access.hpp"
 #include "clusterd/programs/worker/standby/machine_changes.hpp"
-#include "clusterd/wire/actions/access.hpp"
 
 namespace clusterd {
 

@@ -1,7 +1,7 @@
 // The duty "alerts": it records an event when a problem in status begins or ends, and answers the request "test".
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
 

@@ -1,7 +1,7 @@
 // Runs the duties (duty.hpp): passes them the worker's events, carries their messages and requests, and keeps their findings.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 #include "clusterd/wire/duty_message.hpp"
 #include "clusterd/wire/readiness.hpp"

@@ -2,7 +2,7 @@
 // docs/internals/protocol.md.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
 class ConnectionKeeper;

@@ -2,7 +2,7 @@
 // progress and then close the connection, so that the client's next request reaches the new owner.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd::finishing {
 

@@ -1,7 +1,7 @@
 // Shows on both nodes that this node lacks its address gate or its port gate.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
 

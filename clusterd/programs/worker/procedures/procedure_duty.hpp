@@ -1,7 +1,7 @@
 // The duty "procedure" carries the actions of a procedure to this node, and reports a journal whose runner is gone.
 #pragma once
 
-#include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
 

@@ -5,9 +5,9 @@
 // stamps them regularly for all subscribers, together with the paths that the subscribers name. No program is started for that.
 #pragma once
 
+#include "clusterd/duties/scheduler.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "clusterd/programs/worker/duties/scheduler.hpp"
 
 #include <optional>
 

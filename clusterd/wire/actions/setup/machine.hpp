@@ -37,7 +37,7 @@ struct ConnectTo {
 struct FileContent {
     std::string bytes = {};
     bool secret = false;
-    Texts rights = {};  // See adapters/actions/setup/file_rights.hpp.
+    Texts rights = {};  // See features/setup/machine/file_rights.hpp.
 };
 
 struct ReadFile {

@@ -1,4 +1,4 @@
-// The sets of files that are kept equal on both nodes. See SetReport in wire/files_messages.hpp.
+// The sets of files that are kept equal on both nodes. See SetReport in features/data/model/messages/files_messages.hpp.
 import { askNode } from "../../api/client";
 import type { Finding, Status } from "../../api/cluster-types";
 import { type Loaded, useLoaded } from "../../state/loading";

@@ -1,0 +1,343 @@
+// `clusterctl add mirror`: checks both disks, builds the mirror, and adds it to the configuration.
+#include "clusterd/features/data/command/mirrors/creation.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/disks/disk_commands.hpp"
+#include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
+#include "clusterd/operations/procedures/configuration_steps.hpp"
+#include "clusterd/programs/clusterctl/commands/config_file.hpp"
+#include "clusterd/wire/api.hpp"
+#include "config/edit/storage_addition.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <memory>
+#include <random>
+#include <set>
+#include <utility>
+
+namespace clusterd::tool {
+namespace {
+
+class MirrorCreation {
+public:
+    MirrorCreation(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes)
+        : wishes_(wishes),
+          pair_(pair),
+          survey_(survey),
+          self_(survey_.status.self),
+          source_(self_),
+          type_(wishes.type.empty() ? "ext4" : wishes.type) {
+        record_.disk = wishes.disk;
+        record_.peer_disk = wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk;
+        record_.mount = plain_mount_point(wishes.mount);
+    }
+
+    MirrorPlan plan() {
+        if (survey_.status.confirm_until != 0)
+            throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
+        choose_identity();
+        choose_link();
+        for (NodeIndex const node : {self_, other(self_)}) inspect(node);
+        check_contents();
+        if (wishes_.quota) require_quotas(pair_, type_);
+        choose_size();
+        write_configuration();
+        procedures::MirrorAddition const addition{record_.name,
+                                                  record_.id,
+                                                  record_.mount,
+                                                  survey_.name(source_),
+                                                  survey_.name(other(source_)),
+                                                  {added_.begin(), added_.end()},
+                                                  survey_.status.origin.revision,
+                                                  procedures::configuration_digest(edit_.xml),
+                                                  pair_.options.timeout};
+        return {record_, bytes_, group_, filesystem_, edit_, addition, mirror_procedure(addition, means())};
+    }
+
+private:
+    MirrorRecord record_of(NodeIndex node) const { return node == self_ ? record_ : record_.for_peer(); }
+    bool keeps(NodeIndex node) const { return wishes_.keep_data && node == self_; }
+    bool must_shrink() const { return wishes_.keep_data && disks_[at(self_)].filesystem_bytes > bytes_; }
+    std::string describe(NodeIndex node) const {
+        return disk_contents_text(record_of(node).disk, survey_.name(node), disks_[at(node)]);
+    }
+
+    void choose_identity() {
+        std::string const stem = wishes_.name.empty() ? editing::name_for_directory(record_.mount) : wishes_.name;
+        std::array const seen{pair_.node(survey_.name(self_)).perform(procedures::ReadMirror{stem}),
+                              pair_.node(survey_.name(other(self_))).perform(procedures::ReadMirror{stem})};
+        if ((seen[0].record || seen[1].record) && wishes_.file_bytes == 0 && group_of_mirror(survey_.active.spec, stem) == nullptr)
+            throw mirror_refusal(fmt::format(
+                "an earlier mirror named {0} still has its disks. Run 'clusterctl mirror release {0}', or choose another --name",
+                stem));
+        auto const is_used = [&](auto list, auto const& value) {
+            return std::ranges::count(seen[0].*list, value) + std::ranges::count(seen[1].*list, value) > 0;
+        };
+        // The mark on an outdated copy outlives its mirror, and would apply to a new mirror of that name.
+        auto const is_taken = [&](std::string const& name) {
+            return name == "all" || is_used(&MirrorReply::used_names, name) || survey_.status.old_copies.contains(name) ||
+                   group_of_mirror(survey_.active.spec, name) != nullptr;
+        };
+        record_.name = stem;
+        for (int suffix = 2; is_taken(record_.name); ++suffix) record_.name = fmt::format("{}-{}", stem, suffix);
+        if (wishes_.file_bytes != 0) record_.keep_in_files(wishes_.file_bytes);
+        while (is_used(&MirrorReply::used_numbers, record_.number)) ++record_.number;
+        if (is_used(&MirrorReply::used_ports, wishes_.port))
+            throw mirror_refusal("another mirror uses that port. Choose another --port");
+        record_.port = static_cast<std::uint16_t>(wishes_.port == 0 ? 7789 : wishes_.port);
+        while (is_used(&MirrorReply::used_ports, record_.port)) ++record_.port;
+        std::random_device random("/dev/urandom");
+        record_.id = fmt::format("{:08x}{:08x}", random(), random());
+        record_.secret = fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
+    }
+
+    void choose_link() {
+        auto const& nodes = survey_.active.spec.nodes;
+        for (std::size_t index = 0; index < nodes[0].links.size(); ++index) {
+            record_.link = {nodes[at(self_)].links.at(index).address, nodes[at(other(self_))].links.at(index).address};
+            if (wishes_.link.empty() || wishes_.link == record_.link.own || wishes_.link == record_.link.peer) return;
+        }
+        throw mirror_refusal(wishes_.link + " is not the address of a link. 'clusterctl show config' lists the links");
+    }
+
+    void inspect(NodeIndex node) {
+        disks_[at(node)] =
+            pair_.node(survey_.name(node)).perform(procedures::InspectMirrorDisk{record_of(node), wishes_.keep_data ? "" : type_});
+    }
+
+    void check_contents() {
+        if (wishes_.keep_data) {
+            if (wishes_.may_erase(survey_.name(self_)))
+                throw Stop{exit_usage,
+                           fmt::format("--keep-data keeps the disk of {0}, and --erase {0} would destroy it. Give only one of them",
+                                       survey_.name(self_))};
+            if (disks_[at(self_)].filesystem_bytes <= 0)
+                throw mirror_refusal(describe(self_) +
+                                     ". --keep-data needs an ext3, ext4 or xfs filesystem, and nothing else, on the disk of the "
+                                     "node where you run the command");
+            type_ = disks_[at(self_)].contents.at(0);
+        }
+        std::vector<std::string> objections;
+        for (NodeIndex const node : {self_, other(self_)}) {
+            if (disks_[at(node)].contents.empty() || keeps(node) || wishes_.may_erase(survey_.name(node))) continue;
+            objections.push_back(describe(node) + ".");
+            if (disks_[at(node)].filesystem_bytes > 0 && !wishes_.keep_data)
+                objections.push_back(
+                    fmt::format("  To keep that data and mirror it, run the command on {} with --keep-data.", survey_.name(node)));
+            objections.push_back(fmt::format("  To destroy that data, add --erase {}.", survey_.name(node)));
+        }
+        if (!objections.empty()) throw mirror_refusal(fmt::format("{}", fmt::join(objections, "\n")));
+    }
+
+    void choose_size() {
+        MirrorDisk const& own = disks_[at(self_)];
+        MirrorDisk const& peer = disks_[at(other(self_))];
+        if (own.sector_bytes != peer.sector_bytes)
+            throw mirror_refusal(fmt::format("the disks have sectors of {} and {} bytes. Choose disks with the same sector size",
+                                             own.sector_bytes, peer.sector_bytes));
+        bytes_ = mirror_capacity(std::min(own.bytes, peer.bytes));
+        if (!must_shrink()) return;
+        if (peer.bytes < own.filesystem_bytes)
+            throw mirror_refusal(
+                fmt::format("the filesystem has {} bytes, but the disk of {} has only {}. Choose a larger --peer-disk",
+                            own.filesystem_bytes, survey_.name(other(self_)), peer.bytes));
+        if (type_ == "xfs")
+            throw mirror_refusal(
+                fmt::format("DRBD needs room behind the filesystem, and xfs cannot shrink. Enlarge both disks by {}",
+                            disk_size_text(own.filesystem_bytes - bytes_ + (1 << 20))));
+    }
+
+    // The <data> that will use the volume comes later, so advice on this configuration would mislead.
+    CheckedFile place_volume() {
+        edit_.notes.clear();
+        if (find_group(survey_.active.spec, edit_.group) != nullptr)
+            edit_.xml =
+                procedures::value_or_stop(editing::with_storage_lines(survey_.active.xml, edit_.group, edit_.added), exit_refused);
+        for (Problem const& problem : parse_config(edit_.xml, "the new configuration").problems)
+            if (!problem.warning) throw mirror_refusal(problem.message);
+        return parsed_configuration(edit_.xml);
+    }
+
+    void write_configuration() {
+        editing::Addition addition;
+        addition.kind = editing::Addition::Kind::mirror;
+        addition.subject = record_.mount;
+        addition.group = wishes_.group;
+        addition.attributes = {{"device", fmt::format("/dev/drbd{}", record_.number)}, {"type", type_}};
+        // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
+        if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
+        if (wishes_.quota) addition.attributes.emplace_back("quota", "yes");
+        addition.drbd = record_.name;
+        addition.preferred = survey_.name(self_);
+        auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
+        if (!edit) throw mirror_refusal(edit.error());
+        edit_ = std::move(*edit);
+        CheckedFile const file =
+            record_.file_bytes ? place_volume() : checked_text(edit_.xml, "the new configuration", MachineChecks::skipped);
+        edit_.xml = file.xml;
+        GroupSpec const* const group = group_of_mirror(file.spec, record_.name);
+        if (group == nullptr) throw mirror_refusal("the cluster already has a filesystem on " + record_.mount);
+        group_ = group->name;
+        for (ResourceSpec const& resource : group->resources) {
+            added_.insert(resource.name);
+            if (resource.type == "filesystem" && resource.attributes.at("mount") == record_.mount) filesystem_ = resource.name;
+        }
+        new_dependents_ = with_dependents(*group, filesystem_);
+        new_dependents_.erase(filesystem_);
+        for (GroupStatus const& running : survey_.status.groups) {
+            if (running.name != group_) continue;
+            if (!running.wanted_online || running.maintenance_until != 0)
+                throw mirror_refusal(
+                    fmt::format("the group {} is offline or in maintenance. Change that, or choose another --group", group_));
+            source_ = running.owner.value_or(self_);
+            for (ResourceStatus const& resource : running.resources) added_.erase(resource.name);
+        }
+        if (wishes_.keep_data && source_ != self_)
+            throw mirror_refusal(fmt::format("the data is on {0}, but the group {1} is not. First run 'clusterctl move {1} {0}'",
+                                             survey_.name(self_), group_));
+    }
+
+    procedures::PrepareMirror half_of(NodeIndex node) const {
+        return {record_of(node), keeps(node) ? MirrorOverwrite::metadata : MirrorOverwrite::everything,
+                disks_[at(node)].fingerprint, node == source_ && !keeps(node) ? type_ : "", bytes_};
+    }
+
+    std::string fate_of(NodeIndex node) const {
+        std::string fate = node == source_ ? fmt::format("gets a new {} filesystem", type_) : "receives a copy";
+        if (!disks_[at(node)].contents.empty()) fate.insert(0, "is ERASED, and ");
+        return fmt::format("{}. It {}.", describe(node), keeps(node) ? "keeps its data" : fate);
+    }
+
+    procedures::MirrorMeans means() const {
+        procedures::MirrorMeans means{.source = half_of(source_),
+                                      .target = half_of(other(source_)),
+                                      .shrinks_by = must_shrink() ? disks_[at(self_)].filesystem_bytes - bytes_ : 0,
+                                      .active = survey_.active.xml,
+                                      .proposed = edit_.xml};
+        if (!record_.file_bytes) {
+            means.source_change = fate_of(source_);
+            means.target_change = fate_of(other(source_));
+            return means;
+        }
+        means.filesystem = std::exchange(means.source.filesystem, "");
+        means.source_change = fmt::format("Reserve {} on each node in the file {}. 'clusterctl grow' can enlarge it later.",
+                                          disk_size_text(*record_.file_bytes), record_.disk);
+        means.link_change = fmt::format("Mirror the files with DRBD, over TCP port {} between {} and {}.", record_.port,
+                                        record_.link.own, record_.link.peer);
+        if (!new_dependents_.empty())
+            means.link_change += fmt::format(" This restarts {}, because the group has order=\"listed\".", listed(new_dependents_));
+        return means;
+    }
+
+    MirrorWishes const& wishes_;
+    DaemonPair& pair_;
+    MirrorSurvey const& survey_;
+    NodeIndex const self_;
+    NodeIndex source_;  // The first synchronisation copies from this node.
+    std::string type_;
+    MirrorRecord record_;  // This node's.
+    std::array<MirrorDisk, 2> disks_;
+    std::int64_t bytes_ = 0;
+    editing::Edit edit_;
+    std::string group_;
+    std::string filesystem_;
+    std::set<std::string> added_;
+    std::set<std::string> new_dependents_;
+};
+
+bool mirror_exists_already(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
+    for (GroupSpec const& group : survey.active.spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.mirrored) continue;
+            auto const known = pair.nodes[0]->perform(procedures::ReadMirror{resource.attributes.at("drbd")}).record;
+            if (!known || known->mount != plain_mount_point(wishes.mount)) continue;
+            if (known->disk == wishes.disk && known->peer_disk == (wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk))
+                return true;
+            throw mirror_refusal(fmt::format("{} is already on the mirror {}. To replace a disk, use 'clusterctl mirror restore'",
+                                             known->mount, known->name));
+        }
+    return false;
+}
+
+void show_mirror_plan(DaemonPair& pair, MirrorPlan const& plan) {
+    pair.say(fmt::format("The mirror {} will have {}, and use TCP port {} between {} and {}.", plan.record.name,
+                         disk_size_text(plan.bytes), plan.record.port, plan.record.link.own, plan.record.link.peer));
+    pair.list(changes_of(plan.procedure));
+    show_new_lines(pair, plan.edit);
+}
+
+int create_mirror(Options const& options, MirrorWishes const& wishes) {
+    for (std::string const& path : {wishes.disk, wishes.mount, wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk})
+        if (!path.starts_with('/') || path.size() < 2)
+            throw Stop{exit_usage,
+                       fmt::format("'{}': expected an absolute path, as in 'add mirror /dev/vdb --mount /srv/files'", path)};
+    if (!wishes.type.empty() && wishes.type != "ext4" && wishes.type != "xfs") throw Stop{exit_usage, "--type must be ext4 or xfs"};
+    if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty())
+        throw Stop{exit_usage, "--name: " + wrong->message};
+    DaemonPair pair(options, wishes.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, wishes);
+    if (survey.completed && survey.completed->kind == "add mirror")
+        await_mount(pair, procedures::unpack<procedures::MirrorAddition>(survey.completed->plan).resources, options.timeout);
+    if (mirror_exists_already(pair, survey, wishes))
+        return pair.finish(plain_mount_point(wishes.mount) + " is already on this mirror. Nothing to do.");
+    MirrorPlan plan = plan_mirror(pair, survey, wishes);
+    show_mirror_plan(pair, plan);
+    if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, fmt::format("{{\"xml\":{}}}", json_text(plan.edit.xml)));
+    pair.confirm();
+    run_procedure(pair, plan.procedure);
+    // The procedure has waited, but it also keeps a mirror that is not mounted in time.
+    return pair.finish(
+        fmt::format("{} is mounted on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
+                    "status' shows the progress.",
+                    plan.record.mount, await_mount(pair, plan.addition.resources, {}), plan.group));
+}
+
+}  // namespace
+
+std::string plain_mount_point(std::string const& path) {
+    return std::string(trim_end(std::filesystem::path(path).lexically_normal().string(), "/"));
+}
+
+void show_new_lines(DaemonPair& pair, editing::Edit const& edit) {
+    pair.say("New lines in the configuration:");
+    for (std::string const& line : edit.added)
+        pair.dialog.print((line.starts_with('\t') ? "    " + line.substr(1) : "  " + line) + "\n");
+    pair.dialog.print("\n");
+    for (std::string const& note : edit.notes) pair.say(note);
+}
+
+MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
+    return MirrorCreation(pair, survey, wishes).plan();
+}
+
+void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chosen) {
+    auto const wishes = std::make_shared<MirrorWishes>();
+    Syntax const verb = add.add_subcommand("mirror", "Add a filesystem that DRBD mirrors between a spare disk in each node");
+    verb.add_option("DISK", wishes->disk, "The disk, partition or logical volume, such as /dev/vdb").required();
+    verb.add_option("--mount", wishes->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
+    verb.add_option("--peer-disk", wishes->peer_disk, "The other node's disk (default: the same path)").type_name("PATH");
+    auto const keep =
+        verb.add_flag("--keep-data", wishes->keep_data, "Keep the filesystem on this node's disk, and copy it to the other node");
+    wishes->add_erase_option(verb);
+    verb.add_option("--type", wishes->type, "The new filesystem: ext4 (default) or xfs").type_name("NAME").excludes(keep);
+    verb.add_option("--group", wishes->group, "The group. It is created unless it exists").type_name("NAME");
+    verb.add_option("--name", wishes->name, "The mirror's name (default: the last part of the mount point)").type_name("NAME");
+    verb.add_option("--link", wishes->link, "An address of the link that carries the data (default: the first link)")
+        .type_name("ADDRESS");
+    verb.add_option("--port", wishes->port, "DRBD's TCP port (default: the first unused port from 7789)")
+        .type_name("PORT")
+        .range(1, 65535);
+    verb.add_flag("--quota", wishes->quota, "Enforce the quotas of users and groups");
+    wishes->add_flags(verb);
+    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return create_mirror(options, *wishes); }; });
+}
+
+}  // namespace clusterd::tool

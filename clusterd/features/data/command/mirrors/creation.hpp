@@ -1,0 +1,39 @@
+// The plan of a new mirror, on spare disks or in files. Every failure is thrown as Stop.
+#pragma once
+
+#include "clusterd/features/data/command/mirrors/mirror_survey.hpp"
+#include "config/edit/edits.hpp"
+
+namespace clusterd::tool {
+
+struct MirrorWishes : MirrorConsent {
+    std::string disk;
+    std::string peer_disk;
+    std::string mount;
+    std::string type;
+    std::string group;
+    std::string name;
+    std::string link;
+    int port = 0;
+    bool keep_data = false;
+    bool quota = false;
+    std::int64_t file_bytes = 0;  // If it is set, the files and the mount point are named after the mirror.
+};
+
+struct MirrorPlan {
+    MirrorRecord record;  // This node's.
+    std::int64_t bytes = 0;
+    std::string group;
+    std::string filesystem;  // The name of the new resource.
+    editing::Edit edit;
+    procedures::MirrorAddition addition;
+    procedures::Procedure procedure;
+};
+
+std::string plain_mount_point(std::string const& path);
+void show_new_lines(DaemonPair& pair, editing::Edit const& edit);
+
+// It checks both nodes, and changes nothing.
+MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes);
+
+}  // namespace clusterd::tool

@@ -1,0 +1,152 @@
+// See space_duty.hpp.
+#include "clusterd/features/data/duty/space_duty.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "config/resource_types/data_layout.hpp"
+#include "config/text/sizes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration first_measurement_after = std::chrono::seconds(2);  // A group that has just arrived is still starting.
+constexpr Duration measurement_interval = std::chrono::seconds(10);
+
+std::int64_t low_space_bytes(FilesystemSpace const& space) {
+    return std::max(space.total_bytes / 100, std::min(space.total_bytes / 10, std::int64_t{2} << 30));
+}
+
+// As FilesystemSpace::resource names it.
+std::string filesystem_of(ResourceSpec const& data) {
+    return data.traits.copied ? std::string() : data.attributes.at("storage");
+}
+
+class SpaceDuty final : public Duty {
+public:
+    SpaceDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
+
+    void follow() override {
+        if (!post_.has_peer()) measured_[at(other(context_.self))].clear();
+        std::vector<FilesystemSpace> next = filesystems_to_watch();
+        if (next == watched_) return;
+        watched_ = std::move(next);
+        job_.reset();
+        take(measured_[at(context_.self)]);
+        task_.set_interval(Duration{0});
+        task_.finish();
+        task_.postpone();
+        task_.run_within(first_measurement_after);
+    }
+
+    void peer_connected() override { post_.tell_peer(space_json(measured_[at(context_.self)])); }
+
+    void from_peer(std::string_view payload) override {
+        if (auto theirs = parse_space(payload)) measured_[at(other(context_.self))] = std::move(*theirs);
+    }
+
+    void complete(Status& status) const override {
+        for (GroupStatus& group : status.groups) {
+            if (!group.owner) continue;
+            auto const& known = measured_[at(*group.owner)];
+            for (DataStatus& data : group.data) {
+                std::string const filesystem = filesystem_of(*find_by_name(context_.node.spec(), data.resource).resource);
+                auto const space = std::ranges::find(known, filesystem, &FilesystemSpace::resource);
+                if (space == known.end()) continue;
+                data.total_bytes = space->total_bytes;
+                data.free_bytes = space->free_bytes;
+            }
+        }
+    }
+
+private:
+    // A filesystem without a disk of the group, such as NFS, is its server's concern.
+    std::vector<FilesystemSpace> filesystems_to_watch() const {
+        std::vector<FilesystemSpace> filesystems;
+        DecisionPtr const decision = context_.node.decision();
+        bool has_copies = false;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            for (ResourceSpec const& resource : group.resources) {
+                has_copies = has_copies || resource.traits.copied;
+                if (resource.type != "filesystem" || !resource.traits.on_shared_disk || !decision) continue;
+                auto const placed = decision->groups.find(group.name);
+                if (placed != decision->groups.end() && placed->second.owner == context_.self && placed->second.wanted_online)
+                    filesystems.push_back({resource.name, resource.attributes.at("mount")});
+            }
+        }
+        if (has_copies) filesystems.push_back({"", std::string(data_copies_directory)});
+        return filesystems;
+    }
+
+    // A job that waits for a disk cannot be killed, so the next one does not start soon after a failure.
+    void measure() {
+        if (watched_.empty()) return task_.finish();
+        job_ = context_.jobs.run("space", space_json(watched_), std::chrono::minutes(1), [this](Result<std::string> const& line) {
+            auto const measured = line ? parse_space(*line) : line.failure();
+            if (measured) take(*measured);
+            task_.set_interval(measured ? measurement_interval : std::chrono::minutes(5));
+            task_.finish();
+            job_.reset();
+        });
+    }
+
+    void take(std::vector<FilesystemSpace> measured) {
+        std::erase_if(measured, [this](FilesystemSpace const& space) {
+            return std::ranges::find(watched_, space.resource, &FilesystemSpace::resource) == watched_.end();
+        });
+        std::set<std::string> still_short;
+        std::vector<Finding> findings;
+        for (FilesystemSpace const& space : measured) {
+            Shortage const shortage = shortage_of(space, short_.contains(space.resource));
+            GroupSpec const* const group = find_by_name(context_.node.spec(), space.resource).group;
+            if (shortage == Shortage::none || (group == nullptr && !space.resource.empty())) continue;
+            still_short.insert(space.resource);
+            findings.push_back(describe(space, shortage, group));
+        }
+        short_ = std::move(still_short);
+        post_.report(std::move(findings));
+        if (measured != measured_[at(context_.self)]) post_.tell_peer(space_json(measured));
+        measured_[at(context_.self)] = std::move(measured);
+    }
+
+    Finding describe(FilesystemSpace const& space, Shortage shortage, GroupSpec const* group) const {
+        std::string const& node = name_of(context_.node.spec(), context_.self);
+        std::string const state = shortage == Shortage::inodes
+                                      ? fmt::format("has few of its {} inodes left", space.total_inodes)
+                                      : fmt::format("is nearly full: {} of {} are free", disk_size_text(space.free_bytes),
+                                                    disk_size_text(space.total_bytes));
+        if (group == nullptr)
+            return {Cause::storage_filling,
+                    fmt::format("The filesystem of {} on {}, which holds the copies of <data>, {}.", space.path, node, state),
+                    fmt::format("Free some space on {}. When that filesystem is full, writes or copies fail.", node)};
+        return {Cause::storage_filling, fmt::format("The filesystem {} ({} on {}) {}.", space.resource, space.path, node, state),
+                "Delete some data, or enlarge the filesystem: clusterctl grow " + space.resource, group->name, space.resource};
+    }
+
+    DutyContext const context_;
+    DutyPost& post_;
+    std::vector<FilesystemSpace> watched_;
+    std::array<std::vector<FilesystemSpace>, 2> measured_;  // By node.
+    std::set<std::string> short_;
+    std::unique_ptr<Job> job_;
+    ScheduledTask task_{context_.scheduler, {}, [this] { measure(); }};
+};
+
+}  // namespace
+
+Shortage shortage_of(FilesystemSpace const& space, bool reported) {
+    auto const is_below = [reported](std::int64_t free, std::int64_t least) { return free < least + (reported ? least / 5 : 0); };
+    if (is_below(space.free_bytes, low_space_bytes(space))) return Shortage::bytes;
+    return is_below(space.free_inodes, space.total_inodes / 50) ? Shortage::inodes : Shortage::none;
+}
+
+std::unique_ptr<Duty> make_space_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<SpaceDuty>(context, post);
+}
+
+}  // namespace clusterd

@@ -1,0 +1,16 @@
+// What a node needs for its half of a mirror, besides DRBD. Each check throws std::runtime_error, and changes nothing.
+#pragma once
+
+#include "clusterd/features/data/model/messages/mirror_step.hpp"
+
+namespace clusterd::mirrors {
+
+// Neither the cluster nor /etc/fstab has another use for the disk.
+void check_disk_is_spare(std::string const& disk, MirrorSurroundings const& surroundings);
+void check_mount_point(std::string const& mount);
+// The address exists on this node, and the port is free. Port 0 is always free.
+void check_can_listen(std::string const& address, std::uint16_t port);
+// It notices a firewall that drops packets, but not one that answers like a closed port.
+void check_peer_port(std::string const& address, std::uint16_t port);
+
+}  // namespace clusterd::mirrors

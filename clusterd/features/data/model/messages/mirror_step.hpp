@@ -1,0 +1,123 @@
+// The steps by which a node creates, starts and removes its half of a mirror (docs/types/mirror.md). clusterctl sends them to the
+// duty "mirror" of either node, which passes them to the job "mirror".
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/features/data/model/messages/mirror_position.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace clusterd {
+
+inline constexpr std::size_t longest_mirror_message = 1U << 20U;
+
+// The files of mirrors are in the first folder, and are mounted in the second. Their sizes are multiples of the unit.
+inline constexpr std::string_view mirror_files_directory = "/var/lib/clusterd-data/mirrors/";
+inline constexpr std::string_view mirror_mounts_directory = "/var/lib/clusterd-data/volumes/";
+inline constexpr std::int64_t mirror_file_unit = 1 << 20;
+
+struct MirrorLink {
+    std::string own = {};
+    std::string peer = {};
+    bool operator==(MirrorLink const&) const = default;
+};
+
+// What a node stores about a mirror. Either node's record is enough to rebuild the other half.
+struct MirrorRecord {
+    std::string name = {};
+    std::string id = {};       // 16 hexadecimal digits in DRBD's metadata. They identify the disk, whatever its name is.
+    std::string secret = {};   // DRBD authenticates its peer with it.
+    std::uint16_t number = 0;  // The device is /dev/drbdNUMBER.
+    std::uint16_t port = 0;
+    MirrorLink link = {};
+    std::string disk = {};  // The path that the disk had when it was added.
+    std::string peer_disk = {};
+    std::string mount = {};
+    std::optional<std::uint8_t> node_id = {};  // For DRBD 9: 0 or 1. It is set only if it does not follow from `link`.
+    // It is set if both disks are files. A file may have grown since, but DRBD's metadata never ends before this size.
+    std::optional<std::int64_t> file_bytes = {};
+
+    MirrorRecord for_peer() const;
+    // Also sets the paths, which follow from the name.
+    void keep_in_files(std::int64_t bytes);
+};
+
+enum class MirrorStep : std::uint8_t {
+    look,         // Reports the record and DRBD's state, and the names and numbers that are in use.
+    inspect,      // Reports what the disk holds. It fails if the disk, the mount point or the port is unusable.
+    prepare,      // Stores the record, writes to the disk, and starts DRBD.
+    make_source,  // Declares this half of a new mirror to be the data. In two new files, it creates the filesystem instead.
+    start,        // Finds the disk, and starts DRBD. A mirror without a record is left alone.
+    remove,       // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
+    // Version 0.3.0 lacks the following steps.
+    inspect_room,  // Fails unless the record's file can have the record's size.
+    reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a file of that size.
+    enlarge,       // Enlarges the file to `file_bytes`.
+    resize,        // Makes DRBD use what both disks have gained.
+};
+
+enum class MirrorOverwrite : std::uint8_t { nothing, metadata, everything };
+
+// The duty fills this in from the active configuration, whatever the caller has sent.
+struct MirrorSurroundings {
+    std::vector<MirrorLink> links = {};
+    std::vector<std::string> reserved_devices = {};
+    std::int64_t permit_ms = 0;
+    bool operator==(MirrorSurroundings const&) const = default;
+};
+
+struct MirrorRequest {
+    MirrorStep step = MirrorStep::look;
+    MirrorRecord record = {};                              // The steps that use the stored record need only the name.
+    MirrorOverwrite overwrite = MirrorOverwrite::nothing;  // For `prepare` and `remove`.
+    std::string fingerprint = {};                          // `prepare` refuses a disk that has changed since `inspect`.
+    std::string filesystem = {};                           // The type that `prepare` or `make_source` creates, if any.
+    std::int64_t filesystem_bytes = 0;
+    bool reconnect = false;  // `start` also attaches and connects a mirror that DRBD already runs.
+    MirrorSurroundings surroundings = {};
+    std::optional<std::int64_t> file_bytes = {};
+    // The duty sets these. A half that lacks the position is not attached. With `recheck`, `start` only detaches such a half.
+    std::optional<MirrorPosition> required = {};
+    std::optional<bool> recheck = {};
+};
+
+struct MirrorDisk {
+    std::int64_t bytes = 0;
+    std::int64_t sector_bytes = 0;
+    std::vector<std::string> contents = {};  // The types that blkid prints, or "unknown data". A blank disk has none.
+    std::int64_t filesystem_bytes = 0;       // Only for ext3, ext4 and xfs.
+    std::string mirror_id = {};
+    std::string fingerprint = {};
+};
+
+struct MirrorReply {
+    std::string error = {};
+    MirrorDisk disk = {};                     // After `look`, it has the size and the sector size of the DRBD device.
+    std::optional<MirrorRecord> record = {};  // `look` gives it the present size of its file.
+    std::string disk_state = {};              // DRBD's word. It is empty if DRBD does not run the mirror.
+    bool connected = false;
+    std::vector<std::string> used_names = {};
+    std::vector<std::int64_t> used_numbers = {};
+    std::vector<std::int64_t> used_ports = {};
+    std::optional<bool> has_file = {};        // After `look`. Version 0.3.0, which knows no files, does not send it.
+    std::optional<bool> went_backwards = {};  // The half lacks the required position.
+
+    bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
+};
+
+// What DRBD's metadata leaves of a disk.
+std::int64_t mirror_capacity(std::int64_t disk_bytes);
+
+std::string mirror_json(MirrorRecord const& record);
+std::string mirror_json(MirrorRequest const& request);
+std::string mirror_json(MirrorReply const& reply);
+// The names and addresses in a parsed record or request are safe in paths, command lines and DRBD's configuration.
+Result<MirrorRecord> parse_mirror_record(std::string_view text);
+Result<MirrorRequest> parse_mirror_request(std::string_view text);
+Result<MirrorReply> parse_mirror_reply(std::string_view text);
+
+}  // namespace clusterd

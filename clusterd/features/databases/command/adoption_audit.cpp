@@ -1,0 +1,109 @@
+#include "clusterd/features/databases/command/adoption_audit.hpp"
+
+#include "clusterd/features/databases/command/data_offer.hpp"
+#include "clusterd/features/databases/model/database_findings.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::tool {
+namespace {
+
+// A node with an older version refuses the request.
+std::optional<DatabaseAudit> audit_on(std::string const& node, DatabaseRequest const& request, AskAboutDatabase const& ask) {
+    try {
+        return ask(node, request).audit;
+    } catch (Stop const& stop) {
+        if (stop.code != exit_failed && stop.code != exit_refused) throw;
+        return std::nullopt;
+    }
+}
+
+void limit_needs_to_scope(DatabaseAudit& audit, AuditScope const& scope) {
+    for (std::size_t index = 0; index < std::min(audit.needs.size(), audit.provisions.size()); ++index) {
+        MachineNeed& need = audit.needs[index];
+        if (scope.provides(need)) audit.provisions[index] = {};
+        if (!scope.copies_files && (need.kind == NeedKind::file || need.kind == NeedKind::directory)) need.vital = false;
+    }
+}
+
+void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findings, std::string const& mirror_command) {
+    std::string obstacles;
+    std::string others;
+    for (AuditFinding const& finding : findings) {
+        std::string const text = audit_sentence(finding, 400) + " " + finding.remedy;
+        (finding.weight == AuditWeight::obstacle ? obstacles : others) += "\n  " + text;
+        plan.warnings.push_back(text);
+    }
+    std::string offer;
+    if (std::ranges::any_of(findings, &AuditFinding::suits_mirror)) {
+        offer = mirror_offer(plan.primary, mirror_command);
+        plan.warnings.push_back(offer);
+    }
+    if (obstacles.empty()) return;
+    // Setup ends a message with a full stop, which must not become part of the command.
+    if (!offer.empty()) offer += "\nThat restarts the server once.";
+    throw Stop{exit_refused,
+               fmt::format("{} on {} cannot be adopted yet, and was not touched.{}{}{}{}{}", plan.server.unit, plan.primary,
+                           obstacles, others.empty() ? "" : "\nThese findings do not prevent the adoption:", others,
+                           offer.empty() ? "" : "\n", offer)};
+}
+
+void choose_reach(AdoptionPlan& plan, AdoptionWish const& wish, DatabaseAudit const& audit) {
+    bool const is_open = audit.admits_anybody.value_or(false);
+    bool const is_withheld = wish.publication == Publication::with_password && is_open;
+    plan.reach = audit.reach.value_or(reach_of_all);
+    if (wish.publication != Publication::none && !is_withheld) plan.reach = published_reach(plan.reach);
+    if (wish.attributes.contains("reach")) plan.reach = wish.attributes.at("reach");
+    if (is_open && plan.reach != reach_of_nodes)
+        plan.warnings.push_back(fmt::format(
+            "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
+            plan.server.port, plan.server.config));
+    else if (is_withheld)
+        plan.warnings.push_back(fmt::format(
+            "Redis has no password, so it stays closed to other machines. To open it at the group's address, first set requirepass "
+            "in {}, or later set reach=\"group\" with 'clusterctl edit'.",
+            plan.server.config));
+}
+
+}  // namespace
+
+AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy, bool copies_files,
+                             std::string mirror_command) {
+    auto provides = [sets = copy.sets, server = plan.server](MachineNeed const& need) {
+        if (need.kind == NeedKind::directory && std::ranges::count(server.directories, need.name) > 0) return true;
+        std::string const& path = need.kind == NeedKind::option ? server.config : need.name;
+        return std::ranges::any_of(sets, [&](FilesSpec const& set) { return set.path == path || covers(set, path); });
+    };
+    return {std::move(provides), copies_files, std::move(mirror_command)};
+}
+
+void audit_adoption(AdoptionPlan& plan, AdoptionWish const& wish, AskAboutDatabase const& ask, AuditScope const& scope) {
+    DatabaseRequest request{.step = DatabaseStep::audit, .server = plan.server, .root_password = wish.root_password};
+    std::optional<DatabaseAudit> own = audit_on(plan.primary, request, ask);
+    choose_reach(plan, wish, own.value_or(DatabaseAudit()));
+    request.root_password.clear();
+    request.needs = own ? own->needs : std::vector<MachineNeed>();
+    std::optional<DatabaseAudit> const theirs = audit_on(plan.replica, request, ask);
+    std::vector<AuditFinding> findings;
+    if (own && theirs) {
+        limit_needs_to_scope(*own, scope);
+        findings = unmet_needs(own->needs, {plan.primary, own->provisions}, {plan.replica, theirs->provisions});
+        if (!theirs->error.empty() && !scope.installs_server) findings.push_back(incomplete_audit(plan.replica, theirs->error));
+        // An older version could not read these attributes.
+        plan.attributes = {{"compare-every", "1d"}};
+        if (own->allows_row_logging) plan.attributes.emplace_back("binlog-format", "row");
+    } else {
+        findings.push_back(incomplete_audit(own ? plan.replica : plan.primary, "its clusterd is older, or does not respond"));
+    }
+    if (own) findings.insert(findings.end(), own->findings.begin(), own->findings.end());
+    if (own && !own->error.empty()) findings.push_back(incomplete_audit(plan.primary, own->error));
+    if (!plan.server.running && plan.server.content != DatabaseContent::empty && plan.server.type != "redis")
+        findings.push_back(incomplete_audit(plan.primary, "the server does not run, so its tables are audited after the adoption"));
+    present_findings(plan, findings, scope.mirror_command);
+}
+
+}  // namespace clusterd::tool

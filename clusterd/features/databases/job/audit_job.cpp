@@ -1,0 +1,92 @@
+#include "clusterd/features/databases/job/audit_job.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/features/databases/machine/audit/audit.hpp"
+#include "config/attributes.hpp"
+#include "config/parse.hpp"
+#include "config/resource_types/reach.hpp"
+#include "config/resource_types/server_instance.hpp"
+#include "resources/replication/postgres/installation.hpp"
+#include "resources/replication/redis/settings.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+Result<machine::AuditedServer> audited_server_of(ResourceSpec const& resource) {
+    Attributes const given(resource.attributes);
+    machine::AuditedServer audited{.server = {.type = resource.type,
+                                              .config = given.text("config"),
+                                              .data = given.text("data"),
+                                              .port = given.text("port"),
+                                              .socket = given.text("socket"),
+                                              .user = given.text("user"),
+                                              .running = true},
+                                   .is_managed = true,
+                                   .password_file = given.text("password-file")};
+    PackagedDatabase& server = audited.server;
+    if (resource.type == "postgres") {
+        // A replica may still lack its data directory, which no check of a need uses.
+        if (auto const found = postgres::find_installation(resource)) {
+            server.data = found->data.path();
+            server.program = found->programs;
+            server.series = std::to_string(found->version());
+        }
+    } else if (resource.type == "redis") {
+        redis::Settings const settings(resource);
+        auto const own = settings.own_configuration();
+        if (!own) return own.failure();
+        server.config = own->path;
+        server.program = settings.program;
+        server.user = settings.user;
+    }
+    return audited;
+}
+
+// A database that has a group and a password to itself is there for other machines.
+void audit_reach(GroupSpec const& group, ResourceSpec const& resource, DatabaseAudit& audit) {
+    Attributes const given(resource.attributes);
+    std::string const own = audit.reach.value_or(reach_of_all);
+    if (own == reach_of_all || resource.attributes.contains("reach") || !listens_on_all_addresses(resource)) return;
+    bool const is_open = audit.admits_anybody.value_or(false) && given.text("password-for") == "clusterd";
+    if (!is_open && !has_application(group)) return;
+    AuditFinding finding{wider_reach_kind, AuditWeight::risk,
+                         "Every host can connect, which the server's own settings would not allow",
+                         fmt::format("With 'clusterctl edit', give it reach=\"{}\", or reach=\"{}\" if other machines use the "
+                                     "group's address. Nothing restarts.",
+                                     own, published_reach(own))};
+    finding.add("port " + given.text("port"), is_open ? "no password" : "");
+    audit.findings.push_back(std::move(finding));
+}
+
+DatabaseAudit perform_audit_order(AuditOrder const& order) {
+    ParseResult const parsed = parse_config(order.xml, "the active configuration", Standing::counts);
+    ResourceSpec const* const resource = parsed.spec ? find_by_name(*parsed.spec, order.resource).resource : nullptr;
+    if (resource == nullptr) return {.error = "the node's configuration does not have the resource"};
+    auto const audited = audited_server_of(*resource);
+    if (!audited) return {.error = audited.error()};
+    if (order.needs) return machine::check_needs(*audited, *order.needs);
+    DatabaseAudit audit = machine::audit_database(*audited);
+    audit_reach(*find_by_name(*parsed.spec, order.resource).group, *resource, audit);
+    // The configuration has settled these.
+    Attributes const given(resource->attributes);
+    std::erase_if(audit.findings, [&](AuditFinding const& finding) {
+        return (finding.kind == "asynchronous-commits" && given.text("replication") == "async") ||
+               (finding.kind == "statement-logging" && resource->attributes.contains("binlog-format"));
+    });
+    for (ExpectedDifference const& each : parsed.telling.expected)
+        if (each.in.starts_with("database:" + order.resource + ":")) audit.acknowledged.push_back({each.in, each.values});
+    return audit;
+}
+
+}  // namespace
+
+void run_audit_job(JobChannel& channel) {
+    auto const order = parse_audit_order(channel.receive());
+    channel.send(audit_json(order ? perform_audit_order(*order) : DatabaseAudit{.error = order.error()}));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,14 @@
+// Validates a resource's files, and reloads its unit if it has one (features/databases/duty/server_duties.hpp).
+#pragma once
+
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+
+namespace clusterd {
+
+void run_reload_job(JobChannel& channel);
+
+// Reloads a unit if its profile says that this closes its connections. For the name of a program, the reply is "HUP" if that
+// signal has the same effect (programs/worker/finishing/graceful_close.hpp).
+void run_close_connections_job(JobChannel& channel);
+
+}  // namespace clusterd

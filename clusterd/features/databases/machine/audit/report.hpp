@@ -1,0 +1,37 @@
+// What the auditors of the three servers share. Their functions throw std::runtime_error.
+#pragma once
+
+#include "clusterd/features/databases/machine/audit/audit.hpp"
+
+#include <map>
+
+namespace clusterd::machine {
+
+// See AuditFinding.
+struct AuditRule {
+    char const* kind;
+    AuditWeight weight;
+    char const* statement;
+    char const* remedy;
+    bool suits_mirror = false;
+};
+
+class AuditReport {
+public:
+    void add(AuditRule const& rule, std::string_view name, std::string_view detail = {});
+    // The first purpose of a need is kept.
+    void need(MachineNeed wanted);
+    // The addresses or host names in the server's own settings.
+    void listens_on(std::vector<std::string> const& places);
+
+    DatabaseAudit result;
+};
+
+void audit_postgres(AuditedServer const& audited, AuditReport& report);
+void audit_mariadb(AuditedServer const& audited, AuditReport& report);
+void audit_redis(AuditedServer const& audited, AuditReport& report);
+
+// For the kinds `option`, `plugin` and `filter`. The keys are the needs' names.
+std::map<std::string, Provision> mariadb_provisions(AuditedServer const& audited, NeedKind kind);
+
+}  // namespace clusterd::machine

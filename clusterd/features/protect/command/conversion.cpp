@@ -1,0 +1,73 @@
+#include "clusterd/features/protect/command/conversion.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/core/model/warm.hpp"
+#include "config/attributes.hpp"
+#include "config/edit/dependencies.hpp"
+#include "config/edit/habits.hpp"
+#include "config/edit/xml_text.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+// An element without content if there is none.
+editing::ElementText child_called(editing::ElementText const& parent, std::string const& name) {
+    auto const child =
+        std::ranges::find_if(parent.children, [&name](auto const& each) { return trim(each.value("name")) == name; });
+    return child == parent.children.end() ? editing::ElementText() : *child;
+}
+
+}  // namespace
+
+std::string without_finishing(std::string const& xml, applications::Plan& plan) {
+    editing::ElementText const group = child_called(editing::outline_of(xml), plan.group);
+    editing::AttributeText const* const finishing = group.attribute("finish-connections");
+    if (finishing == nullptr || (plan.data.empty() && plan.databases.empty() && plan.timers.empty())) return xml;
+    plan.notes.emplace_back("Open connections will no longer finish on the old node after a move.");
+    editing::TextEditor editor(xml);
+    editor.change(*finishing, "");
+    return editor.result();
+}
+
+std::string with_newer_habits(std::string const& xml, Spec const& spec, applications::Plan& plan) {
+    GroupSpec const* const group = find_group(spec, plan.group);
+    if (group == nullptr) return xml;
+    editing::HabitsEdit const edit = editing::with_habits(xml, *group);
+    plan.notes.insert(plan.notes.end(), edit.gains.begin(), edit.gains.end());
+    return edit.xml;
+}
+
+std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& name) {
+    return editing::with_dependencies_where(xml, *find_group(spec, name),
+                                            [](ResourceSpec const& service, ResourceSpec const& database) {
+                                                return service.type == "service" && !is_warm(service) && database.traits.replicated;
+                                            });
+}
+
+std::string with_servers_before_address(std::string const& xml, GroupSpec const& group, Profiles const& profiles) {
+    auto const is_managed_server = [&profiles](ResourceSpec const& each) {
+        return each.type == "service" && profile_of_unit(profiles, Attributes(each.attributes).text("unit")).precedes_address;
+    };
+    auto const has_managed_server = [&group](ResourceSpec const& share) {
+        return std::ranges::any_of(group.resources,
+                                   [&share](ResourceSpec const& each) { return editing::is_server_of(each, share); });
+    };
+    return editing::with_dependencies_where(xml, group, [&](ResourceSpec const& dependent, ResourceSpec const& needed) {
+        return editing::is_server_of(needed, dependent) || (dependent.traits.floating_address && needed.affects_group &&
+                                                            (is_managed_server(needed) || has_managed_server(needed)));
+    });
+}
+
+procedures::Texts shares_of_units(GroupSpec const& group, procedures::Texts const& units) {
+    procedures::Texts names;
+    for (ResourceSpec const& each : group.resources)
+        if (auto const servers = editing::server_units_of(each); std::ranges::find_first_of(servers, units) != servers.end())
+            names.push_back(each.name);
+    return names;
+}
+
+}  // namespace clusterd::tool::protect

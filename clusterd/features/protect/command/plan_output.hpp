@@ -1,0 +1,43 @@
+// Writes a plan as text and as configuration. Pure.
+#pragma once
+
+#include "clusterd/features/protect/machine/plan.hpp"
+#include "config/edit/edits.hpp"
+
+namespace clusterd::tool::protect {
+
+using namespace applications;
+
+// The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address,
+// and has no subject if there is none.
+Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address);
+
+struct ApplicationEdit {
+    std::string xml = {};
+    std::vector<procedures::ProtectedUnit> units = {};
+    std::map<std::string, std::string> data = {};  // The resources' names by path.
+};
+
+// The second change adds the units and the directories. No new <data> gets one of the names in `marked`.
+Result<ApplicationEdit> with_application(std::string const& xml, Plan const& plan, std::string const& address,
+                                         std::string const& storage, Names const& marked);
+
+// What is known about the other node and the storage.
+struct Surroundings {
+    std::string peer = {};
+    std::string promise = {};  // Of the storage.
+    procedures::PreviewEquipment::Reply equipment = {};
+    Texts replaced = {};                             // The other node's files that the first copy changes or removes.
+    std::map<std::string, std::string> checks = {};  // The health checks of each new service, in words.
+    std::string reach = {};                          // The attribute of the new database.
+};
+
+// `spec` has the plan's services.
+std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan);
+
+// Each row has a label, which may be empty, and a text.
+std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings);
+// The members of a JSON object.
+std::string plan_members(Plan const& plan, Surroundings const& surroundings);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,43 @@
+// The options of `clusterctl protect`.
+#include "clusterd/features/protect/command/protect_verb.hpp"
+
+#include "clusterd/features/protect/command/protection.hpp"
+
+namespace clusterd::tool::protect {
+
+void add_plan_options(Syntax const& verb, std::string& storage, Texts& with, Texts& without) {
+    verb.add_option("--storage", storage,
+                    "mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror)")
+        .type_name("STORAGE");
+    verb.add_option("--with", with, "Also protect this path, job or server; can be repeated").type_name("PATH");
+    verb.add_option("--without", without, "Leave out this path, job or server, also in later runs; can be repeated")
+        .type_name("PATH");
+}
+
+void add_protect(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const request = std::make_shared<Request>();
+    Wishes& wishes = request->wishes;
+    Syntax const verb = app.add_subcommand("protect", "Make a running application highly available, with its data, files and jobs");
+    verb.add_option("UNIT", wishes.units, "The application's running units, such as mosquitto").required();
+    verb.add_option("--address", wishes.address,
+                    "The virtual IP address that clients use. It is added unless it exists (default: that of the unit's group, or "
+                    "the pair's only address)")
+        .type_name("ADDRESS");
+    verb.add_option("--group", wishes.group, "The group (default: that of the unit or the address, or the first unit's name)")
+        .type_name("NAME");
+    add_plan_options(verb, wishes.storage, wishes.with, wishes.without);
+    verb.add_option("--root-password-file", request->root_password_file,
+                    "MariaDB: a file with the password of root, if root needs one")
+        .type_name("FILE");
+    verb.add_flag("--yes", wishes.yes, "Do not ask for confirmation");
+    verb.add_flag("--dry-run", wishes.dry_run, "Show the plan without changing anything");
+    verb.add_flag("--no-test", wishes.no_test, "Do not move the group to the other node and back");
+    verb.callback([&options, &chosen, request] {
+        chosen = [&options, request] {
+            request->wishes = normalised_wishes(request->wishes);
+            return run_protect(options, *request);
+        };
+    });
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,157 @@
+#include "clusterd/features/protect/command/request.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/machine/plan.hpp"
+#include "config/edit/edits.hpp"
+#include "config/file_sets.hpp"
+#include "config/profiles/database_type.hpp"
+#include "config/text/words.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::protect {
+namespace {
+
+constexpr std::string_view state_prefix = "state:";
+
+[[noreturn]] void reject_name(char const* option, std::string const& name, char const* expected) {
+    throw procedures::Stop{procedures::exit_usage, fmt::format("{}'{}': expected {}", option, name, expected)};
+}
+
+// `setup --database` has these names for the servers.
+std::string unit_called(std::string const& name) {
+    if (name == "postgres") return "postgresql";
+    return name == "redis" ? "redis-server" : name;
+}
+
+bool is_unit_name(std::string const& name) {
+    auto const is_allowed = [](unsigned char letter) {
+        return std::isalnum(letter) != 0 || std::string_view(":._-@\\").find(static_cast<char>(letter)) != std::string_view::npos;
+    };
+    return !name.empty() && !name.starts_with('-') && !name.starts_with('.') && name.size() <= 255 &&
+           std::ranges::all_of(name, is_allowed);
+}
+
+Texts entry_names(char const* option, Texts const& given) {
+    Texts names;
+    for (std::string const& name : given) {
+        bool const is_path = name.starts_with('/') && name.size() <= 1024 && plain_path(name) != "/" &&
+                             std::ranges::none_of(name, [](unsigned char letter) { return letter < ' '; });
+        bool const names_path = name.starts_with(setting_prefix) && name.find(":/") != std::string::npos;
+        if (names_path) entry_names(option, {name.substr(name.find(":/") + 1)});
+        if (!is_path && !names_path && !is_unit_name(name))
+            reject_name(option, name, "a unit, or an absolute path such as /srv/uploads");
+        std::string const plain = is_path ? plain_path(name)
+                                  : name.starts_with(setting_prefix) || name == accounts_entry
+                                      ? name
+                                      : editing::unit_name(unit_called(name));
+        if (std::ranges::count(names, plain) == 0) names.push_back(plain);
+    }
+    return names;
+}
+
+// It is empty for any other element.
+std::string left_out_by(editing::ElementText const& element) {
+    std::string const name = element.tag == "expected-difference" ? element.value("in") : "";
+    return name.starts_with(state_prefix) ? name.substr(state_prefix.size()) : "";
+}
+
+}  // namespace
+
+Wishes normalised_wishes(Wishes wishes) {
+    for (std::string& unit : wishes.units) {
+        if (!is_unit_name(unit)) reject_name("", unit, "the name of a running service, such as mosquitto");
+        unit = unit_called(unit);
+    }
+    wishes.with = entry_names("--with ", wishes.with);
+    wishes.without = entry_names("--without ", wishes.without);
+    for (std::string const& name : wishes.without) {
+        auto const is_same = [&name](std::string const& unit) { return editing::unit_name(unit) == name; };
+        if (std::ranges::count(wishes.with, name) > 0 || std::ranges::any_of(wishes.units, is_same))
+            reject_name("--without ", name, "something that the command does not also protect");
+    }
+    return wishes;
+}
+
+Wishes edited_wishes(Wishes wishes, std::string const& edit) {
+    if (!edit.starts_with('+') && !edit.starts_with('-')) reject_name("", edit, "+PATH or -PATH");
+    std::string const name = entry_names("", {edit.substr(1)}).front();
+    std::erase(edit[0] == '+' ? wishes.without : wishes.with, name);
+    (edit[0] == '+' ? wishes.with : wishes.without).push_back(name);
+    return normalised_wishes(std::move(wishes));
+}
+
+std::string command_of(Request const& request) {
+    Wishes const& wishes = request.wishes;
+    Texts words = wishes.units;
+    auto const add = [&words](char const* option, std::string const& value) {
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    };
+    add("--address", wishes.address);
+    add("--group", wishes.group);
+    add("--storage", wishes.storage);
+    add("--root-password-file", request.root_password_file);
+    for (std::string const& each : wishes.with) add("--with", each);
+    for (std::string const& each : wishes.without) add("--without", each);
+    if (wishes.no_test) words.emplace_back("--no-test");
+    return "protect " + join_words(words);
+}
+
+Wishes with_remembered_choices(Wishes wishes, std::string const& xml) {
+    Names named(wishes.with.begin(), wishes.with.end());
+    named.insert(wishes.without.begin(), wishes.without.end());
+    for (std::string const& unit : wishes.units) named.insert(editing::unit_name(unit));
+    for (editing::ElementText const& element : editing::outline_of(xml).children) {
+        std::string const name = left_out_by(element);
+        if (name.empty() || !named.insert(name).second) continue;
+        wishes.without.push_back(name);
+        wishes.remembered.insert(name);
+    }
+    return wishes;
+}
+
+std::string remembering_choices(std::string const& xml, Texts const& without) {
+    Names missing(without.begin(), without.end());
+    editing::TextEditor remover(xml);
+    for (editing::ElementText const& element : editing::outline_of(xml).children)
+        if (std::string const name = left_out_by(element); !name.empty() && missing.erase(name) == 0) remover.remove(element);
+    std::string rest = remover.result();
+    if (missing.empty()) return rest;
+    Texts lines;
+    for (std::string const& name : missing)
+        lines.push_back(editing::start_tag("expected-difference", {{"in", std::string(state_prefix) + name}}, true));
+    editing::TextEditor adder(rest);
+    adder.append(editing::outline_of(rest), lines);
+    return adder.result();
+}
+
+GroupSpec const* group_of_application(Spec const& spec, Texts const& units) {
+    for (std::string const& unit : units)
+        if (GroupSpec const* const group = group_of_unit(spec, editing::unit_name(unit))) return group;
+    for (std::string const& unit : units)
+        if (GroupSpec const* const group = applications::group_of_container(spec, unit)) return group;
+    for (std::string const& unit : units)
+        for (GroupSpec const& group : spec.groups)
+            if (std::ranges::count(group.resources, database_type_of(unit), &ResourceSpec::type) > 0) return &group;
+    return nullptr;
+}
+
+Texts virtual_addresses(Spec const& spec, std::string const& group) {
+    Texts addresses;
+    for (GroupSpec const& each : spec.groups)
+        for (ResourceSpec const& resource : each.resources) {
+            if (resource.type != "ip-address" || (!group.empty() && each.name != group)) continue;
+            for (std::string const& word : split_blanks(resource.attributes.at("address")))
+                if (word.find('=') == std::string::npos) addresses.push_back(word.substr(0, word.find('/')));
+        }
+    return addresses;
+}
+
+std::string proposed_group_of(Texts const& units) {
+    return editing::name_for_directory(units.at(0).substr(0, units[0].find_first_of("@.")));
+}
+
+}  // namespace clusterd::tool::protect

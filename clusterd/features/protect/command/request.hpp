@@ -1,0 +1,35 @@
+// What the user asks of `protect`, and the choices that the configuration remembers. Pure. Failures are thrown as Stop.
+#pragma once
+
+#include "clusterd/features/protect/machine/facts.hpp"
+
+namespace clusterd::tool::protect {
+
+using namespace applications;
+
+struct Request {
+    Wishes wishes = {};
+    std::string root_password_file = {}, root_password = {};
+    Texts notes = {};  // Why a database is not replicated.
+};
+
+// Checks the names, and gives each the form that the plan uses.
+Wishes normalised_wishes(Wishes wishes);
+// Follows "+NAME" or "-NAME".
+Wishes edited_wishes(Wishes wishes, std::string const& edit);
+
+// The command without the word clusterctl.
+std::string command_of(Request const& request);
+
+// Adds what earlier runs have left out, except what the wishes name.
+Wishes with_remembered_choices(Wishes wishes, std::string const& xml);
+// The configuration in which exactly `without` is left out.
+std::string remembering_choices(std::string const& xml, Texts const& without);
+
+// The group that has one of the units, or else a replicated server of the same kind.
+GroupSpec const* group_of_application(Spec const& spec, Texts const& units);
+// The virtual addresses of a group, or of all groups for an empty name, without their prefix lengths.
+Texts virtual_addresses(Spec const& spec, std::string const& group);
+std::string proposed_group_of(Texts const& units);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,76 @@
+#include "clusterd/features/protect/command/review.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/data_commands.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::tool::protect {
+namespace {
+
+std::string downtime_of(Protection const& protection) {
+    Plan const& plan = protection.plan;
+    bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() ||
+                          !plan.settings.empty() || !plan.synced.empty();
+    if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
+    std::string const start = !plan.databases.empty() && plan.restarts()
+                                  ? "The application will be down for its database's restart and its own"
+                                  : "The application will be down for one restart";
+    return start + (protection.tests() ? ", and for two test moves." : ". No test move will be made.");
+}
+
+Texts read_edits(setup::Dialog const& dialog) {
+    dialog.say("Type +PATH to add a path, a job or a unit, or -PATH to leave one out. An empty line ends the list.");
+    Texts edits;
+    for (std::string line; !(line = trim(dialog.read_answer({.text = ">", .prompt_end = " "}))).empty();) edits.push_back(line);
+    return edits;
+}
+
+// After a mistake, the plan stays as it was.
+void edit_protection(Site const& site, Protection& protection, Texts const& edits) {
+    auto const failure = site.pair.attempt([&] {
+        Request request = protection.request;
+        for (std::string const& edit : edits) request.wishes = edited_wishes(request.wishes, edit);
+        if (!edits.empty()) protection = survey_application(site, request);
+    });
+    if (failure) return site.pair.warn(fmt::format("{}. The plan is unchanged.", trim_end(failure->message, ". \n")));
+    show_protection(site.pair.dialog, protection);
+}
+
+}  // namespace
+
+void show_plan_rows(setup::Dialog const& dialog, Protection const& protection) {
+    auto rows = plan_rows(protection.plan, protection.facts, protection.surroundings);
+    if (Texts const& without = protection.request.wishes.without; !without.empty())
+        rows.emplace_back("Left out", listed(without) + ". This is remembered, until you name it with --with.");
+    dialog.print("\n");
+    for (auto const& [label, text] : rows) dialog.say(text, fmt::format("{:<9} ", label));
+    if (!rows.empty()) dialog.print("\n");
+}
+
+void show_protection(setup::Dialog const& dialog, Protection const& protection) {
+    show_plan_rows(dialog, protection);
+    std::string const address = protection.address.empty() ? "no address" : "the address " + protection.address;
+    dialog.say(fmt::format("The group {} will have {}. {}", protection.plan.group, address, downtime_of(protection)));
+}
+
+void confirm_protection(Site const& site, Protection& protection) {
+    setup::Dialog const& dialog = site.pair.dialog;
+    if (protection.request.wishes.yes) return;
+    if (!dialog.asks()) throw data_refusal("without a terminal, this command needs --yes");
+    while (true) {
+        std::string const answer(trim(dialog.read_answer({"Continue?", QuestionKind::plan, "", " [y/N/edit]: "})));
+        if (answer == "y" || answer == "Y" || answer == "yes") return;
+        if (answer.empty() || answer == "n" || answer == "N" || answer == "no")
+            throw Stop{exit_failed, "the command was cancelled"};
+        if (answer == "e" || answer == "edit")
+            edit_protection(site, protection, read_edits(dialog));
+        else if (answer[0] == '+' || answer[0] == '-')
+            edit_protection(site, protection, {answer});
+        else
+            dialog.say("Answer y, n or edit.", "  ", Tone::warn);
+    }
+}
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,30 @@
+// Chooses and checks the storage for an application's directories, by the rules of `add data`. Failures are thrown as Stop.
+#pragma once
+
+#include "clusterd/features/protect/command/plan_output.hpp"
+#include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
+
+namespace clusterd::tool::protect {
+
+struct StorageChoice {
+    std::string name = {};   // The value of the attribute `storage`.
+    std::string mount = {};  // It is empty for copies.
+    std::int64_t new_mirror_bytes = 0;
+    std::string promise = {};
+};
+
+// Why one of the nodes could not mount a <data> at the path, or an empty text.
+std::string obstacle_to_directory(TerminalPair& pair, std::string const& path);
+
+// It changes nothing, and adds notes to the plan. `daemons` is null before the pair runs. If the user accepts copies in place of a
+// mirror, that becomes the wish.
+StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts,
+                             Plan& plan);
+
+// The other node must have its accounts by now.
+void require_mappable_accounts(DaemonPair& pair, StorageChoice const& choice, Plan const& plan);
+
+// Creates a new mirror, and fills in its name and its mount point.
+void create_storage(DaemonPair& pair, std::string const& group, StorageChoice& choice);
+
+}  // namespace clusterd::tool::protect

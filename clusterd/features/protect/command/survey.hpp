@@ -1,0 +1,44 @@
+// Observes an application, examines both nodes, and makes the whole plan. It changes nothing, and throws Stop.
+#pragma once
+
+#include "clusterd/features/protect/command/request.hpp"
+#include "clusterd/features/protect/command/storage_choice.hpp"
+
+namespace clusterd::tool::protect {
+
+// The first node runs the application, and this program.
+struct Site {
+    TerminalPair& pair;
+    DaemonPair* daemons = nullptr;  // It is the same pair, or null while setup is still planning the cluster.
+    CheckedFile active = {};
+};
+
+struct Protection {
+    Request request = {};  // With the answers to the survey's questions.
+    std::string address = {};
+    Texts wrappers = {};
+    Facts facts = {};
+    Plan plan = {};
+    StorageChoice storage = {};
+    procedures::Equipment equipment = {};
+    Surroundings surroundings = {};
+    std::string foundation = {};  // The configuration with the address, the files and the remembered choices.
+    bool changes_configuration = false;
+
+    bool installs() const { return !surroundings.equipment.installed.empty(); }
+    bool equips() const {
+        return installs() || !surroundings.equipment.accounts.empty() || !surroundings.equipment.memberships.empty();
+    }
+    bool changes() const { return plan.changes() || equips() || changes_configuration; }
+    bool tests() const { return (plan.changes() || installs()) && plan.left.empty() && !request.wishes.no_test; }
+};
+
+// With `observed`, the application is not observed again.
+Protection survey_application(Site const& site, Request request, Facts const* observed = nullptr);
+
+void require_group_here(DaemonPair const& pair, std::string const& group);
+
+// The units that enter the cluster, in the order of their start.
+Texts new_units_of(Plan const& plan);
+
+}  // namespace clusterd::tool::protect

@@ -1,0 +1,169 @@
+#include "clusterd/features/protect/duty/holds_duty.hpp"
+
+#include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_library.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration shutdown_question_timeout = std::chrono::seconds(2);
+
+bool is_protected_unit(ResourceSpec const& resource) {
+    return resource.type == "service" && !is_clone(resource) && !resource.attributes.at("unit").starts_with("clusterd-cron@");
+}
+
+ResourceSpec const* service_with_older_protection(GroupSpec const& group) {
+    bool const has_state = replicated_resource(group) != nullptr || std::ranges::any_of(group.resources, is_data);
+    bool const shows_old_data = std::ranges::any_of(
+        group.resources, [](ResourceSpec const& each) { return is_data(each) && !each.attributes.contains("seal"); });
+    auto const service = std::ranges::find_if(group.resources, [&](ResourceSpec const& each) {
+        return is_protected_unit(each) && each.attributes.at("unit").ends_with(".service") &&
+               (shows_old_data || !each.attributes.contains("manual-stop"));
+    });
+    return has_state && service != group.resources.end() ? &*service : nullptr;
+}
+
+bool uses_habits(GroupSpec const& group) {
+    return std::ranges::any_of(group.resources, [](ResourceSpec const& each) {
+        return can_be_held(each) || attribute_is(each, "seal", "yes") ||
+               std::ranges::any_of(each.health, [](HealthSpec const& check) { return check.attributes.contains("patience"); });
+    });
+}
+
+void log_about_unit(std::string const& unit, std::string const& text) {
+    std::vector<std::string> fields{"MESSAGE=" + text, "OBJECT_SYSTEMD_UNIT=" + unit, "PRIORITY=5",
+                                    "SYSLOG_IDENTIFIER=clusterd-units"};
+    std::vector<iovec> parts;
+    parts.reserve(fields.size());
+    for (std::string& field : fields) parts.push_back({field.data(), field.size()});
+    sd_journal_sendv(parts.data(), static_cast<int>(parts.size()));
+}
+
+class HoldsDuty final : public Duty {
+public:
+    HoldsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {
+        for (auto const& file : unit_files::entries_of_directory(directory())) held_[file.filename()];
+    }
+
+    void follow() override {
+        DecisionPtr const decision = context_.node.decision();
+        if (!decision) return;
+        std::map<std::string, std::string> held;
+        std::vector<Finding> findings;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            auto const placed = decision->groups.find(group.name);
+            if (placed == decision->groups.end()) continue;
+            note_holds(group, placed->second, held);
+            tell_where_it_runs(group, placed->second);
+            if (placed->second.owner == context_.self) offer_newer_protection(group, findings);
+        }
+        publish(std::move(held));
+        post_.report(std::move(findings));
+    }
+
+    void complete(Status& status) const override {
+        if (!context_.hosts.has_host_of_fourth_format() || std::ranges::none_of(context_.node.spec().groups, uses_habits)) return;
+        status.warn(
+            Cause::restart_needed,
+            own_name() + " still uses the resource drivers of the previous version, which ignore manual-stop, seal and patience.",
+            "Run 'systemctl restart clusterd' on " + own_name() + ". The restart moves the node's groups to the other node.");
+    }
+
+    // A restart of clusterd keeps the holds, and a reboot ends them.
+    bool withholds(Event const& event) override {
+        if (!std::holds_alternative<event::LeaveRequested>(event) || held_.empty() || has_asked_systemd_) return false;
+        has_asked_systemd_ = true;
+        thread().run([this, back = thread().back()] {
+            auto const systemd = SystemdManager::connect(boot_now() + shutdown_question_timeout);
+            back->post(
+                [this, stops = systemd && (*systemd)->machine_is_stopping()] { context_.order(event::LeaveRequested{stops}); });
+        });
+        return true;
+    }
+
+private:
+    std::filesystem::path directory() const { return unit_files::holds_directory(context_.options.run_dir); }
+    std::string const& own_name() const { return name_of(context_.node.spec(), context_.self); }
+
+    IoThread& thread() {
+        if (!thread_) thread_ = std::make_unique<IoThread>("holds", context_.loop);
+        return *thread_;
+    }
+
+    void note_holds(GroupSpec const& group, GroupDecision const& placed, std::map<std::string, std::string>& held) const {
+        if (placed.holds.empty() && !placed.held_replica) return;
+        bool const is_here = placed.owner == context_.self;
+        for (ResourceSpec const& resource : group.resources) {
+            auto const hold = placed.holds.find(resource.name);
+            bool const has_hold = hold != placed.holds.end() && hold->second.keeps_stopped() &&
+                                  (is_here || placed.draining_to || !resource.traits.replicated);
+            if (has_hold || (resource.traits.replicated && placed.held_replica == context_.self))
+                held[resource.name] = is_here && resource.attributes.contains("unit") ? resource.attributes.at("unit") : "";
+        }
+    }
+
+    // The run directory is in memory, so this does not block the loop. packaging/package-hook reads the units' names.
+    void publish(std::map<std::string, std::string> held) {
+        if (held == held_) return;
+        for (auto const& [resource, unit] : held_)
+            if (!held.contains(resource)) ::unlink((directory() / resource).c_str());
+        for (auto const& [resource, unit] : held) unit_files::replace_text(directory() / resource, unit);
+        held_ = std::move(held);
+    }
+
+    // `systemctl status` shows root's messages about a unit.
+    void tell_where_it_runs(GroupSpec const& group, GroupDecision const& placed) {
+        bool const is_elsewhere = placed.owner != context_.self;
+        if (!is_elsewhere) elsewhere_.erase(group.name);
+        if (!is_elsewhere || std::ranges::none_of(group.resources, can_be_held) || !elsewhere_.insert(group.name).second) return;
+        for (ResourceSpec const& resource : group.resources) {
+            if (!is_protected_unit(resource) || !can_be_held(resource)) continue;
+            std::string const& unit = resource.attributes.at("unit");
+            std::string const text =
+                fmt::format("{} runs on {}, in the cluster group {}. It cannot start on {}: see 'clusterctl status'.", unit,
+                            name_of(context_.node.spec(), placed.owner), group.name, own_name());
+            thread().run([unit, text] { log_about_unit(unit, text); });
+        }
+    }
+
+    void offer_newer_protection(GroupSpec const& group, std::vector<Finding>& findings) const {
+        ResourceSpec const* const service = service_with_older_protection(group);
+        if (service == nullptr) return;
+        findings.push_back(
+            {Cause::older_protection,
+             fmt::format("In the group {}, the cluster undoes 'systemctl stop', or the standby shows old data.", group.name),
+             fmt::format("To change that without a restart, run on {}: clusterctl protect {}", own_name(),
+                         service->attributes.at("unit")),
+             group.name});
+    }
+
+    DutyContext const context_;
+    DutyPost& post_;
+    std::map<std::string, std::string> held_;  // Each resource with its unit, if an administrator may start that here.
+    std::set<std::string> elsewhere_;          // The groups whose units say so in their status.
+    bool has_asked_systemd_ = false;
+    std::unique_ptr<IoThread> thread_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_holds_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<HoldsDuty>(context, post);
+}
+
+}  // namespace clusterd

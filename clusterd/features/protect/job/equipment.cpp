@@ -1,0 +1,106 @@
+#include "clusterd/features/protect/job/equipment.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/job/needed_places.hpp"
+#include "clusterd/features/protect/job/packages.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/account_marks.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
+#include "clusterd/wire/actions/applications.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <grp.h>
+#include <pwd.h>
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::procedures {
+namespace {
+
+bool account_exists(NeededAccount const& account) {
+    return account.is_group ? ::getgrnam(account.name.c_str()) != nullptr : ::getpwnam(account.name.c_str()) != nullptr;
+}
+
+bool is_id_taken(bool is_group, std::int64_t id) {
+    return is_group ? ::getgrgid(static_cast<gid_t>(id)) != nullptr : ::getpwuid(static_cast<uid_t>(id)) != nullptr;
+}
+
+// It gets the same ID if that is free. A user gets no password.
+void create_account(NeededAccount const& account) {
+    std::int64_t id = account.id;
+    if (id >= 1000 && is_id_taken(account.is_group, id))
+        for (id = os::first_spare_id; is_id_taken(account.is_group, id);) ++id;
+    Texts command{account.is_group ? "groupadd" : "useradd"};
+    if (account.id < 1000) command.emplace_back("--system");
+    if (!is_id_taken(account.is_group, id)) command.push_back(fmt::format("--{}id={}", account.is_group ? 'g' : 'u', id));
+    if (!account.is_group)
+        command =
+            followed_by(command, {"--no-create-home", "--home-dir=" + account.home, "--shell=" + account.shell,
+                                  "--gid=" + account.groups.at(0), fmt::format("--groups={}", fmt::join(account.groups, ","))});
+    output_or_stop(followed_by(command, {"--", account.name}));
+}
+
+// The further groups of an existing user that it is not in here.
+Texts missing_memberships(NeededAccount const& account) {
+    if (account.is_group || account.groups.size() < 2 || !account_exists(account)) return {};
+    Texts const present = machine::words_between(output_or_stop({"id", "-Gn", "--", account.name}), " \n");
+    Texts missing(account.groups.begin() + 1, account.groups.end());
+    std::erase_if(missing, [&present](std::string const& group) { return std::ranges::count(present, group) > 0; });
+    return missing;
+}
+
+std::string unit_property(std::string const& unit, std::string const& property) {
+    return std::string(trim(output_or_stop({"systemctl", "show", "--value", "-p", property, "--", unit})));
+}
+
+PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
+    PreviewEquipment::Reply preview = preview_packages(action.equipment.packages);
+    for (NeededAccount const& account : action.equipment.accounts)
+        if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0)
+            preview.accounts.push_back(account.name);
+    for (NeededAccount const& account : action.equipment.accounts)
+        if (!account_exists(account) && account.id >= 1000 && is_id_taken(account.is_group, account.id) &&
+            std::ranges::count(preview.other_ids, account.name) == 0)
+            preview.other_ids.push_back(account.name);
+    for (NeededAccount const& account : action.equipment.accounts)
+        for (std::string const& group : missing_memberships(account)) preview.memberships.push_back(account.name + " to " + group);
+    for (std::string const& unit : action.equipment.units)
+        if (unit_property(unit, "ActiveState") == "active") preview.running.push_back(unit);
+    return preview;
+}
+
+void equip_node(Equip const& action) {
+    // A daemon that a test or the demo has started must leave the machine alone.
+    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
+        throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
+    Equipment const& equipment = action.equipment;
+    for (NeededAccount const& account : equipment.accounts)
+        if (!account_exists(account)) create_account(account);
+    install_packages(equipment);
+    for (NeededAccount const& account : equipment.accounts)
+        for (std::string const& group : missing_memberships(account))
+            output_or_stop({"usermod", "--append", "--groups=" + group, "--", account.name});
+    for (NeededPlace const& place : equipment.places) create_place(place);
+    for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
+    for (std::string const& unit : equipment.units) {
+        unit_files::keep_aliases(unit);
+        bool const has_init_script = layouts::is_init_script(unit_property(unit, "SourcePath"));
+        if (has_init_script || unit_property(unit, "UnitFileState") == "enabled")
+            output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
+        if (unit_property(unit, "ActiveState") != "inactive") output_or_stop({"systemctl", "stop", "--", unit});
+    }
+    for (std::string const& unit : equipment.helpers) output_or_stop({"systemctl", "enable", "--now", "--", unit});
+}
+
+}  // namespace
+
+void offer_equipment_actions(Performer& performer) {
+    performer.offer<PreviewEquipment>(preview_equipment);
+    performer.offer<Equip>(equip_node);
+    performer.offer<ReloadUnitFiles>([](ReloadUnitFiles const&) { output_or_stop({"systemctl", "daemon-reload"}); });
+}
+
+}  // namespace clusterd::procedures

@@ -1,0 +1,252 @@
+#include "clusterd/features/protect/job/packages.hpp"
+
+#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+namespace clusterd::procedures {
+namespace {
+
+using machine::package_manager;
+
+constexpr char installation_log[] = "/var/log/clusterd-protect.log";
+constexpr char installation_unit[] = "clusterd-installation.service";
+// While an installation is unfinished, this file lists the units that were enabled before it.
+constexpr char installation_record[] = "/var/lib/clusterd/units-before-installation";
+
+struct Installation {
+    Texts arguments;
+    PreviewEquipment::Reply preview;
+    bool is_exact = true;  // The missing packages get the wanted versions.
+};
+
+Result<machine::Transaction> simulate_transaction(Texts const& arguments, std::string const& lists) {
+    if (arguments.empty()) return machine::Transaction();
+    Texts command = package_manager().simulation_command(arguments, lists);
+    if (!package_manager().can_install()) return Error{command.front() + " is not installed"};
+    command.front() = machine::program_path(command.front());
+    tool::ProgramResult const result =
+        tool::run_program(followed_by({"/usr/bin/env", "LC_ALL=C"}, command), std::chrono::minutes(5));
+    auto transaction = package_manager().read_simulation(result.code, result.out);
+    if (!transaction) return Error{result.failure};
+    return std::move(*transaction);
+}
+
+Installation simulate_installation(std::vector<NeededPackage> const& packages, std::string const& lists = {}) {
+    machine::PackageManager const& manager = package_manager();
+    std::map<std::string, std::string> versions;
+    for (auto const& [name, package] : manager.installed())
+        if (package.is_complete) versions[name] = package.version;
+    if (versions.empty()) throw Stop{exit_failed, "the package manager lists no installed packages. Repeat the command"};
+    Installation installation;
+    Texts names;
+    for (NeededPackage const& package : packages) {
+        if (versions.contains(package.name)) continue;
+        names.push_back(package.name);
+        installation.arguments.push_back(manager.with_version(package.name, package.version));
+    }
+    auto transaction = simulate_transaction(installation.arguments, lists);
+    if (!transaction) {
+        installation.arguments = names;
+        installation.is_exact = false;
+        transaction = simulate_transaction(names, lists);
+    }
+    if (!transaction)
+        throw Stop{exit_failed, fmt::format("{} cannot install {} ({}). Check that '{}' works there with the same sources as here, "
+                                            "or install them yourself",
+                                            manager.traits.installer, listed(names), transaction.error(), manager.traits.refresh)};
+    installation.preview = {
+        .installed = transaction->installed, .upgraded = transaction->upgraded, .removed = transaction->removed};
+    for (auto const& [name, version] : transaction->versions) versions[name] = version;
+    // The transaction does not list a package that only has pending triggers.
+    for (NeededPackage const& package : packages)
+        if (versions.contains(package.name) && versions[package.name] != package.version)
+            installation.preview.other_versions.push_back(package.name);
+    return installation;
+}
+
+// A source that fails leaves the others usable, and the simulation tells whether they suffice.
+void update_lists(std::string const& lists) {
+    failure_from([&] { output_or_stop(package_manager().refresh_command(lists)); });
+}
+
+std::optional<Installation> simulate_with_fresh_lists(std::vector<NeededPackage> const& packages) {
+    std::string folder = "/var/tmp/clusterd-lists-XXXXXX";
+    if (::mkdtemp(folder.data()) == nullptr) return std::nullopt;
+    std::optional<Installation> installation;
+    failure_from([&] {
+        // apt downloads under an account of its own.
+        std::filesystem::permissions(folder, std::filesystem::perms{0755});
+        update_lists(folder);
+        installation = simulate_installation(packages, folder);
+    });
+    std::filesystem::remove_all(folder);
+    return installation;
+}
+
+// An installation goes on if the command that has started it ends.
+void await_earlier_installation() {
+    while (tool::run_program({"systemctl", "--quiet", "is-active", installation_unit}, std::chrono::seconds(30)).code == 0)
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+}
+
+// The program gets a unit of its own, so that nothing interrupts it. With SYSTEMD_OFFLINE, the packages' scripts start no unit.
+void run_installer(Texts const& command) {
+    Texts runner{"systemd-run",
+                 "--quiet",
+                 "--wait",
+                 "--collect",
+                 fmt::format("--unit={}", installation_unit),
+                 "--setenv=SYSTEMD_OFFLINE=1",
+                 fmt::format("--property=StandardOutput=append:{}", installation_log)};
+    for (std::string const& variable : package_manager().traits.environment) runner.push_back("--setenv=" + variable);
+    if (failure_from([&] { output_or_stop(followed_by(runner, command), std::chrono::hours(2)); }))
+        throw Stop{exit_failed, fmt::format("the installation failed. See {} there", installation_log)};
+}
+
+// Old lists lack a version, or name files that the mirror no longer has.
+Installation downloaded_installation(Equipment const& equipment) {
+    std::string const& installer = package_manager().traits.installer;
+    Installation installation;
+    auto const download = [&](bool must_be_exact) {
+        installation = simulate_installation(equipment.packages);
+        if (installation.arguments.empty()) return;
+        if (must_be_exact && !installation.is_exact) throw Stop{exit_failed, installer + "'s lists lack a version"};
+        PreviewEquipment::Reply const& preview = installation.preview;
+        if (!preview.removed.empty()) throw Stop{exit_failed, installer + " would remove " + listed(preview.removed)};
+        for (std::string const& name : preview.upgraded)
+            if (std::ranges::count(equipment.upgrades, name) == 0)
+                throw Stop{exit_failed, fmt::format("{} would now upgrade {}, which was not in the plan", installer, name)};
+        run_installer(package_manager().download_command(installation.arguments));
+    };
+    if (!failure_from([&] { download(true); })) return installation;
+    update_lists({});
+    download(false);
+    return installation;
+}
+
+std::set<std::string> units_wanted_at_boot() {
+    std::set<std::string> units;
+    for (std::string const& link : machine::paths_matching("/etc/systemd/system/*.target.wants/*"))
+        units.insert(std::filesystem::path(link).filename());
+    for (std::string const& link : machine::paths_matching("/etc/rc[2-5].d/S[0-9][0-9]*"))
+        units.insert(std::filesystem::path(link).filename().string().substr(3) + ".service");
+    return units;
+}
+
+void disable_new_units(Equipment const& equipment) {
+    Texts const before = machine::words_between(machine::text_of_file(installation_record), "\n");
+    output_or_stop({"systemctl", "daemon-reload"});
+    for (std::string const& unit : units_wanted_at_boot()) {
+        if (std::ranges::count(before, unit) > 0 || std::ranges::count(equipment.housekeeping, unit) > 0) continue;
+        // An init script's name may belong to a masked unit, or to none.
+        unit_files::keep_aliases(unit);
+        auto const failure = failure_from([&] { output_or_stop({"systemctl", "disable", "--no-reload", "--", unit}); });
+        if (failure && !machine::paths_matching("/etc/systemd/system/*.target.wants/" + unit).empty()) throw Stop{*failure};
+    }
+    output_or_stop({"systemctl", "daemon-reload"});
+}
+
+// A package keeps a configuration file that is already there, so an empty one takes the job's place. Returns the empty files.
+Texts forestall_cron_files(Texts const& paths) {
+    Texts empty;
+    for (std::filesystem::path const path : paths) {
+        std::filesystem::create_directories(path.parent_path());
+        if (!std::filesystem::exists(std::filesystem::symlink_status(path))) std::ofstream{path};
+        if (std::error_code error; std::filesystem::file_size(path, error) == 0) empty.push_back(path);
+    }
+    return empty;
+}
+
+// rpm replaces each file that its package does not mark with noreplace.
+void empty_cron_files(Texts const& paths) {
+    for (std::string const& path : paths)
+        if (std::error_code error; std::filesystem::is_regular_file(std::filesystem::symlink_status(path, error)))
+            std::filesystem::resize_file(path, 0);
+}
+
+std::filesystem::path blocking_drop_in(std::string const& unit) {
+    return fmt::format("/run/systemd/system/{}.d/clusterd-installation.conf", std::filesystem::path(unit).filename().string());
+}
+
+// `systemctl enable --now` ignores SYSTEMD_OFFLINE. The condition holds again when the installation ends, even if the file stays.
+void block_during_installation(Texts const& units) {
+    for (std::string const& unit : units) {
+        std::filesystem::create_directories(blocking_drop_in(unit).parent_path());
+        std::ofstream(blocking_drop_in(unit))
+            << "[Unit]\nConditionPathExists=!/run/systemd/transient/" << installation_unit << "\n";
+    }
+}
+
+void remove_blocking_drop_ins(Texts const& units) {
+    std::error_code ignored;
+    for (std::string const& unit : units)
+        if (std::filesystem::remove(blocking_drop_in(unit), ignored))
+            std::filesystem::remove(blocking_drop_in(unit).parent_path(), ignored);
+}
+
+}  // namespace
+
+std::string output_or_stop(Texts command, Duration timeout) {
+    std::string const program = command.front();
+    command.front() = machine::program_path(program);
+    if (command.front().empty()) throw Stop{exit_failed, program + " is not installed"};
+    tool::ProgramResult result = tool::run_program(std::move(command), timeout);
+    if (!result.failure.empty()) throw Stop{exit_failed, fmt::format("{} failed: {}", program, result.failure)};
+    return std::move(result.out);
+}
+
+Texts followed_by(Texts command, Texts const& arguments) {
+    command.insert(command.end(), arguments.begin(), arguments.end());
+    return command;
+}
+
+PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packages) {
+    await_earlier_installation();
+    std::optional<Installation> installation;
+    auto const failure = failure_from([&] { installation = simulate_installation(packages); });
+    if (failure || !installation->is_exact)
+        if (auto fresh = simulate_with_fresh_lists(packages)) installation = std::move(fresh);
+    if (!installation) throw Stop{*failure};
+    return installation->preview;
+}
+
+void install_packages(Equipment const& equipment) {
+    await_earlier_installation();
+    bool const was_interrupted = std::filesystem::exists(installation_record);
+    // A failure here shows again in the installation, which may also cure it.
+    if (Texts const repair = package_manager().repair_command(); was_interrupted && !repair.empty())
+        failure_from([&] { run_installer(repair); });
+    Texts forestalled;
+    auto const failure = failure_from([&] {
+        Installation const installation = downloaded_installation(equipment);
+        if (installation.arguments.empty()) return;
+        if (!was_interrupted)
+            value_or_stop(os::replace_file(installation_record, fmt::format("{}\n", fmt::join(units_wanted_at_boot(), "\n"))));
+        forestalled = forestall_cron_files(equipment.cron_files);
+        block_during_installation(equipment.units);
+        run_installer(package_manager().installation_command(installation.arguments));
+    });
+    remove_blocking_drop_ins(equipment.units);
+    empty_cron_files(forestalled);
+    if (std::filesystem::exists(installation_record)) disable_new_units(equipment);
+    std::filesystem::remove(installation_record);
+    if (failure) throw Stop{*failure};
+}
+
+}  // namespace clusterd::procedures

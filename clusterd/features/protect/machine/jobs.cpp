@@ -1,0 +1,181 @@
+#include "clusterd/features/protect/machine/jobs.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/protect/machine/processes.hpp"
+#include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "config/file_sets.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+namespace clusterd::applications {
+namespace {
+
+using machine::CronFormat;
+using machine::CronJob;
+
+std::string user_cron_table(std::string const& user) {
+    return machine::system_names().cron_tables + ("/" + user);
+}
+
+void rewrite_cron_file(std::string const& path, std::string const& text) {
+    using namespace procedures;
+    struct stat status{};
+    if (::lstat(path.c_str(), &status) != 0) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
+    auto const keep_owner = [&status](int file) { return ::fchown(file, status.st_uid, status.st_gid) == 0 ? ::fsync(file) : -1; };
+    value_or_stop(os::replace_file(path, text, {.mode = status.st_mode & 0777U, .sync = keep_owner}));
+}
+
+// The paths, and those in the administrator's scripts among them.
+NamedPaths with_paths_of_scripts(Names const& paths, std::string const& source) {
+    NamedPaths named;
+    for (std::string const& path : paths) {
+        named.emplace(path, source);
+        if (zone_of(path) != Zone::state || ::access(path.c_str(), X_OK) != 0) continue;
+        if (std::string const text = machine::text_of_file(path); text.starts_with("#!"))
+            for (std::string const& inner : paths_in(text)) named.emplace(inner, path);
+    }
+    return named;
+}
+
+bool names_marked_path(JobMarks const& marks, NamedPaths const& paths) {
+    return std::ranges::any_of(paths, [&marks](auto const& each) { return marks.paths.contains(application_root(each.first)); });
+}
+
+// Most programs have the name of their package, such as certbot.
+bool runs_marked_package(JobMarks const& marks, std::string const& command) {
+    return std::ranges::any_of(machine::words_between(command, ";&|(\n"), [&marks](std::string const& part) {
+        Texts const words = machine::words_between(part, " \t");
+        return !words.empty() && marks.packages.contains(std::filesystem::path(words.front()).filename());
+    });
+}
+
+// Such as python3-certbot-nginx for certbot.
+Names plugins_of_package(std::string const& package) {
+    Names plugins;
+    for (auto const& [name, other] : machine::package_manager().installed())
+        if (name.find(package + "-") != std::string::npos && std::ranges::count(other.depends, package) > 0) plugins.insert(name);
+    return plugins;
+}
+
+// Another package's job belongs to that package, whatever it is called and whatever it reads.
+bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
+    std::string const name = std::filesystem::path(job.name).stem();
+    auto const is_stem = [&name](std::string const& stem) { return name == stem || name.starts_with(stem + "-"); };
+    return marks.wanted.contains(job.name) || marks.packages.contains(job.package) ||
+           (job.package.empty() && std::ranges::any_of(marks.stems, is_stem));
+}
+
+void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, NamedPaths& named) {
+    auto timer = properties_of(unit);
+    auto service = properties_of(timer["Unit"]);
+    JobFacts job{.name = unit, .service = timer["Unit"], .package = package_of(timer["FragmentPath"])};
+    NamedPaths paths = with_paths_of_scripts(paths_of_commands(service), "");
+    if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) &&
+        !(job.package.empty() && names_marked_path(marks, paths)))
+        return;
+    if (timer["Transient"] == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
+    if (!job.package.empty()) job.plugins = plugins_of_package(job.package);
+    job.files = own_unit_files(timer);
+    std::ranges::copy(own_unit_files(service), std::back_inserter(job.files));
+    for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.emplace("/var/lib/" + name, "");
+    if (job.package.empty()) named.merge(paths);
+    jobs.push_back(std::move(job));
+}
+
+void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<JobFacts>& jobs, NamedPaths& named) {
+    std::string const text = machine::text_of_file(path);
+    std::string const name = std::filesystem::path(path).filename();
+    CronFormat const format = machine::cron_format_of(path);
+    JobFacts job{.name = path, .package = path == "/etc/crontab" ? "" : package_of(path)};
+    // A package's job that asks for systemd leaves the work to a timer.
+    bool const is_idle = (format != CronFormat::user_table && layouts::cron_ignores(machine::distribution_family(), name)) ||
+                         (!job.package.empty() && text.find("/run/systemd/system") != std::string::npos);
+    if (is_idle) return;
+    bool const is_whole = is_marked_whole(marks, job) || (format == CronFormat::user_table && marks.users.contains(name));
+    std::vector<CronJob> const all = machine::cron_jobs_in(text, format);
+    std::size_t own = 0;
+    NamedPaths paths;
+    for (CronJob const& each : all) {
+        NamedPaths its = with_paths_of_scripts(paths_in(each.command), path);
+        bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command));
+        if (!is_whole && !marks.users.contains(each.user) && !is_named) continue;
+        ++own;
+        paths.merge(its);
+    }
+    if (own == 0) return;
+    if (!machine::group_of_cron_guard(text, format).empty()) own = all.size();
+    job.lacks_guard = machine::has_unguarded_cron_job(text, format);
+    if (!machine::with_cron_guard(text, format, "") || std::filesystem::is_symlink(path))
+        job.obstacle = "this job is a link or not a shell script, so it runs only on this node";
+    if (std::ranges::any_of(all, &CronJob::is_at_boot))
+        job.obstacle = "it has a job for @reboot, which cannot follow a group. Make that job a unit";
+    if (own < all.size() || path == "/etc/crontab" || path == user_cron_table("root"))
+        job.obstacle = "it has a job of the application, which runs only on this node. Give that job its own file in /etc/cron.d";
+    if (job.package.empty() && job.obstacle.empty()) named.merge(paths);
+    jobs.push_back(std::move(job));
+}
+
+}  // namespace
+
+Texts own_unit_files(std::map<std::string, std::string>& properties) {
+    Texts files = machine::words_between(properties["FragmentPath"] + " " + properties["DropInPaths"], " ");
+    std::erase_if(files, [](std::string const& path) {
+        return path.starts_with("/run/") || path.find("/zzz-clusterd") != std::string::npos ||
+               path.find("/service.d/") != std::string::npos || !package_of(path).empty();
+    });
+    return files;
+}
+
+Names paths_of_commands(std::map<std::string, std::string> const& properties) {
+    Names paths;
+    for (auto const& [name, value] : properties)
+        if (name.starts_with("Exec") || name.starts_with("Environment") || name == "WorkingDirectory" || name == "ReadWritePaths")
+            paths.merge(paths_in(value));
+    return paths;
+}
+
+std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
+    std::vector<JobFacts> jobs;
+    auto const timers = machine::output_of({"systemctl", "list-units", "--type=timer", "--state=active", "--plain", "--no-legend"});
+    if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
+    for (std::string const& line : machine::words_between(*timers, "\n"))
+        find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
+    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
+        for (std::string const& path : machine::paths_matching(pattern))
+            if (!machine::program_path(machine::system_names().cron_program).empty()) find_cron_file(marks, path, jobs, named);
+    return jobs;
+}
+
+void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit) {
+    using namespace procedures;
+    if (starts_unit && !machine::output_of({"systemctl", "enable", "--now", "--", cron_unit_of(group)}))
+        throw Stop{exit_failed, cron_unit_of(group) + " does not start. See 'systemctl status " + cron_unit_of(group) + "'"};
+    for (std::string const& path : paths) {
+        std::string const text = value_or_stop(os::read_file(path, machine::longest_text));
+        auto const guarded = machine::with_cron_guard(text, machine::cron_format_of(path), group);
+        if (!guarded) throw Stop{exit_failed, path + " has just changed. Repeat the command"};
+        if (*guarded != text) rewrite_cron_file(path, *guarded);
+    }
+}
+
+void release_cron_jobs(std::string const& unit) {
+    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
+        for (std::string const& path : machine::paths_matching(pattern)) {
+            std::string const text = std::filesystem::is_symlink(path) ? "" : machine::text_of_file(path);
+            CronFormat const format = machine::cron_format_of(path);
+            if (cron_unit_of(machine::group_of_cron_guard(text, format)) == unit)
+                rewrite_cron_file(path, machine::without_cron_guard(text, format));
+        }
+}
+
+}  // namespace clusterd::applications

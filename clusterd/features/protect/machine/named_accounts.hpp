@@ -1,0 +1,13 @@
+// Finds the local Unix accounts that an application names, although they own none of its files. It blocks.
+#pragma once
+
+#include "clusterd/features/protect/machine/facts.hpp"
+
+namespace clusterd::applications {
+
+// The accounts for the other node: the owners in `owners`, and those that the files at `paths` name. A person's account gets no
+// administrative group, and no shell unless one of the application's processes runs as it.
+std::vector<procedures::NeededAccount> accounts_of_application(PathFacts owners, Texts const& paths,
+                                                               std::set<std::uint32_t> const& process_users);
+
+}  // namespace clusterd::applications

@@ -1,0 +1,11 @@
+// What the other node needs for an application, besides its files and data. It blocks.
+#pragma once
+
+#include "clusterd/features/protect/machine/facts.hpp"
+
+namespace clusterd::applications {
+
+// These packages, the accounts that own the paths or run the application, and its directories for logs and caches.
+procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths);
+
+}  // namespace clusterd::applications

@@ -1,0 +1,150 @@
+#include "clusterd/features/protect/machine/neighbours.hpp"
+
+#include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/protect/machine/plan.hpp"
+#include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "config/file_sets.hpp"
+#include "config/profiles/database_type.hpp"
+
+#include <algorithm>
+
+namespace clusterd::applications {
+namespace {
+
+constexpr std::uint32_t nobody_user_id = 65534;
+
+// Any program of the machine may send mail or look up a name.
+bool serves_the_machine(std::string const& unit) {
+    return matches_any(
+        {"postfix*", "exim*", "sendmail*", "opensmtpd*", "unbound*", "named.*", "dnsmasq*", "winbind*", "*node?exporter*"}, unit);
+}
+
+// A mail server reads a list manager's tables only when mail arrives, so just its settings show the connection.
+std::string data_in_settings_of(Profile const& profile, Facts const& facts) {
+    for (std::string const& pattern : profile.configuration)
+        for (std::string const& top : machine::paths_matching(pattern)) {
+            Names files =
+                files_in_tree(top, {}, [](std::string const& file, struct stat const&) { return !machine::is_dormant(file); });
+            files.insert(top);
+            for (std::string const& file : files)
+                for (std::string const& named : paths_in(machine::text_of_file(file)))
+                    for (auto const& [path, found] : facts.paths)
+                        if (lies_within(named, path) && lies_within(path, "/var/lib") && found.clue >= Clue::used &&
+                            std::ranges::find_first_of(found.users, facts.users) != found.users.end() &&
+                            treatment_of(path, found) == Treatment::data)
+                            return path;
+        }
+    return {};
+}
+
+}  // namespace
+
+Neighbours::Neighbours(Scene const& scene, Spec const& spec, Names const& units, Activity const& own, FoundPaths const& paths)
+    : scene_(scene),
+      spec_(spec),
+      units_(units),
+      own_(own),
+      used_(scene.sockets.servers_of(scene.activities, own, paths.mentioned(), paths.mentioned_ports())) {}
+
+bool Neighbours::is_other(std::string const& unit) const {
+    return unit.ends_with(".service") && !units_.contains(unit) && !is_shared_server(unit) &&
+           !scene_.activities.at(unit).processes.empty();
+}
+
+bool Neighbours::has_client_of(std::string const& server) const {
+    return std::ranges::any_of(scene_.profiles, [&](Profile const& profile) {
+        return matches_any(profile.units, server) && std::ranges::any_of(own_.programs, [&](std::string const& path) {
+                   return matches_any(profile.clients, file_name_of(path));
+               });
+    });
+}
+
+bool Neighbours::has_other_client(std::string const& server) const {
+    return std::ranges::any_of(scene_.activities, [&](auto const& other) {
+        return other.first != server && is_other(other.first) &&
+               scene_.sockets.servers_of(scene_.activities, other.second, {}, {}).contains(server);
+    });
+}
+
+std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
+    std::vector<ServerFacts> servers;
+    for (auto const& [unit, activity] : scene_.activities) {
+        if (!is_other(unit)) continue;
+        ServerFacts server{.unit = unit, .database = database_type_of(unit)};
+        server.is_used = named.contains(unit) || uses(unit) || has_client_of(unit);
+        if (server.database.empty() && (!server.is_used || serves_the_machine(unit))) continue;
+        if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
+        Names files = activity.programs, packages;
+        files.insert(properties_of(unit)["FragmentPath"]);
+        for (auto const& [path, package] : machine::package_manager().owners(files).value_or(std::map<std::string, std::string>()))
+            packages.insert(package);
+        server.packages.assign(packages.begin(), packages.end());
+        servers.push_back(std::move(server));
+    }
+    // A replicated server is a process of the cluster, and has no unit.
+    for (GroupSpec const& group : spec_.groups)
+        for (ResourceSpec const& each : group.resources)
+            if (each.traits.replicated)
+                servers.push_back({each.type + ".service", each.type, has_client_of(each.type + ".service"), group.name});
+    return servers;
+}
+
+// Another instance of a template is another application, unless the two share their data.
+std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const {
+    Activity const& activity = scene_.activities.at(unit);
+    if (uses(unit) && !serves_the_machine(unit) && !has_other_client(unit)) return "the application uses it";
+    for (auto const& [path, found] : facts.paths)
+        if (found.clue >= Clue::used && treatment_of(path, found) == Treatment::data && !path.starts_with("/var/lib/misc") &&
+            !file_written_in(activity, path).empty())
+            return "it writes in " + path;
+    if (std::string const path = data_in_settings_of(profile_of_unit(scene_.profiles, unit), facts); !path.empty())
+        return "its configuration names " + path;
+    if (unit.find('@') != std::string::npos) return {};
+    auto properties = properties_of(unit);
+    if (properties["UnitFileState"] == "disabled") return {};
+    std::string const package = package_of(properties[properties["SourcePath"].empty() ? "FragmentPath" : "SourcePath"]);
+    if (packages.contains(package)) return "it comes from the package " + package;
+    bool const has_own_account = std::ranges::all_of(activity.users, [&facts](std::uint32_t user) {
+        return facts.users.contains(user) && user != machine::system_names().web_server_id && user != nobody_user_id &&
+               (user < 1000 || user > 60000);
+    });
+    return package.empty() && has_own_account ? "it has the application's account" : "";
+}
+
+std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Names const& packages) const {
+    std::map<std::string, std::string> found;
+    for (auto const& [unit, activity] : scene_.activities) {
+        if (!is_other(unit) || !database_type_of(unit).empty() || group_of_unit(spec_, unit) != nullptr) continue;
+        std::string reason = kinship_of(unit, facts, packages);
+        if (reason.empty()) continue;
+        // A timer's job runs only now and then.
+        auto properties = properties_of(unit);
+        if (properties["ActiveState"] == "active" && properties["Transient"] != "yes" &&
+            properties["TriggeredBy"].find(".timer") == std::string::npos)
+            found[unit] = std::move(reason);
+    }
+    return found;
+}
+
+std::string Neighbours::writer_in(std::string const& directory) const {
+    for (auto const& [unit, activity] : scene_.activities)
+        if (is_other(unit) && !file_written_in(activity, directory).empty() &&
+            properties_of(unit)["TriggeredBy"].find(".timer") == std::string::npos)
+            return unit;
+    return {};
+}
+
+bool Neighbours::shares_account(std::uint32_t user) const {
+    return user == nobody_user_id || std::ranges::any_of(scene_.activities, [&](auto const& other) {
+               auto const& [unit, activity] = other;
+               return !units_.contains(unit) && unit != machine::system_names().cron_unit && activity.users.contains(user) &&
+                      (unit.starts_with("user@") || (unit.empty() && user >= 1000) || group_of_unit(spec_, unit) != nullptr ||
+                       (!unit.empty() && !machine::listeners_of(activity.processes).empty()));
+           });
+}
+
+}  // namespace clusterd::applications

@@ -1,0 +1,38 @@
+// Relates an application to the other services of its machine. It blocks.
+#pragma once
+
+#include "clusterd/features/protect/machine/found_paths.hpp"
+#include "clusterd/features/protect/machine/scene.hpp"
+
+namespace clusterd::applications {
+
+class Neighbours {
+public:
+    // `own` is the activity of all the application's units.
+    Neighbours(Scene const& scene, Spec const& spec, Names const& units, Activity const& own, FoundPaths const& paths);
+
+    // The servers that it uses, and the databases. `named` are the databases that the user has named.
+    std::vector<ServerFacts> servers(Names const& named) const;
+    // The running services that are part of it, each with the reason.
+    std::map<std::string, std::string> companions(Facts const& facts, Names const& packages) const;
+    // Another service that writes in the directory, or an empty text.
+    std::string writer_in(std::string const& directory) const;
+    // Whether a person or another server has the account too.
+    bool shares_account(std::uint32_t user) const;
+
+    bool uses(std::string const& unit) const { return used_.contains(unit); }
+
+private:
+    bool is_other(std::string const& unit) const;
+    bool has_client_of(std::string const& server) const;
+    bool has_other_client(std::string const& server) const;
+    std::string kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const;
+
+    Scene const& scene_;
+    Spec const& spec_;
+    Names const& units_;
+    Activity const& own_;
+    Names used_;
+};
+
+}  // namespace clusterd::applications

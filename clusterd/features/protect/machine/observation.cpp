@@ -1,0 +1,516 @@
+#include "clusterd/features/protect/machine/observation.hpp"
+
+#include "clusterd/features/protect/machine/host_names.hpp"
+#include "clusterd/features/protect/machine/jobs.hpp"
+#include "clusterd/features/protect/machine/late_settings.hpp"
+#include "clusterd/features/protect/machine/logins.hpp"
+#include "clusterd/features/protect/machine/neighbours.hpp"
+#include "clusterd/features/protect/machine/packages.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/protect/machine/plan.hpp"
+#include "clusterd/features/protect/machine/preparation.hpp"
+#include "clusterd/features/protect/machine/rehearsal.hpp"
+#include "clusterd/features/protect/machine/seen_writes.hpp"
+#include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/cron_text.hpp"
+#include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/machine/proposal.hpp"
+#include "clusterd/platform/machine/survey.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "config/edit/edits.hpp"
+#include "config/file_sets.hpp"
+#include "config/profiles/database_type.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <fmt/format.h>
+
+#include <grp.h>
+#include <pwd.h>
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+namespace clusterd::applications {
+namespace {
+
+using machine::words_between;
+using procedures::Stop;
+using Properties = std::map<std::string, std::string>;
+
+std::int64_t start_time_of(Properties& properties) {
+    using namespace std::chrono;
+    auto const age = steady_clock::now().time_since_epoch() -
+                     microseconds(std::strtoll(properties["ActiveEnterTimestampMonotonic"].c_str(), nullptr, 10));
+    return properties["ActiveState"] == "active" ? duration_cast<seconds>(system_clock::now().time_since_epoch() - age).count() : 0;
+}
+
+class Observer {
+public:
+    Observer(Scene const& scene, Wishes const& wishes, Spec const& spec, Texts skipped)
+        : scene_(scene),
+          wishes_(wishes),
+          spec_(spec),
+          paths_(facts_.paths, std::move(skipped), places_that_follow(spec)),
+          packages_(scene, paths_) {}
+
+    // `reasons` says why a unit is there that the user has not named.
+    void begin(Texts const& units, Properties const& reasons) {
+        for (std::string const& unit : units)
+            if (!is_cron_unit(unit)) (is_replicable(unit) ? named_databases_ : units_).insert(unit);
+        facts_.is_stateless = true;
+        for (std::string const& unit : units)
+            if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
+        for (std::string const& file : wishes_.written) paths_.add_written(file);
+        for (std::string const& path : wishes_.shared) paths_.add_exactly(path, Clue::written);
+        observe_accounts();
+        observe_logins();
+        packages_.add_programs(own_.programs);
+        for (std::string const& path : wishes_.with)
+            if (path.starts_with('/') && !path.starts_with("/etc/cron") && !path.starts_with("/var/spool/cron/")) add_wanted(path);
+        follow_clues(nullptr);
+    }
+
+    Properties companions() const {
+        Properties found = neighbours().companions(facts_, packages_.own());
+        for (auto const& [unit, main] : named_units_)
+            if (!units_.contains(unit) && group_of_unit(spec_, unit) == nullptr && properties_of(unit)["ActiveState"] == "active")
+                found[unit] = "it shares the state of " + main;
+        for (std::string const& name : wishes_.without) found.erase(editing::unit_name(name));
+        return found;
+    }
+
+    void complete() {
+        observe_rehearsal();
+        packages_.add_files(own_.read);
+        follow_clues(&ownership_.changed_files);
+        observe_late_settings();
+        observe_jobs();
+        observe_what_jobs_run();
+        observe_temporary_places();
+        paths_.examine(ownership_);
+        packages_.add_extras();
+    }
+
+    Facts finish() {
+        Neighbours const around = neighbours();
+        facts_.servers = around.servers(named_databases_);
+        facts_.packages.merge(packages_.all());
+        std::erase_if(facts_.paths, [this](auto const& entry) { return belongs_to_another_package(entry.first, entry.second); });
+        for (auto& [path, found] : facts_.paths) found.other_user = around.writer_in(path);
+        order_units();
+        if (!paths_.mentions_host()) observe_host_names();
+        return std::move(facts_);
+    }
+
+private:
+    Neighbours neighbours() const { return {scene_, spec_, units_, own_, paths_}; }
+
+    bool is_replicable(std::string const& unit) const {
+        return !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr && !wishes_.unreplicated.contains(unit);
+    }
+
+    // A configuration can lead to a package, and that to more configuration.
+    void follow_clues(Names* changed_files) {
+        for (int round = 0; round < 3; ++round) {
+            packages_.examine(changed_files);
+            paths_.examine(ownership_);
+        }
+    }
+
+    void add_wanted(std::string const& path) {
+        PathFacts* const found = paths_.add_exactly(path, Clue::used);
+        bool is_trusted = true;
+        if (found == nullptr || real_path_of(path, is_trusted).empty() || !is_trusted)
+            throw Stop{procedures::exit_refused,
+                       fmt::format("refused: {} is missing, or leads through a link that is not root's. Name the real path", path)};
+        found->is_wanted = true;
+    }
+
+    void apply_profile(Profile const& profile, UnitFacts& unit) {
+        auto const each_path = [this](Texts const& patterns, Clue clue, bool PathFacts::* mark) {
+            for (std::string const& pattern : patterns)
+                for (std::string const& path : machine::paths_matching(pattern))
+                    if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && mark != nullptr)
+                        found->*mark = true;
+        };
+        each_path(profile.data, Clue::written, &PathFacts::is_hinted);
+        each_path(profile.files, Clue::configured, nullptr);
+        each_path(profile.local, Clue::used, &PathFacts::is_local);
+        each_path(profile.unprotected, Clue::suspected, &PathFacts::is_hinted);
+        if (profile.accounts) {
+            if (!facts_.followers || profile.accounts->ids == "equal") facts_.followers = Followers{.ids = profile.accounts->ids};
+            unused_pam_.insert(profile.accounts->unused_pam);
+        }
+        for (std::string const& text : profile.advice)
+            if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
+        if (profile.port != 0) unit.port = profile.port;
+        facts_.needs_sync = facts_.needs_sync || profile.needs_sync;
+        std::string const instance = unit.name.substr(std::min(unit.name.find('@'), unit.name.size()));
+        for (std::string const& program : profile.preparers)
+            if (preparers_.insert(program + instance).second)
+                apply_preparation(plan_preparation(program, unit.name, wishes_), profile, unit);
+        if (profile.runs_in_kernel) in_kernel_.insert(unit.name);
+        unit.has_processes = unit.has_processes || profile.runs_in_kernel;
+    }
+
+    void apply_preparation(Preparation const& preparation, Profile const& profile, UnitFacts const& unit) {
+        if (!preparation.settings.empty())
+            for (std::string const& path : preparation.files) paths_.add_future(path);
+        if (profile.has_numeric_owners)
+            for (Texts const* const paths : {&preparation.data, &wishes_.with, &wishes_.shared})
+                for (std::error_code error; std::string const& path : *paths)
+                    if (path.starts_with('/')) facts_.numbered.insert(std::filesystem::weakly_canonical(path, error));
+        for (auto const& [paths, clue] :
+             {std::pair(&preparation.data, Clue::written), std::pair(&preparation.files, Clue::configured),
+              std::pair(&preparation.unprotected, Clue::suspected)})
+            for (std::string const& path : *paths)
+                if (PathFacts* const found = paths_.add_exactly(path, clue); found != nullptr && clue != Clue::configured)
+                    found->is_hinted = true;
+        // One distribution's name may be an alias in another.
+        for (std::string const& name : preparation.units) named_units_[properties_of(editing::unit_name(name))["Id"]] = unit.name;
+        facts_.packages.insert(preparation.packages.begin(), preparation.packages.end());
+        for (RenamePath const& each : preparation.renames)
+            if (std::error_code error; std::filesystem::exists(each.from, error))
+                facts_.renames.push_back({std::filesystem::canonical(each.from, error), each.to});
+        std::ranges::copy(preparation.notes, std::back_inserter(facts_.advice));
+        std::ranges::copy(preparation.refusals, std::back_inserter(facts_.refusals));
+        std::ranges::copy(preparation.settings, std::back_inserter(facts_.settings));
+    }
+
+    void observe_declared_accounts(Properties& properties, std::set<std::uint32_t>& users) {
+        passwd const* const user = ::getpwnam(properties["User"].c_str());
+        if (user != nullptr || users.empty()) users.insert(user != nullptr ? user->pw_uid : 0);
+        for (std::string const& name : words_between(properties["Group"] + " " + properties["SupplementaryGroups"], " "))
+            if (group const* const named = ::getgrnam(name.c_str())) facts_.groups.insert(named->gr_gid);
+    }
+
+    void observe_declarations(UnitFacts& unit, std::set<std::uint32_t>& users) {
+        auto properties = properties_of(unit.name);
+        if (properties["Transient"] == "yes")
+            throw Stop{procedures::exit_refused, "refused: " + unit.name + " has no unit file. Give it one"};
+        facts_.started = std::max(facts_.started, start_time_of(properties));
+        observe_declared_accounts(properties, users);
+        for (std::string const& path : own_unit_files(properties)) paths_.add_exactly(path, Clue::configured);
+        for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]}) {
+            std::string const package = path.empty() ? "" : package_of(path);
+            packages_.add_own(package);
+            if (package.empty() && layouts::is_init_script(path)) paths_.add_exactly(path, Clue::configured);
+        }
+        for (std::string const& path : paths_of_commands(properties)) add_command_path(path);
+        paths_.add_mentions(properties["Environment"] + " " + properties["ExecStart"]);
+        for (std::string const& each : words_between(properties["StateDirectory"], " "))
+            if (PathFacts* const found = paths_.add("/var/lib/" + each.substr(0, each.find(':')), Clue::written))
+                found->is_declared = true;
+        for (std::string const& each : words_between(properties["ConfigurationDirectory"], " "))
+            paths_.add("/etc/" + each, Clue::configured);
+        for (std::string const& trigger : words_between(properties["TriggeredBy"], " ")) {
+            auto socket = properties_of(trigger);
+            if (!trigger.ends_with(".socket") || socket["ActiveState"] != "active") continue;
+            unit.sockets.push_back(trigger);
+            if (socket["PartOf"] == unit.name && std::ranges::count(words_between(properties["Requires"], " "), trigger) > 0)
+                unit.bound_sockets.insert(trigger);
+            for (std::string const& path : own_unit_files(socket)) paths_.add_exactly(path, Clue::configured);
+        }
+        paths_.add("/var/lib/" + stem_of_unit(unit.name), Clue::used);
+        for (machine::ProposedSet const& set : machine::propose_files({"service", unit.name, machine::mount_points(spec_)}).sets)
+            if (PathFacts* const found = paths_.add_exactly(set.path, Clue::configured))
+                found->files = {.validate = set.validate, .exclude = set.excluded};
+    }
+
+    // A command may name any file in /etc, such as a list of certificates, so its whole directory is not taken.
+    void add_command_path(std::string const& path) {
+        if (zone_of(path) != Zone::settings) {
+            paths_.add(path, Clue::used);
+            if (std::error_code error; zone_of(path) == Zone::software && std::filesystem::is_regular_file(path, error))
+                own_.programs.insert(path);
+        } else if (!application_root(path).empty() && !objection_to_path(path) && !machine::comes_from_a_package(path)) {
+            paths_.add_exactly(path, Clue::used);
+        }
+    }
+
+    void observe_activity(Activity const& activity) {
+        for (std::string const& path : activity.written) paths_.add_written(path);
+        // A process can choose its own arguments.
+        for (std::string const& path : activity.arguments)
+            if (is_on_network_filesystem(path) || std::ranges::any_of(activity.users, [&](std::uint32_t user) {
+                    return user == 0 || ServiceAccount{user, facts_.groups}.can_read(path);
+                }))
+                add_command_path(path);
+        for (std::string const& path : activity.read) paths_.add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
+        // A server that works in a directory of /var/cache keeps more than a cache there.
+        for (std::string const& path : activity.directories)
+            zone_of(path) == Zone::cache && !application_root(path).empty() ? paths_.add_exactly(path, Clue::written)
+                                                                            : paths_.add(path, Clue::used);
+        own_.programs.insert(activity.programs.begin(), activity.programs.end());
+        std::ranges::copy_if(activity.read, std::inserter(own_.read, own_.read.end()),
+                             [](std::string const& path) { return zone_of(path) == Zone::software; });
+        own_.sockets.insert(activity.sockets.begin(), activity.sockets.end());
+    }
+
+    void observe_unit(UnitFacts unit) {
+        Activity activity = scene_.activities.contains(unit.name) ? scene_.activities.at(unit.name) : Activity();
+        unit.has_processes = !activity.processes.empty();
+        std::ranges::copy(scene_.sockets.udp_ports_of(activity), std::back_inserter(unit.udp_ports));
+        for (UnitListener const& each : machine::listeners_of(activity.processes))
+            unit.listeners.emplace_back(each.address, each.port);
+        if (unit.name.ends_with(".service")) observe_declarations(unit, activity.users);
+        observe_activity(activity);
+        bool is_stateless = false;
+        for (Profile const& profile : scene_.profiles) {
+            if (!matches_any(profile.units, unit.name)) continue;
+            apply_profile(profile, unit);
+            is_stateless = is_stateless || profile.is_stateless;
+        }
+        facts_.is_stateless = facts_.is_stateless && is_stateless;
+        ownership_.has_root_unit = ownership_.has_root_unit || (activity.users == std::set<std::uint32_t>{0} && !is_stateless);
+        ownership_.groups = facts_.groups;
+        ownership_.users.merge(activity.users);
+        facts_.units.push_back(std::move(unit));
+    }
+
+    // What an account owns is only suspected if another service runs under it too, or if it is a person's.
+    void observe_accounts() {
+        Neighbours const around = neighbours();
+        std::set<std::uint32_t> shared;
+        for (std::uint32_t const user : ownership_.users) {
+            if (user == 0) continue;
+            facts_.users.insert(user);
+            (around.shares_account(user) ? shared : own_users_).insert(user);
+        }
+        shared.erase(65534);  // Nobody's directories are anybody's.
+        for (std::string const& path : directories_of_users(shared)) paths_.add(path, Clue::suspected);
+        for (std::string const& path : directories_of_users(own_users_)) paths_.add(path, Clue::used);
+        for (std::uint32_t const user : own_users_)
+            if (passwd const* const entry = ::getpwuid(user))
+                paths_.add(std::string(entry->pw_dir), lies_within(entry->pw_dir, "/home") ? Clue::used : Clue::mentioned);
+    }
+
+    // Only root can check a password. No session need be open, so nothing else shows the homes.
+    void observe_logins() {
+        std::vector<Person> const people = ownership_.users.contains(0) ? people_with_passwords() : std::vector<Person>();
+        if (!people.empty()) facts_.login_rules = login_rules_of(packages_.own(), units_, unused_pam_);
+        if (facts_.login_rules.empty()) return;
+        if (!facts_.followers) facts_.followers.emplace();
+        for (Person const& person : people) {
+            facts_.people[person.id] = person.name;
+            if (application_root(person.home).empty()) continue;
+            bool const are_many = people.size() > 5 && lies_within(person.home, "/home");
+            if (PathFacts* const found = paths_.add_exactly(are_many ? "/home" : person.home, Clue::suspected))
+                found->is_home = true;
+        }
+    }
+
+    procedures::RehearsedStart rehearse(Texts const& units) {
+        procedures::RehearsedStart start = rehearse_start(units, wishes_.address, machine::mount_points(spec_));
+        for (std::string const& file : start.written) paths_.add_written(file);
+        packages_.add_files({start.read.begin(), start.read.end()});
+        return start;
+    }
+
+    void observe_rehearsal() {
+        Texts units;
+        for (UnitFacts const& unit : facts_.units) {
+            if (in_kernel_.contains(unit.name)) continue;
+            units.insert(units.end(), unit.sockets.begin(), unit.sockets.end());
+            units.push_back(unit.name);
+        }
+        if (units.empty()) return;
+        procedures::RehearsedStart const start = rehearse(units);
+        if (!start.obstacle.empty())
+            facts_.advice.push_back(
+                fmt::format("Its start could not be watched, so check that the plan has all its files: {}.", start.obstacle));
+        for (UnitFacts& unit : facts_.units) unit.has_processes = unit.has_processes || start.has_started;
+    }
+
+    void observe_late_settings() {
+        Names files = late_settings(paths_.mentioned(), own_.programs, own_users_);
+        std::erase_if(files, [this](std::string const& file) {
+            return std::ranges::any_of(facts_.paths, [&file](auto const& known) {
+                return lies_within(file, known.first) && treatment_of(known.first, known.second) != Treatment::none;
+            });
+        });
+        packages_.add_files(files);
+        paths_.examine(ownership_);
+    }
+
+    void observe_jobs() {
+        JobMarks marks{{}, packages_.own(), {}, {}, {wishes_.with.begin(), wishes_.with.end()}};
+        for (std::string const& unit : units_) marks.stems.insert(stem_of_unit(unit));
+        for (std::uint32_t const user : own_users_)
+            if (passwd const* const entry = ::getpwuid(user)) marks.users.insert(entry->pw_name);
+        for (auto const& [path, found] : facts_.paths) {
+            Zone const zone = zone_of(path);
+            if (found.is_directory && zone != Zone::log && found.clue != Clue::suspected) marks.paths.insert(path);
+            // A package that renews the copied certificates has a job for that.
+            if (zone != Zone::settings || found.clue != Clue::configured || path != application_root(path)) continue;
+            if (std::string const package = package_of(path); !package.empty() && found.is_directory)
+                marks.packages.insert(package);
+        }
+        NamedPaths named;
+        facts_.jobs = find_jobs(marks, named);
+        for (auto const& [path, source] : named) {
+            if (zone_of(path) == Zone::settings) continue;
+            std::error_code error;
+            bool const is_program = std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
+            auto const authors = ownership_.authors_of(source);
+            if (is_program && std::ranges::all_of(authors, [&program = path](auto const& each) { return each.can_read(program); }))
+                packages_.add_programs({path});
+            else
+                paths_.add(path, Clue::mentioned, authors);
+        }
+    }
+
+    // A package's job needs only its package.
+    void observe_what_jobs_run() {
+        Texts services;
+        for (JobFacts const& job : facts_.jobs) {
+            if (!job.package.empty() || !job.obstacle.empty()) continue;
+            if (!job.service.empty()) services.push_back(job.service);
+            if (job.name.starts_with('/'))
+                for (machine::CronJob const& each :
+                     machine::cron_jobs_in(machine::text_of_file(job.name), machine::cron_format_of(job.name)))
+                    paths_.add_commands("#!/bin/sh\n" + each.command);
+        }
+        if (!services.empty()) rehearse(services);
+    }
+
+    // An administrator's rule may create the application's directory in /run at boot.
+    void observe_temporary_places() {
+        for (std::string const& file : machine::paths_matching("/etc/tmpfiles.d/*.conf")) {
+            Names const named = paths_in(machine::text_of_file(file));
+            auto const is_used = [this](std::string const& place) {
+                return std::ranges::any_of(paths_.mentioned(),
+                                           [&place](std::string const& path) { return lies_within(path, place); }) ||
+                       std::ranges::any_of(units_,
+                                           [&place](std::string const& unit) { return file_name_of(place) == stem_of_unit(unit); });
+            };
+            if (std::ranges::none_of(named, is_used)) continue;
+            paths_.add_exactly(file, Clue::used);
+            std::ranges::copy_if(named, std::inserter(facts_.places, facts_.places.end()),
+                                 [](std::string const& path) { return std::filesystem::is_directory(path); });
+        }
+    }
+
+    void observe_host_names() {
+        Names trees;
+        for (auto const& [path, found] : facts_.paths)
+            if (treatment_of(path, found) == Treatment::data) trees.insert(path);
+        for (std::string const& unit : units_)
+            if (GroupSpec const* const group = group_of_unit(spec_, unit))
+                for (ResourceSpec const& each : group->resources)
+                    if (is_data(each)) trees.insert(data_path_of(each));
+        // Elsewhere, people name the directories.
+        for (std::string const& tree : trees)
+            if (lies_within(tree, "/var/lib")) facts_.named_after_host.insert(directory_named_after_host(tree));
+        facts_.named_after_host.erase("");
+    }
+
+    // Many programs read what another package generates in /var/lib.
+    bool belongs_to_another_package(std::string const& path, PathFacts const& found) {
+        bool const is_ours = found.is_wanted || found.clue > Clue::used ||
+                             std::ranges::any_of(own_users_, [&found](std::uint32_t user) { return found.users.contains(user); });
+        if (is_ours || !lies_within(path, "/var/lib")) return false;
+        std::string const package = package_of(path);
+        return !package.empty() && !packages_.own().contains(package) && (found.clue < Clue::used || !found.is_mentioned);
+    }
+
+    // The servers that were added because the application uses them start first.
+    void order_units() {
+        Names const used = scene_.sockets.servers_of(scene_.activities, own_, paths_.mentioned(), paths_.mentioned_ports());
+        auto const is_server = [&used](UnitFacts const& unit) { return !unit.reason.empty() && used.contains(unit.name); };
+        std::stable_partition(facts_.units.begin(), facts_.units.end(), is_server);
+        for (UnitFacts& unit : facts_.units)
+            for (UnitFacts const& server : facts_.units)
+                if (unit.reason.empty() && is_server(server)) unit.needs.push_back(server.name);
+    }
+
+    Scene const& scene_;
+    Wishes const& wishes_;
+    Spec const& spec_;
+    Facts facts_;
+    FoundPaths paths_;
+    FoundPackages packages_;
+    Ownership ownership_;
+    Activity own_;  // Of all the application's units.
+    std::set<std::uint32_t> own_users_;
+    Names units_, named_databases_, unused_pam_;
+    Names preparers_, in_kernel_;
+    Properties named_units_;  // The units that a preparation names, each with the unit of its profile.
+};
+
+// Each further unit changes what the accounts and directories mean, so the observation begins again.
+std::unique_ptr<Observer> observer_with_companions(Scene const& scene, Texts units, Wishes const& wishes, Spec const& spec,
+                                                   Texts const& skipped) {
+    Properties reasons;
+    for (int round = 0;; ++round) {
+        auto observer = std::make_unique<Observer>(scene, wishes, spec, skipped);
+        observer->begin(units, reasons);
+        Properties more = round < 3 ? observer->companions() : Properties();
+        if (more.empty()) return observer;
+        for (auto const& [unit, reason] : more) units.push_back(unit);
+        reasons.merge(more);
+    }
+}
+
+bool waits_on_a_socket(Properties& properties) {
+    return std::ranges::any_of(words_between(properties["TriggeredBy"], " "), [](std::string const& trigger) {
+        return trigger.ends_with(".socket") && properties_of(trigger)["ActiveState"] == "active";
+    });
+}
+
+}  // namespace
+
+Texts running_units(Texts const& names, Texts& wrappers) {
+    Texts units;
+    for (std::string const& name : names) {
+        auto properties = properties_of(editing::unit_name(name));
+        std::string const unit = properties["Id"];
+        if (properties["LoadState"] != "loaded" || !unit.ends_with(".service"))
+            throw Stop{procedures::exit_refused, fmt::format("refused: this machine has no service {}. Check the name", unit)};
+        Texts parts = words_between(properties["SubState"] == "running" ? "" : properties["ConsistsOf"], " ");
+        std::erase_if(parts, [](std::string const& part) {
+            return !part.ends_with(".service") || properties_of(part)["ActiveState"] != "active";
+        });
+        if (parts.empty() && properties["ActiveState"] != "active" && !waits_on_a_socket(properties))
+            throw Stop{
+                procedures::exit_refused,
+                fmt::format("refused: {} is not running here. Run the command where the application runs, or start it", unit)};
+        (parts.empty() ? parts : wrappers).push_back(unit);
+        for (std::string const& part : parts)
+            if (std::ranges::count(units, part) == 0) units.push_back(part);
+    }
+    return units;
+}
+
+Facts observe(Texts const& units, Wishes const& wishes, Spec const& spec) {
+    procedures::value_or_stop(machine::installed_profiles());
+    Wishes informed = wishes;
+    for (procedures::SeenWrite const& write : seen_writes(usual_state_directory))
+        if (std::ranges::any_of(units, [&](std::string const& unit) {
+                GroupSpec const* const group = group_of_unit(spec, unit);
+                return group != nullptr && group->name == write.group;
+            }))
+            informed.written.push_back(write.path);
+    Scene const scene = look_at_machine(6);
+    auto const observer = observer_with_companions(scene, units, informed, spec, {});
+    observer->complete();
+    return observer->finish();
+}
+
+Facts observe_state(Scene const& scene, Texts const& units, Wishes const& wishes, Spec const& spec) {
+    return observer_with_companions(scene, units, wishes, spec, places_that_follow(spec))->finish();
+}
+
+std::string other_writer_in(Texts const& directories, Names const& units) {
+    Activities activities;
+    look_at_processes(activities);
+    for (auto const& [unit, activity] : activities)
+        for (std::string const& directory : directories)
+            if (std::string const file = file_written_in(activity, directory); !file.empty() && !units.contains(unit))
+                return fmt::format("{} is writing to {}", unit.empty() ? "a program" : unit, file);
+    return {};
+}
+
+}  // namespace clusterd::applications

@@ -1,0 +1,285 @@
+#include "clusterd/features/protect/machine/plan.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/features/protect/machine/jobs.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
+#include "config/attributes.hpp"
+#include "config/edit/edits.hpp"
+#include "config/file_sets.hpp"
+#include "config/profiles/layouts.hpp"
+#include "config/resource_types/data.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::applications {
+namespace {
+
+// A larger tree of code is kept as data.
+constexpr std::int64_t most_entries_as_files = 2000;
+constexpr std::int64_t most_bytes_as_files = 256 << 20;
+constexpr char const* hearsay_reason =
+    "only a file that the application can change names it, and the application cannot read all of it";
+
+// The path is the application's, and is neither a log nor a cache.
+Treatment treatment_of_own(Zone zone, PathFacts const& facts) {
+    using enum Treatment;
+    bool const is_large =
+        facts.entries > most_entries_as_files || std::max(facts.bytes, facts.apparent_bytes) > most_bytes_as_files;
+    Treatment const as_code = is_large && facts.is_directory ? data : files;
+    if (facts.clue == Clue::configured) return as_code;
+    if (facts.clue == Clue::written && (zone != Zone::settings || (facts.is_hinted && facts.is_directory))) return data;
+    if (zone == Zone::state && facts.is_directory && facts.is_writable) return data;
+    return facts.has_local_files && (zone == Zone::state || facts.clue >= Clue::used) ? as_code : none;
+}
+
+Treatment treatment_of_mounted(Zone zone, PathFacts const& facts) {
+    if (facts.is_local || facts.is_remote) return Treatment::local;
+    return facts.is_volume ? Treatment::data : treatment_of_own(zone, facts);
+}
+
+class Planner {
+public:
+    Planner(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group)
+        : facts_(facts), wishes_(wishes), spec_(spec), plan_{.group = group, .packages = facts.packages, .notes = facts.advice} {}
+
+    Plan run() {
+        for (UnitFacts const& unit : facts_.units) plan_unit(unit);
+        for (ServerFacts const& server : facts_.servers) plan_server(server);
+        for (ContainerFacts const& container : facts_.containers)
+            if (!container.is_managed) plan_.containers.push_back(container);
+        for (auto const& [name, reason] : facts_.doubts) doubt(name, reason);
+        // A directory comes before what is in it.
+        for (auto const& [path, found] : facts_.paths) plan_path(path, found);
+        for (std::string const& path : facts_.named_after_host)
+            doubt(path,
+                  "it has this node's name, so the application may start empty on the other node. Rename it as its manual "
+                  "describes, to a name that suits both nodes");
+        plan_accounts();
+        if (!facts_.people.empty())
+            doubt(facts_.login_rules,
+                  fmt::format("it can log in Unix users, such as {}, whose passwords do not follow. Set them on the other node too",
+                              facts_.people.begin()->second));
+        if (!plan_.services.empty() && plan_.data.empty() && plan_.databases.empty() && plan_.left.empty() && !has_data_ &&
+            !facts_.is_stateless)
+            plan_.notes.emplace_back("No data was found. If the application keeps any, add '--with PATH'.");
+        for (ServerSetting const& setting : facts_.settings)
+            if (std::ranges::count(wishes_.without, setting.name) == 0) plan_.settings.push_back(setting);
+        for (JobFacts const& job : facts_.jobs) plan_job(job);
+        if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
+            plan_.timers.push_back(cron_unit_of(plan_.group));
+        if (GroupSpec const* const group = find_group(spec_, plan_.group))
+            for (ResourceSpec const& each : group->resources)
+                if (each.type == "process" || each.type == "script" || each.type == "ocf")
+                    leave(each.name, "this resource of the group is not a unit, so its state is not known");
+        for (std::string const& name : wishes_.without)
+            if (name.starts_with('/') && !matched_.contains(name) && !wishes_.remembered.contains(name))
+                plan_.notes.push_back(fmt::format("--without {} matches no entry of this plan.", name));
+        return plan_;
+    }
+
+private:
+    bool is_left_out(std::string const& name) {
+        auto const given = std::ranges::find_if(wishes_.without, [&name](std::string const& each) {
+            return each.starts_with('/') ? lies_within(name, each) : editing::unit_name(each) == editing::unit_name(name);
+        });
+        if (given != wishes_.without.end()) matched_.insert(*given);
+        return given != wishes_.without.end();
+    }
+
+    void leave(std::string const& name, std::string reason) { plan_.left.push_back({name, std::move(reason)}); }
+
+    // The user can settle a doubt.
+    void doubt(std::string const& name, std::string const& reason) {
+        if (!is_left_out(name)) leave(name, fmt::format("{}. If that does not matter, add '--without {}'", reason, name));
+    }
+
+    void plan_accounts() {
+        GroupSpec const* const group = find_group(spec_, plan_.group);
+        plan_.adds_accounts = facts_.followers && !is_left_out(accounts_entry) &&
+                              (group == nullptr || std::ranges::count(group->resources, "accounts", &ResourceSpec::type) == 0);
+        if (plan_.adds_accounts) plan_.account_ids = facts_.followers->ids;
+    }
+
+    void plan_unit(UnitFacts const& unit) {
+        if (!unit.has_processes) doubt(unit.name, "it has no process that could be watched, so its state may be incomplete");
+        if (group_of_unit(spec_, unit.name) != nullptr) return;
+        plan_.services.push_back(unit);
+        if (!unit.reason.empty())
+            plan_.notes.push_back(
+                fmt::format("{0} moves too, because {1}. To keep it here, add '--without {0}'.", unit.name, unit.reason));
+        std::string const address = wishes_.address.substr(0, wishes_.address.find('/'));
+        auto const is_reached = [&address](auto const& listener) {
+            return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
+        };
+        if (std::ranges::count(facts_.settings, unit.name, &ServerSetting::unit) > 0) return;  // They may change where it listens.
+        if (unit.port == 0 && unit.reason.empty() && unit.udp_ports.empty() && std::ranges::none_of(unit.listeners, is_reached))
+            plan_.notes.push_back(fmt::format(
+                "{} has no TCP port on {} now, so only its processes are checked. Check where it listens.", unit.name, address));
+    }
+
+    void plan_server(ServerFacts const& server) {
+        if (server.group == plan_.group) return;
+        if (!server.group.empty()) {
+            if (server.is_used) doubt(server.unit, "the application uses it, but it moves with the group " + server.group);
+        } else if (!server.is_used) {
+            doubt(server.unit,
+                  "this database runs here, but the application was not seen to use it. If it does, name the database as a further "
+                  "unit");
+        } else if (server.database.empty()) {
+            doubt(server.unit, "the application uses this server. To protect it too, name it as a further unit");
+        } else if (is_left_out(server.unit)) {
+            leave(server.unit, "you have left this database out");
+        } else {
+            plan_.databases.push_back(server.unit);
+            plan_.packages.insert(server.packages.begin(), server.packages.end());
+        }
+    }
+
+    // True if the configuration already decides what happens to the path.
+    bool is_taken(std::string const& path, Treatment treatment) {
+        for (GroupSpec const& group : spec_.groups) {
+            for (ResourceSpec const& resource : group.resources) {
+                std::string const mount = Attributes(resource.attributes).text(resource.traits.replicated ? "data" : "mount");
+                if (mount.empty() || !(lies_within(path, mount) || lies_within(mount, path))) continue;
+                if (group.name != plan_.group || !lies_within(path, mount))
+                    doubt(path, fmt::format("it overlaps {} of the group {}", mount, group.name));
+                return true;
+            }
+            for (FilesSpec const& files : group.files) {
+                if (!lies_within(path, files.path) && !lies_within(files.path, path)) continue;
+                if (treatment == Treatment::data || !lies_within(path, files.path))
+                    doubt(path, fmt::format("it overlaps the <files> element {}. Remove that to protect all of it", files.name));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    bool is_planned(std::string const& path) const {
+        return std::ranges::any_of(plan_.data, [&path](std::string const& each) { return lies_within(path, each); }) ||
+               std::ranges::any_of(plan_.files, [&path](FilesSpec const& each) { return lies_within(path, each.path); });
+    }
+
+    static std::string obstacle_to_data(std::string const& path, PathFacts const& found) {
+        if (!found.is_directory) return "the application writes to it, but only a directory can be protected as data";
+        return objection_to_data_path(path).value_or(found.obstacle);
+    }
+
+    void plan_files(std::string const& path, FilesSpec files) {
+        files.path = path;
+        files.reload.clear();
+        if (auto const objection = objection_to_path(path, files.exclude)) return doubt(path, *objection);
+        plan_.files.push_back(std::move(files));
+    }
+
+    void plan_path(std::string const& path, PathFacts const& found) {
+        Treatment const treatment = treatment_of(path, found);
+        has_data_ = has_data_ || treatment == Treatment::data;
+        if (treatment == Treatment::none || is_planned(path)) return;
+        if (found.is_remote && !is_taken(path, treatment))
+            plan_.notes.push_back(path + " is on a network filesystem. Mount it on the other node too.");
+        if (treatment == Treatment::local) return plan_.local.push_back(path);
+        if (is_taken(path, treatment)) return;
+        if (treatment == Treatment::doubt)
+            return doubt(path, fmt::format("{}. To protect it, add '--with {}'",
+                                           found.is_hearsay ? hearsay_reason : "it may hold state", path));
+        if (is_left_out(path)) {
+            if (treatment == Treatment::data) return leave(path, "you have left this data out");
+            return plan_.local.push_back(path);
+        }
+        if (!found.other_user.empty())
+            return leave(path, found.other_user + " writes there. To protect both, name it as a further unit");
+        if (treatment == Treatment::files) return plan_files(path, found.files);
+        if (std::string const obstacle = obstacle_to_data(path, found); !obstacle.empty()) return leave(path, obstacle);
+        plan_.data.push_back(path);
+        if (found.is_of_container) plan_.volumes[path] = found.volume;
+        auto const overlaps = [&path](std::string const& each) { return lies_within(each, path) || lies_within(path, each); };
+        if (found.is_of_container || std::ranges::any_of(facts_.numbered, overlaps)) plan_.numbered.insert(path);
+    }
+
+    void plan_job(JobFacts const& job) {
+        if (group_of_unit(spec_, job.name) != nullptr) return;
+        if (!job.obstacle.empty()) return doubt(job.name, job.obstacle);
+        if (is_left_out(job.name)) return plan_.local.push_back(job.name);
+        bool const is_cron = job.name.starts_with('/');
+        Texts paths = job.files;
+        if (is_cron) paths.push_back(job.name);
+        if (is_cron && is_taken(job.name, Treatment::files) && !job.lacks_guard) return;
+        for (std::string const& path : paths)
+            if (!is_planned(path) && !is_taken(path, Treatment::files)) plan_files(path, {});
+        (is_cron ? plan_.cron_files : plan_.timers).push_back(job.name);
+        if (!job.package.empty()) plan_.packages.insert(job.package);
+        plan_.packages.insert(job.plugins.begin(), job.plugins.end());
+    }
+
+    Facts const& facts_;
+    Wishes const& wishes_;
+    Spec const& spec_;
+    Plan plan_;
+    Names matched_;
+    bool has_data_ = false;  // It may be protected already.
+};
+
+}  // namespace
+
+Treatment treatment_of(std::string const& path, PathFacts const& facts) {
+    using enum Treatment;
+    Zone const zone = zone_of(path);
+    if (facts.is_of_container) return treatment_of_mounted(zone, facts);
+    if (facts.is_wanted) return zone == Zone::settings || !facts.is_directory ? files : data;
+    if (zone == Zone::machine) return none;
+    if (facts.is_local || (zone == Zone::log && !facts.is_data_by_profile()) ||
+        (zone == Zone::cache && facts.clue < Clue::configured))
+        return facts.clue >= Clue::used ? local : none;
+    if (facts.is_remote) return facts.clue >= Clue::mentioned ? local : none;
+    if (facts.clue == Clue::mentioned && !facts.other_user.empty()) return none;
+    bool const is_personal = lies_within(path, "/root") || lies_within(path, "/home");
+    if (facts.clue == Clue::suspected || (facts.clue == Clue::mentioned && is_personal)) return zone == Zone::state ? doubt : none;
+    return treatment_of_own(zone, facts);
+}
+
+Texts paths_to_sync(Facts const& facts, Wishes const& wishes) {
+    Texts paths;
+    if (!facts.needs_sync || std::ranges::count(wishes.without, sync_setting) > 0) return paths;
+    for (auto const& [path, found] : facts.paths)
+        if (treatment_of(path, found) == Treatment::data) paths.push_back(path);
+    return paths;
+}
+
+Texts places_that_follow(Spec const& spec) {
+    Texts places;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            Attributes const given(resource.attributes);
+            std::string const cluster = resource.type == "postgres" ? given.text("cluster") : "";
+            std::string const place = given.text(resource.traits.replicated ? "data" : "mount",
+                                                 cluster.empty() ? "" : layouts::DebianCluster::named(cluster).usual_data());
+            if (place.starts_with('/')) places.push_back(place);
+        }
+    return places;
+}
+
+GroupSpec const* group_of_container(Spec const& spec, std::string const& name) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (Attributes const given(resource.attributes);
+                resource.type == "container" &&
+                (group.name == name || given.text("container") == name || given.text("former-unit") == editing::unit_name(name)))
+                return &group;
+    return nullptr;
+}
+
+GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.type == "service" && Attributes(resource.attributes).text("unit") == unit) return &group;
+    return nullptr;
+}
+
+Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group) {
+    return Planner(facts, wishes, spec, group).run();
+}
+
+}  // namespace clusterd::applications

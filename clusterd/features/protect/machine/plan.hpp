@@ -1,0 +1,66 @@
+// Decides what follows an application's group. Pure.
+#pragma once
+
+#include "clusterd/features/protect/machine/facts.hpp"
+
+namespace clusterd::applications {
+
+struct LeftBehind {
+    std::string name, reason;
+};
+
+// It has only what is new.
+struct Plan {
+    std::string group = {};
+    std::vector<UnitFacts> services = {};
+    Texts timers = {};  // And the unit of the cron files.
+    Texts cron_files = {};
+    Texts databases = {};  // Their units.
+    Texts data = {};
+    std::vector<FilesSpec> files = {};
+    Names packages = {};
+    bool adds_accounts = false;
+    std::string account_ids = {};       // The attribute of that <accounts>.
+    Texts local = {};                   // Logs and caches.
+    std::vector<LeftBehind> left = {};  // It may be state, so no test is run.
+    Texts notes = {};
+    std::vector<ContainerFacts> containers = {};
+    Texts images = {};                                // Those that the other node lacks, for the screen.
+    Texts renewed = {};                               // These managed containers are copied again.
+    std::map<std::string, std::string> volumes = {};  // The data of containers, with the engine's name for it, if any.
+    Names numbered = {};                              // The data whose files keep the IDs of their owners.
+    std::vector<ServerSetting> settings = {};
+    Texts synced = {};                                      // The filesystems of these paths get the mount option `sync`.
+    std::map<std::string, std::string> mount_options = {};  // Of the data on a restricted mount.
+
+    bool restarts() const {
+        return !containers.empty() || !services.empty() || !timers.empty() || !data.empty() || !synced.empty();
+    }
+    bool changes() const {
+        return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty();
+    }
+};
+
+inline constexpr char sync_setting[] = "setting:sync";
+
+enum class Treatment : std::uint8_t { none, local, doubt, files, data };
+
+// What would suit the path, before the configuration and the user's wishes are considered.
+Treatment treatment_of(std::string const& path, PathFacts const& facts);
+
+// `group` need not exist yet.
+Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+
+// The application's data, if it needs the mount option `sync` and the user has not declined that.
+Texts paths_to_sync(Facts const& facts, Wishes const& wishes);
+
+// The directories of all filesystems, <data> and replicated databases.
+Texts places_that_follow(Spec const& spec);
+
+// The group with a <container> of this name or former unit, or the group of this name if it has a <container>. Otherwise null.
+GroupSpec const* group_of_container(Spec const& spec, std::string const& name);
+
+// The group that has the unit, or null.
+GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit);
+
+}  // namespace clusterd::applications

@@ -1,0 +1,50 @@
+#include "clusterd/features/protect/machine/scene.hpp"
+
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/profiles.hpp"
+
+#include <thread>
+
+namespace clusterd::applications {
+
+Scene look_at_machine(int looks) {
+    Scene scene{.packages = machine::package_manager().installed(), .profiles = machine::load_profiles().profiles};
+    for (int look = 0; look < looks; ++look) {
+        if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(250));
+        look_at_processes(scene.activities);
+    }
+    return scene;
+}
+
+bool is_shared_server(std::string const& unit) {
+    return matches_any({"systemd-*",    "dbus*",
+                        "rsyslog.*",    "syslog*",
+                        "ssh.*",        "ssh@*",
+                        "sshd*",        "cron.*",
+                        "crond.*",      "atd.*",
+                        "nscd.*",       "nslcd.*",
+                        "sssd*",        "clusterd*",
+                        "user@*",       "*getty*",
+                        "docker.*",     "containerd.*",
+                        "podman.*",     "avahi-*",
+                        "polkit.*",     "rpcbind.*",
+                        "chrony*",      "epmd.*",
+                        "fail2ban.*",   "NetworkManager*",
+                        "networking.*", "ifup@*",
+                        "run-*",        "rpc-*",
+                        "nfs-mountd.*", "nfs-idmapd.*",
+                        "nfs-blkmap.*", "nfs-ganesha-lock.*",
+                        "nfsdcld.*",    "fsidd.*",
+                        "gssproxy.*"},
+                       unit);
+}
+
+std::string stem_of_unit(std::string const& unit) {
+    return unit.substr(0, std::min(unit.find('@'), unit.rfind('.')));
+}
+
+std::string file_name_of(std::string const& path) {
+    return path.substr(path.rfind('/') + 1);
+}
+
+}  // namespace clusterd::applications

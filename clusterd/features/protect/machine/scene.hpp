@@ -1,0 +1,29 @@
+// What is installed and running on this machine. The observations of several applications can share it.
+#pragma once
+
+#include "clusterd/features/protect/machine/processes.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "config/profiles/profile.hpp"
+
+namespace clusterd::applications {
+
+struct Scene {
+    Activities activities = {};
+    SocketTables sockets = {};
+    std::map<std::string, machine::Package> packages = {};
+    std::vector<Profile> profiles = {};
+};
+
+// It looks at the processes several times, to catch more of the files that they open briefly.
+Scene look_at_machine(int looks);
+
+// Every machine runs its own, for all its programs.
+bool is_shared_server(std::string const& unit);
+
+// "openvpn" for openvpn@office.service.
+std::string stem_of_unit(std::string const& unit);
+
+std::string file_name_of(std::string const& path);
+
+}  // namespace clusterd::applications

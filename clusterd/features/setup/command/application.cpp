@@ -1,0 +1,95 @@
+#include "clusterd/features/setup/command/application.hpp"
+
+#include "clusterd/features/protect/command/offer.hpp"
+#include "clusterd/features/protect/command/review.hpp"
+#include "clusterd/features/setup/command/plan_output.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+namespace {
+
+protect::Request request_of(Answers const& answers) {
+    return {protect::normalised_wishes({.units = answers.protect,
+                                        .address = answers.address,
+                                        .storage = answers.storage,
+                                        .with = answers.with,
+                                        .without = answers.without,
+                                        .yes = answers.yes,
+                                        .dry_run = answers.dry_run,
+                                        .no_test = answers.skip_test}),
+            answers.root_password_file};
+}
+
+protect::Site planned_site(Session& session) {
+    return {session, nullptr, parsed_configuration(configuration_of(session.plan))};
+}
+
+Texts running_units_of(MachineFacts const& machine) {
+    Texts units;
+    for (UnitFacts const& unit : machine.units)
+        if (unit.running) units.push_back(unit.name);
+    return units;
+}
+
+// Why the services cannot be used as they are, or nothing.
+std::string lack_of_services(PairFacts const& facts) {
+    for (UnitFacts const& unit : facts[1].units)
+        if (!unit.installed && !unit.masked) return fmt::format("{} is not installed on {}.", unit.name, facts[1].name);
+    for (UnitFacts const& unit : facts[0].units)
+        if (!unit.wrapped_units.empty()) return unit.name + " only starts other units.";
+    return {};
+}
+
+}  // namespace
+
+void offer_protection(Session& session) {
+    Answers& answers = session.answers;
+    if (answers.services.empty()) return;
+    inspect_nodes(session, answers.units());
+    // A service stays on the node where it runs.
+    std::size_t const home = running_units_of(session.facts[0]).empty() && !running_units_of(session.facts[1]).empty() ? 1 : 0;
+    Texts const state = session.nodes[home]->perform(FindLeftState{answers.units()});
+    Answers whole = answers;
+    whole.protect = std::exchange(whole.services, {});
+    std::string const reason = state.empty() ? lack_of_services(session.facts) : protect::state_sentence(answers.services, state);
+    bool const can_offer =
+        session.dialog.asks() && running_units_of(session.facts[0]).size() == answers.units().size() && !check_answers(whole);
+    if (!reason.empty() && can_offer && protect::accepts_protection(session.dialog, reason)) {
+        answers = std::move(whole);
+        return;
+    }
+    if (state.empty()) return;
+    session.plan.warnings.push_back(protect::state_warning(answers.services, state, ""));
+    session.state_left_behind = state;
+}
+
+std::optional<protect::Protection> plan_protection(Session& session) {
+    if (session.answers.protect.empty()) return std::nullopt;
+    session.step = "observe the application";
+    protect::Protection protection = survey_application(planned_site(session), request_of(session.answers));
+    session.step.clear();
+    bool const has_data = !protection.plan.data.empty() || !protection.plan.databases.empty();
+    if (has_data && session.plan.vote == ThirdVote::gateway) session.plan.shares_data = true;
+    return protection;
+}
+
+void confirm_with_protection(Session& session, protect::Protection& protection) {
+    confirm_protection(planned_site(session), protection);
+}
+
+protect::Outcome protect_in_pair(Options const& options, Session const& session, protect::Protection const* agreed) {
+    Options local = options;
+    local.socket = Options().socket;
+    try {
+        return protect_application(local, agreed != nullptr ? agreed->request : request_of(session.answers), agreed);
+    } catch (Stop& stop) {
+        stop.message += "\nThe pair itself is set up.";
+        stop.result = R"({"step":"protect the application"})";
+        throw;
+    }
+}
+
+}  // namespace clusterd::tool::setup

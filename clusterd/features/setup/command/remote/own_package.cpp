@@ -1,0 +1,42 @@
+#include "clusterd/features/setup/command/remote/own_package.hpp"
+
+#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/packages/scripts.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+
+namespace clusterd::tool::setup {
+namespace {
+
+constexpr std::size_t largest_package = 512U << 20U;
+
+}  // namespace
+
+Result<PackageFile> read_package_file(std::string const& path) {
+    auto bytes = os::read_file(path, largest_package);
+    if (!bytes) return Error{"cannot be used: " + bytes.error()};
+    if (bytes->starts_with("!<arch>\ndebian-binary")) return PackageFile{"deb", std::move(*bytes)};
+    if (bytes->starts_with("\xED\xAB\xEE\xDB")) return PackageFile{"rpm", std::move(*bytes)};
+    return Error{"is neither a .deb nor an .rpm file"};
+}
+
+Result<PackageFile> repack_own_package() {
+    auto const owners = machine::package_manager().owners({own_program()});
+    if (!owners || owners->empty()) return Error{"clusterd was not installed from a package"};
+    if (machine::distribution_family() != layouts::Family::debian) return Error{"rpm keeps no copy of the file"};
+    std::string directory = "/var/tmp/clusterd-package-XXXXXX";
+    if (::mkdtemp(directory.data()) == nullptr) return Error{"/var/tmp cannot be written: " + errno_text()};
+    ProgramResult const packed =
+        run_program({"env", "LC_ALL=C", "sh", "-c", machine::deb_repacking_script, "sh", directory}, std::chrono::minutes(5));
+    auto package = packed.failure.empty() ? read_package_file(directory + "/clusterd.deb") : Error{packed.failure};
+    std::error_code ignored;
+    std::filesystem::remove_all(directory, ignored);
+    return package;
+}
+
+}  // namespace clusterd::tool::setup

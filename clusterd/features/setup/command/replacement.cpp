@@ -1,0 +1,87 @@
+// The dialog and the result of a replacement. See replacement.hpp.
+#include "clusterd/features/setup/command/replacement.hpp"
+
+#include "clusterd/features/setup/command/port_offer.hpp"
+#include "clusterd/wire/api.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+namespace {
+
+constexpr char const* danger_of_old_key =
+    "The old machine still has the cluster's key. If it is started again, it can run the groups a second time.";
+
+std::string json_array_of_texts(std::vector<std::string> texts) {
+    for (std::string& text : texts) text = json_text(text);
+    return fmt::format("[{}]", fmt::join(texts, ","));
+}
+
+void print_replacement_outcome(Session& session) {
+    NodeReplacement const& done = session.replacement;
+    session.dialog.print("\n");
+    session.dialog.say(fmt::format("{} has joined the cluster {}{}", done.stored.nodes.at(1), done.stored.cluster,
+                                   done.ready ? "." : ", but cannot take over until the problems above are solved."),
+                       "", done.ready ? Tone::good : Tone::warn);
+    if (!done.stored.replacement.missing_packages.empty()) print_missing_software(session);
+    if (!done.stored.replacement.rotates_key)
+        session.warn(std::string(danger_of_old_key) + " 'clusterctl key rotate' locks it out.");
+    session.say("If the old machine still exists, erase its disk before you connect it to the network again.");
+    Texts commands = commands_that_install(done);
+    if (!commands.empty()) session.say("'clusterctl protect' installs an application's packages on the new machine.");
+    std::ranges::copy(done.remaining, std::back_inserter(commands));
+    if (!commands.empty())
+        session.dialog.print(fmt::format("To finish, run:\n  clusterctl {}\n", fmt::join(commands, "\n  clusterctl ")));
+}
+
+void confirm_replacement(Session& session) {
+    if (session.answers.dry_run || !session.dialog.asks()) return;
+    if (!session.answers.keep_key) {
+        session.dialog.say(std::string(danger_of_old_key) + " A new key locks it out, and interrupts nothing.");
+        session.answers.keep_key = !session.dialog.ask_yes_or_no("Rotate the key afterwards?");
+    }
+    session.confirm();
+    // The old machine may have returned, or packages may have been installed, while the question was open.
+    session.plan.warnings.clear();
+    inspect_nodes(session, {});
+    plan_replacement(session);
+}
+
+}  // namespace
+
+int replace_peer(Session& session) {
+    session.step.clear();
+    prepare_procedure(session, session.command, [&] {
+        RunningCluster const cluster = plan_replacement(session);
+        print_replacement_plan(session);
+        offer_ports_of_replacement(session, cluster);
+        confirm_replacement(session);
+    });
+    if (!session.answers.dry_run) run_procedure(session, replacement_procedure(session.replacement));
+    return report_replacement(session);
+}
+
+int report_replacement(Session& session) {
+    bool const dry_run = session.answers.dry_run;
+    if (dry_run)
+        session.say("This was a dry run. Nothing was changed.");
+    else
+        print_replacement_outcome(session);
+    if (!session.options.json) return exit_done;
+    NodeReplacement& done = session.replacement;
+    ReplacementChoices const& choices = done.stored.replacement;
+    done.warnings.insert(done.warnings.begin(), session.plan.warnings.begin(), session.plan.warnings.end());
+    fmt::print(R"({{"changed":{},"dry_run":{},"cluster":{},"replaced":{},"key_rotated":{},"ready":{},)"
+               R"("missing_packages":{},"missing_files":{},"warnings":{},"steps":{}}})"
+               "\n",
+               !dry_run, dry_run, json_text(done.stored.cluster), json_text(done.stored.nodes.at(1)),
+               !dry_run && choices.rotates_key, done.ready, json_array_of_texts(choices.missing_packages),
+               json_array_of_texts(choices.missing_programs), json_array_of_texts(done.warnings),
+               steps_json(replacement_procedure(done)));
+    return exit_done;
+}
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,173 @@
+// Checks both machines before a replacement, and shows the plan. See replacement.hpp.
+#include "clusterd/features/data/model/messages/mirror_step.hpp"
+#include "clusterd/features/setup/command/plan_output.hpp"
+#include "clusterd/features/setup/command/replacement.hpp"
+#include "clusterd/features/setup/command/replacement_rules.hpp"
+#include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+#include "config/attributes.hpp"
+#include "config/credential_files.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+namespace {
+
+std::vector<std::string> located_on(Machine& machine, std::vector<std::string> const& names) {
+    return machine.perform(LocatePrograms{names});
+}
+
+// An old machine on which clusterd is stopped sends no heartbeats, but still has its addresses.
+void require_sole_holder_of_links(Session& session, NodeSpec const& node) {
+    for (LinkSpec const& link : node.links) {
+        std::string const address = format_address(value_or_stop(parse_address(link.address)));
+        auto const own = std::ranges::find(session.facts[1].addresses, address, &OwnAddress::address);
+        std::string const holder = session.nodes[1]->perform(FindHolder{address, own->interface});
+        if (!holder.empty())
+            throw Stop{exit_refused,
+                       fmt::format("another machine ({}) still responds at {}. Shut the old machine down first", holder, address)};
+    }
+}
+
+void plan_credentials(Session& session, RunningCluster const& cluster, NodeReplacement& plan) {
+    for (CredentialFile const& file : credential_files(cluster.spec, cluster.telling)) {
+        bool const present = !located_on(*session.nodes[1], {file.path}).at(0).empty();
+        if (present && file.may_differ) continue;
+        if (located_on(*session.nodes[0], {file.path}).at(0).empty()) {
+            if (!present) session.plan.warnings.push_back("The configuration names " + file.path + ", but neither machine has it.");
+            continue;
+        }
+        plan.credentials.push_back(file.path);
+    }
+}
+
+void plan_software(Session& session, RunningCluster const& cluster, NodeReplacement& plan) {
+    Machine& survivor = *session.nodes[0];
+    NeededSoftware needed = needed_software(cluster.spec, cluster.peer());
+    inspect_nodes(session, {needed.units.begin(), needed.units.end()});
+    std::erase_if(session.facts[1].units, [](UnitFacts const& unit) { return !unit.installed; });
+    plan.units = units_to_release(session.facts[1]);
+    for (std::string const& unit : needed.units)
+        for (std::string const& path : survivor.perform(LocateUnit{unit}))
+            if (!is_on_cluster_mount(cluster.spec, path)) needed.programs.insert(path);
+
+    std::vector<std::string> const names(needed.programs.begin(), needed.programs.end());
+    std::vector<std::string> const on_survivor = located_on(survivor, names);
+    std::vector<std::string> const on_new = located_on(*session.nodes[1], names);
+    std::vector<std::string> missing;
+    for (std::size_t index = 0; index < names.size(); ++index)
+        if (!on_survivor.at(index).empty() && on_new.at(index).empty()) missing.push_back(on_survivor[index]);
+    std::vector<std::string> const packages = survivor.perform(FindPackages{missing});
+    std::set<std::string> distinct(packages.begin(), packages.end());
+    distinct.erase("");
+    plan.stored.replacement.missing_packages.assign(distinct.begin(), distinct.end());
+    for (std::size_t index = 0; index < missing.size(); ++index)
+        if (packages.at(index).empty()) plan.stored.replacement.missing_programs.push_back(missing[index]);
+}
+
+void plan_mirror_disk(Session& session, NodeReplacement& plan, std::string const& mirror) {
+    plan.stored.replacement.has_mirror = true;
+    std::string const disk = session.nodes[0]->perform(FindMirrorDisk{mirror});
+    plan.mirror_disks.push_back(fmt::format("{} for the mirror {}", disk.empty() ? "an unknown disk" : disk, mirror));
+    if (!disk.empty() && !disk.starts_with(mirror_files_directory) && located_on(*session.nodes[1], {disk}).at(0).empty())
+        session.plan.warnings.push_back(fmt::format(
+            "{} has no disk {}. Afterwards, run 'clusterctl mirror restore {} --disk PATH'.", session.facts[1].name, disk, mirror));
+}
+
+void warn_about_optional_services(Session& session) {
+    inspect_nodes(session, {"clusterd-remote.service", "clusterd-sentinel.service"});
+    for (UnitFacts const& unit : session.facts[0].units)
+        if (unit.running)
+            session.plan.warnings.push_back(fmt::format("{} runs {}, which has its own settings on each node. Set it up on {} too.",
+                                                        session.facts[0].name, unit.name, session.facts[1].name));
+}
+
+}  // namespace
+
+void require_lost_peer(Session& session, RunningCluster& cluster) {
+    auto const obstacle = [&] {
+        cluster.status = session.nodes[0]->status();
+        auto const allowed = check_survivor(cluster.status, cluster.spec);
+        if (!allowed && cluster.status.permit == PermitSource::joined) throw Stop{exit_refused, allowed.error()};
+        return allowed ? "" : allowed.error();
+    };
+    session.await(std::chrono::seconds(3) + 3 * cluster.spec.timing.permit, obstacle, exit_refused);
+}
+
+RunningCluster plan_replacement(Session& session) {
+    RunningCluster cluster = read_running_cluster(*session.nodes[0]);
+    Spec const& spec = cluster.spec;
+    Status const& status = cluster.status;
+    require_lost_peer(session, cluster);
+    value_or_stop(check_new_machine(session.facts[1], cluster.peer_spec(), session.facts[0]), exit_refused);
+    value_or_stop(compare_machines(session.facts, session.plan.warnings), exit_refused);
+    require_sole_holder_of_links(session, cluster.peer_spec());
+    NodeReplacement& plan = session.replacement = {
+        .stored = {spec.cluster}, .xml = cluster.xml, .permit = spec.timing.permit, .port = status.facts.port};
+    for (NodeIndex const node : {status.self, cluster.peer()}) {
+        plan.stored.nodes.push_back(spec.nodes[at(node)].name);
+        plan.stored.hosts.push_back(host_like_the_peer(session.answers, spec.nodes[at(node)].links.at(0).address));
+    }
+    if (spec.quorum_disk && (status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow))
+        plan.vote = VotePlace{*spec.quorum_disk, spec.witness};
+    plan_credentials(session, cluster, plan);
+    plan_software(session, cluster, plan);
+    warn_about_optional_services(session);
+    plan.drawn_groups = groups_drawn_to(spec, cluster.peer());
+    ReplacementChoices& choices = plan.stored.replacement;
+    choices.rotates_key = !session.answers.keep_key;
+    choices.had_permit = status.permit != PermitSource::none;
+    choices.was_paused = status.nodes[at(cluster.peer())].paused;
+    choices.pauses = status.facts.has_state && !choices.was_paused && !plan.drawn_groups.empty();
+    for (GroupSpec const& group : spec.groups) {
+        choices.has_files |= !group.files.empty();
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.traits.mirrored) plan_mirror_disk(session, plan, resource.attributes.at("drbd"));
+    }
+    return cluster;
+}
+
+// `protect` installs what a group needs. It is proposed only where it has little else to do, because the state is already <data>.
+Texts commands_that_install(NodeReplacement const& done) {
+    auto const spec = parse_config(done.xml, "", Standing::counts).spec;
+    if (!spec || done.stored.replacement.missing_packages.empty()) return {};
+    Texts commands;
+    for (GroupSpec const& group : spec->groups) {
+        auto const service = std::ranges::find_if(group.resources, [](ResourceSpec const& each) {
+            return Attributes(each.attributes).text("unit").ends_with(".service");
+        });
+        if (service != group.resources.end() && std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0)
+            commands.push_back("protect " + service->attributes.at("unit") + " --no-test");
+    }
+    return commands;
+}
+
+void print_missing_software(Session const& session) {
+    ReplacementChoices const& plan = session.replacement.stored.replacement;
+    std::string const& name = session.replacement.stored.nodes.at(1);
+    if (!plan.missing_packages.empty())
+        session.dialog.say(fmt::format("{} lacks these packages: {}", name, fmt::join(plan.missing_packages, " ")),
+                           "Warning: ", Tone::warn);
+    if (!plan.missing_programs.empty())
+        session.dialog.say(fmt::format("{} lacks these files, which no package provides: {}. A <files> element can copy them.",
+                                       name, fmt::join(plan.missing_programs, ", ")),
+                           "Warning: ", Tone::warn);
+}
+
+void print_replacement_plan(Session& session) {
+    StoredSetup const& stored = session.replacement.stored;
+    session.say(fmt::format("{} runs the cluster {} without {}. These steps bring the new machine into the pair:", stored.nodes[0],
+                            stored.cluster, stored.nodes[1]));
+    session.list(changes_of(replacement_procedure(session.replacement)));
+    for (std::string const& warning : session.plan.warnings) session.warn(warning);
+    print_missing_software(session);
+    if (stored.replacement.missing_packages.empty()) return;
+    session.say(commands_that_install(session.replacement).empty()
+                    ? "It is best to install the packages first."
+                    : "Afterwards, 'clusterctl protect' installs those of a protected application. Install any others first.");
+}
+
+}  // namespace clusterd::tool::setup

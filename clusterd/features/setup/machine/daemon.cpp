@@ -1,0 +1,100 @@
+// The actions that start, stop and erase this machine's clusterd.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/adapters/actions/journal_file.hpp"
+#include "clusterd/adapters/actions/units.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/setup/machine/offers.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/wire/actions/setup/daemon.hpp"
+#include "config/text/values.hpp"
+
+namespace clusterd::procedures {
+
+namespace {
+
+namespace fs = std::filesystem;
+using tool::ProgramResult;
+using tool::run_program;
+
+// A stopped clusterd leaves its address firewall and its drop-ins in place on purpose.
+void remove_daemon_leftovers() {
+    ProgramResult const tables = run_program({"nft", "list", "tables"}, std::chrono::seconds(30));
+    for (std::string_view const line : split_lines(tables.out)) {
+        auto const words = split_blanks(line);
+        if (words.size() != 3 || !(words[2].starts_with("clusterd_0") || words[2].starts_with("clusterd_1"))) continue;
+        ProgramResult const deleted = run_program({"nft", "delete", "table", words[1], words[2]}, std::chrono::seconds(30));
+        if (!deleted.failure.empty()) throw Stop{exit_failed, fmt::format("'nft delete {}' failed: {}", line, deleted.failure)};
+    }
+    for (fs::path const& directory : unit_files::unit_directories())
+        for (fs::path const& unit : unit_files::entries_of_directory(directory))
+            for (fs::path const& file : unit_files::entries_of_directory(unit))
+                if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd"))
+                    unit_files::remove_drop_in(file);
+    run_systemctl({"stop", unit_files::shutdown_target});
+    fs::remove_all("/run/clusterd");
+    // The package's own files there would otherwise be missing until the next boot.
+    run_program({"systemd-tmpfiles", "--create", "--prefix=/run/clusterd"}, std::chrono::seconds(30));
+    run_systemctl({"daemon-reload"});
+}
+
+void stop_daemon() {
+    run_systemctl({"stop", daemon_unit});
+    if (unit_properties(daemon_unit, "ActiveState")["ActiveState"] == "failed") run_systemctl({"reset-failed", daemon_unit});
+}
+
+void erase_state(EraseState const& action) {
+    // Somebody may have started the daemon since an earlier undo stopped it.
+    stop_daemon();
+    for (fs::path const& entry : unit_files::entries_of_directory(state_directory)) {
+        if (entry.filename() == "lost+found") continue;
+        fs::remove_all(entry);
+        value_or_stop(os::sync_directory_of(entry));
+    }
+    if (!action.keep_directory) ::rmdir(state_directory);
+    remove_daemon_leftovers();
+}
+
+// The helper holds this lock for as long as it lives.
+void tie_daemon_to_helper() {
+    ProgramResult const result =
+        run_program({"systemd-run", "--quiet", "--collect", "--description=Stop clusterd if its setup does not finish", "flock",
+                     setup_lock, "sh", "-c", "systemctl --quiet is-enabled clusterd.service || systemctl stop clusterd.service"},
+                    std::chrono::minutes(1));
+    if (!result.failure.empty()) throw Stop{exit_failed, "systemd-run failed: " + result.failure};
+}
+
+void start_daemon() {
+    tie_daemon_to_helper();
+    auto const failure = failure_from([] { run_systemctl({"restart", daemon_unit}); });
+    if (!failure) return;
+    ProgramResult const log = run_program({"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=3", "--priority=err",
+                                           "--since=-2min", "--unit=clusterd.service"},
+                                          std::chrono::seconds(10));
+    throw Stop{exit_failed, fmt::format("{}. 'journalctl -u clusterd' shows why:\n{}", failure->message, trim(log.out))};
+}
+
+}  // namespace
+
+bool has_cluster_state() {
+    return std::ranges::any_of(unit_files::entries_of_directory(state_directory),
+                               [](auto const& entry) { return entry.filename() != "lost+found"; });
+}
+
+void offer_daemon_actions(Performer& performer) {
+    performer.offer<ClaimState>([&performer](auto const&) {
+        if (has_cluster_state()) throw Stop{exit_refused, std::string(state_directory) + " holds the state of a cluster"};
+        performer.note(EraseState{fs::exists(state_directory)});
+    });
+    performer.offer<EraseState>(erase_state);
+    performer.offer<StartDaemon>([](auto const&) { start_daemon(); });
+    performer.offer<StopDaemon>([](auto const&) { stop_daemon(); });
+}
+
+}  // namespace clusterd::procedures

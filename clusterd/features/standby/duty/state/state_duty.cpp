@@ -1,0 +1,235 @@
+// See state_duty.hpp.
+#include "clusterd/features/standby/duty/state/state_duty.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/wire/application_state.hpp"
+#include "config/attributes.hpp"
+#include "config/text/words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+using procedures::SeenWrite;
+using procedures::StateReport;
+using procedures::Texts;
+
+constexpr Duration state_survey_delay = std::chrono::seconds(3);  // A service that has just started is still opening its files.
+constexpr Duration state_survey_interval = std::chrono::hours(6), state_survey_timeout = std::chrono::minutes(5);
+// Writes and restarts cause up to 10 surveys in quick succession, and then one every 10 minutes.
+constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_credit = 10 * state_survey_cost;
+constexpr std::size_t most_state_findings = 10;
+
+bool is_watched_type(ResourceSpec const& resource) {
+    return resource.type == "service" || resource.type == "process" || resource.type == "container" ||
+           resource.type == "file-share" || resource.type == "print-queue";
+}
+
+// The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
+bool runs_as_system_service() {
+    auto const memberships = os::read_file("/proc/self/cgroup", 65536);
+    return memberships && memberships->find("/clusterd.service") != std::string::npos;
+}
+
+class StateDuty final : public Duty {
+public:
+    StateDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
+
+    void follow() override {
+        if (!is_active_) return;
+        Texts groups = owned_groups();
+        bool const is_reconfigured = std::exchange(configuration_, context_.node.config()->hash) != context_.node.config()->hash;
+        if (groups == groups_ && !is_reconfigured) return;
+        groups_ = std::move(groups);
+        std::erase_if(states_, [this](auto const& state) { return std::ranges::count(groups_, state.group) == 0; });
+        publish();
+        end_survey();
+        watch_job_.reset();
+        order_ = first_order();
+        task_.run_within(is_reconfigured && !states_.empty() ? Duration{0} : state_survey_delay);
+    }
+
+    void see(Event const& event) override {
+        auto const* const change = std::get_if<event::ResourceChanged>(&event);
+        if (change == nullptr || change->state != ResourceState::online || groups_.empty()) return;
+        survey_soon();
+        // A service that has started may have new mounts.
+        watch_timer_ = context_.loop.at(now() + std::chrono::milliseconds(300), [this] { watch(); });
+    }
+
+    // A survey reads directories, which would keep a filesystem busy.
+    void before(Effect const& effect) override {
+        auto const* const action = std::get_if<effect::ResourceAction>(&effect);
+        if (!survey_job_ || action == nullptr || action->kind != ActionKind::stop) return;
+        end_survey();
+        task_.run_within(state_survey_delay);
+    }
+
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        return verb == "survey" ? std::optional(api::Access::all) : std::nullopt;
+    }
+
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb != "survey") return Duty::answer(request, reply);
+        task_.run_within(Duration{0});
+        reply(std::string("{}"));
+    }
+
+private:
+    Instant now() const { return context_.loop.now().mono; }
+
+    Texts owned_groups() const {
+        Texts groups;
+        DecisionPtr const decision = context_.node.decision();
+        if (!decision) return groups;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            auto const placed = decision->groups.find(group.name);
+            if (placed != decision->groups.end() && placed->second.owner == context_.self && placed->second.wanted_online &&
+                group.possible[at(other(context_.self))] && std::ranges::any_of(group.resources, is_watched_type))
+                groups.push_back(group.name);
+        }
+        return groups;
+    }
+
+    // It serves until a survey has found the rest.
+    procedures::WatchOrder first_order() const {
+        procedures::WatchOrder order;
+        for (GroupSpec const& group : context_.node.spec().groups) {
+            procedures::WatchedGroup watched{.name = group.name};
+            for (ResourceSpec const& each : group.resources) {
+                Attributes const given(each.attributes);
+                if (!given.text("mount").empty()) order.mounts.push_back(given.text("mount"));
+                if (each.type == "service" && given.text("runs") != "both") watched.units.push_back(given.text("unit"));
+            }
+            if (std::ranges::count(groups_, group.name) > 0) order.groups.push_back(std::move(watched));
+        }
+        return order;
+    }
+
+    void end_survey() {
+        task_.finish();
+        survey_job_.reset();
+    }
+
+    void survey_soon() { task_.run_within(std::max(state_survey_delay, paid_until_ - state_survey_credit - now())); }
+
+    void survey() {
+        if (groups_.empty()) return end_survey();
+        paid_until_ = std::min(std::max(paid_until_, now()), now() + state_survey_credit) + state_survey_cost;
+        procedures::StateOrder const order{context_.node.config()->xml, context_.options.state_dir, groups_, writes_};
+        survey_job_ = context_.jobs.run("state", procedures::pack(order), state_survey_timeout,
+                                        [this, sent = std::ssize(writes_)](Result<std::string> const& line) {
+                                            if (take_report(line)) writes_.erase(writes_.begin(), writes_.begin() + sent);
+                                            end_survey();
+                                        });
+    }
+
+    bool take_report(Result<std::string> const& line) try {
+        auto report = procedures::unpack<StateReport>(procedures::value_or_stop(line));
+        if (!report.error.empty()) throw procedures::Stop{.message = report.error};
+        states_ = std::move(report.states);
+        failures_ = 0;
+        publish();
+        order_ = std::move(report.watch);
+        watch();
+        return true;
+    } catch (procedures::Stop const& stop) {
+        ++failures_;
+        failure_ = stop.message;
+        publish();
+        task_.run_within(std::chrono::minutes(std::min(failures_, 10)));
+        return false;
+    }
+
+    void watch() {
+        if (order_.groups.empty()) return watch_job_.reset();
+        auto const ended = [this](std::string const&) {
+            survey_soon();
+            watch_job_.reset();
+        };
+        if (!watch_job_) watch_job_ = context_.jobs.start("writes", {[this](std::string const& line) { take_write(line); }, ended});
+        watch_job_->send(procedures::pack(order_));
+    }
+
+    void take_write(std::string const& line) try {
+        if (auto write = procedures::unpack<SeenWrite>(line); !write.path.empty()) {
+            writes_.push_back(std::move(write));
+            task_.run_within(std::chrono::minutes(1));
+        }
+        survey_soon();
+    } catch (procedures::Stop const&) {
+        survey_soon();
+    }
+
+    Finding describe_setting(procedures::UnprotectedState const& state, std::string const& node) const {
+        return {.cause = state.is_advice ? Cause::resource_message : Cause::state_unprotected,
+                .message = fmt::format("The group {} lacks a setting: {}.", state.group, state.reason),
+                .next = fmt::format("Run '{}' on {}. To do without it, run: {}", state.command, node,
+                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                .group = state.group,
+                .resource = state.resource};
+    }
+
+    Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
+        if (state.name.starts_with("setting:apart:"))
+            return {Cause::state_unprotected, fmt::format("In the group {}, {}.", state.group, state.reason),
+                    "A common directory needs a hand-back first. To accept the risk, run: " +
+                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name}),
+                    state.group, state.resource};
+        if (state.name.starts_with("setting:")) return describe_setting(state, node);
+        std::string const remedy = state.command.empty()
+                                       ? "Rename the service as its manual describes, to a name that suits both nodes"
+                                       : fmt::format("Run '{}' on {}", state.command, node);
+        return {.cause = Cause::state_unprotected,
+                .message = fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
+                                       state.name, node, state.reason),
+                .next = fmt::format("{}. If the state does not matter, run: {}", remedy,
+                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                .group = state.group,
+                .resource = state.resource,
+                .hinders = other(context_.self)};
+    }
+
+    void publish() {
+        std::string const& node = name_of(context_.node.spec(), context_.self);
+        std::vector<Finding> findings;
+        for (procedures::UnprotectedState const& state : states_)
+            if (findings.size() < most_state_findings) findings.push_back(describe(state, node));
+        if (failures_ >= 3 && !groups_.empty())
+            findings.push_back(
+                {.message =
+                     fmt::format("The services on {} cannot be examined for state that would not follow them: {}.", node, failure_),
+                 .next = "Fix that cause. clusterd tries again by itself."});
+        post_.report(std::move(findings));
+    }
+
+    DutyContext const context_;
+    DutyPost& post_;
+    bool const is_active_ = runs_as_system_service();
+    Hash configuration_{};
+    Texts groups_;
+    std::vector<SeenWrite> writes_;  // No survey has stored them yet.
+    std::vector<procedures::UnprotectedState> states_;
+    procedures::WatchOrder order_;
+    int failures_ = 0;
+    std::string failure_;
+    Instant paid_until_ = long_ago;
+    std::unique_ptr<Job> survey_job_, watch_job_;
+    Loop::HandlePtr watch_timer_;
+    ScheduledTask task_{context_.scheduler, {.interval = state_survey_interval, .is_heavy = true}, [this] { survey(); }};
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_state_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<StateDuty>(context, post);
+}
+
+}  // namespace clusterd

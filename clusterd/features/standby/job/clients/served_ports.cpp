@@ -1,0 +1,140 @@
+// See served_ports.hpp.
+#include "clusterd/features/standby/job/clients/served_ports.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/standby/job/clients/kernel_tables.hpp"
+#include "clusterd/features/standby/job/clients/mentions.hpp"
+#include "clusterd/features/standby/job/clients/service_condition.hpp"
+#include "clusterd/features/standby/job/clients/service_reading.hpp"
+#include "clusterd/platform/os/files.hpp"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <sys/stat.h>
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace clusterd::clients {
+namespace {
+
+constexpr int first_ephemeral_port = 32768, dns_port = 53;
+
+std::string own_cgroup_path() {
+    if (auto const text = os::read_file("/proc/self/cgroup", 1U << 16U))
+        for (std::string_view const line : split_lines(*text))
+            if (line.starts_with("0::")) return std::string(line.substr(3));
+    return {};
+}
+
+using Cgroups = std::map<std::uint64_t, std::string>;  // The paths by their inodes.
+
+// A unit may be in any slice, and a template's instance is one level deeper. The guard makes the cgroups of other resources.
+Cgroups cgroups_of(Server const& server) {
+    std::string const pattern =
+        "/sys/fs/cgroup{,/unified}" + (server.unit.empty() ? own_cgroup_path() + "/{..,clusterd-*}/res-" + server.resource
+                                                           : "/*.slice{,/*.slice}/" + server.unit);
+    Cgroups inodes;
+    glob_t found{};
+    if (::glob(pattern.c_str(), GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT, nullptr, &found) == 0)
+        for (std::size_t i = 0; i < found.gl_pathc; ++i)
+            if (struct stat status{}; ::stat(found.gl_pathv[i], &status) == 0) inodes[status.st_ino] = found.gl_pathv[i];
+    ::globfree(&found);
+    return inodes;
+}
+
+void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets, bool udp,
+                  std::vector<Port>& ports) {
+    for (ListeningSocket const& socket : sockets) {
+        if (!cgroups.contains(socket.cgroup) || socket.port >= first_ephemeral_port) continue;
+        for (std::string const& text : server.addresses)
+            if (auto const address = parse_address(text); address && socket.accepts_on(*address))
+                add_unless_known(ports, {server.group, server.resource, text, socket.port, udp});
+    }
+}
+
+void note_listeners(Port& port, std::vector<ListeningSocket> const& sockets) {
+    auto const address = parse_address(port.address);
+    for (ListeningSocket const& socket : sockets) {
+        if (!address || socket.port != port.number) continue;
+        if (socket.accepts_on(*address))
+            port.listening = true;
+        else
+            port.listens_on = format_address(socket.address);
+    }
+}
+
+std::string first_process_in(Cgroups const& cgroups) {
+    for (auto const& [inode, path] : cgroups) {
+        UniqueFd const file(::open((path + "/cgroup.procs").c_str(), O_RDONLY | O_CLOEXEC));
+        if (auto const text = os::read_up_to(file.get(), 16); text && !text->empty()) return text->substr(0, text->find('\n'));
+    }
+    return {};
+}
+
+void add_listener(Service& service, Listener listener, std::vector<ListeningSocket> const& sockets) {
+    auto const address = parse_address(listener.address);
+    for (ListeningSocket const& socket : sockets)
+        if (address && socket.port == listener.port && socket.accepts_on(*address))
+            listener.socket = std::max<std::int64_t>(listener.socket, socket.inode);
+    if (std::ranges::count(service.listeners, listener) == 0) service.listeners.push_back(listener);
+}
+
+// Servers open other UDP ports for their own requests.
+bool is_for_udp_clients(Service const& service, int port) {
+    return port < 1024 || std::ranges::count(service.udp_ports, port) > 0 ||
+           std::ranges::any_of(service.reading.hints,
+                               [port](PortHint const& hint) { return hint.port == port && !hint.dialect.empty(); });
+}
+
+void add_udp_listeners(Service& service, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets) {
+    for (ListeningSocket const& socket : sockets) {
+        if (!cgroups.contains(socket.cgroup) || !is_for_udp_clients(service, socket.port)) continue;
+        for (std::string const& text : service.addresses)
+            if (auto const address = parse_address(text); address && socket.accepts_on(*address))
+                add_listener(service, {text, socket.port, true}, sockets);
+    }
+}
+
+void add_contacts(Service& service, Cgroups const& cgroups, std::vector<OpenedConnection> const& connections) {
+    std::set<Place> places;
+    for (OpenedConnection const& each : connections)
+        if (cgroups.contains(each.cgroup) && each.port < first_ephemeral_port && is_private_address(each.address) &&
+            may_be_back_end(each.address) && places.size() < most_back_ends)
+            places.insert({format_address(each.address), each.port});
+    service.contacts.assign(places.begin(), places.end());
+}
+
+}  // namespace
+
+void complete_ports(Survey& survey) {
+    if (survey.ports.empty() && survey.servers.empty()) return;
+    auto const tcp = listening_sockets(false);
+    auto const udp = listening_sockets(true);
+    // A DNS server ignores a knock. Other UDP servers might log it.
+    auto name_servers = udp;
+    std::erase_if(name_servers, [](ListeningSocket const& socket) { return socket.port != dns_port; });
+    std::map<std::string, Cgroups> cgroups;
+    for (Server const& server : survey.servers) {
+        Cgroups const& own = cgroups[server.resource] = cgroups_of(server);
+        add_ports_of(server, own, tcp, false, survey.ports);
+        add_ports_of(server, own, name_servers, true, survey.ports);
+    }
+    for (Port& port : survey.ports) note_listeners(port, port.udp ? udp : tcp);
+    if (!survey.inquiry || survey.inquiry->services.empty()) return;
+    auto const connections = opened_connections(tcp, false);
+    for (Service& service : survey.inquiry->services) {
+        Cgroups const& own = cgroups[service.resource];
+        refresh_reading(service, first_process_in(own));
+        for (Port const& port : survey.ports)
+            if (port.resource == service.resource && !port.udp && (port.listening || port.claim == Claim::check))
+                add_listener(service, {port.address, port.number}, tcp);
+        add_udp_listeners(service, own, udp);
+        add_contacts(service, own, connections);
+        std::vector<std::string> paths;
+        for (auto const& [inode, path] : own) paths.push_back(path);
+        examine_condition(service, paths);
+    }
+}
+
+}  // namespace clusterd::clients

@@ -1,0 +1,128 @@
+// Examines the processes of the resources that run on this node: their programs, and the TCP ports on which they listen.
+#include "clusterd/features/standby/job/starts/start_jobs.hpp"
+#include "clusterd/platform/net/tcp_listeners.hpp"
+#include "resources/common/inspection_tools.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+// A server opens its listeners first, and may have thousands of processes and connections.
+constexpr std::size_t most_server_processes = 32;
+constexpr int most_server_descriptors = 64;
+constexpr int first_ephemeral_port = 32768;
+
+using ServerProcesses = std::set<int>;
+
+void add_listed_processes(std::string const& path, ServerProcesses& found) {
+    std::ifstream file(path);
+    for (int pid = 0; found.size() < most_server_processes && file >> pid;) found.insert(pid);
+}
+
+void add_unit_processes(std::string const& cgroup, ServerProcesses& found) {
+    for (char const* const mount : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"})
+        add_listed_processes(mount + cgroup + "/cgroup.procs", found);
+}
+
+// From the guard's records (programs/guard/owned.hpp) and its cgroups.
+ServerProcesses processes_of_server(WatchedServer const& server, std::string const& run_dir) {
+    ServerProcesses found;
+    std::ifstream record(run_dir + "/owned/res-" + server.resource);
+    for (std::string kind, rest; record >> kind && std::getline(record >> std::ws, rest);) {
+        if (kind == "cgroup") add_unit_processes(rest, found);
+        if (int pid = 0; kind == "process" && std::istringstream(rest) >> pid) found.insert(pid);
+    }
+    if (auto const base = read_inspected_file(run_dir + "/guard.cgroup"))
+        for (char const* const kind : {"res", "server"})
+            add_listed_processes(fmt::format("{}/{}-{}/cgroup.procs", *base, kind, server.resource), found);
+    add_listed_processes(server.pid_file, found);
+    return found;
+}
+
+// A wrapper's shell is not the server. After a graceful restart, old processes finish their work beside the new ones.
+std::string deleted_program_among(ServerProcesses const& processes, SelfCheckResult& result) {
+    constexpr std::string_view deleted = " (deleted)";
+    std::set<std::string> programs;
+    std::error_code error;
+    for (int const pid : processes) programs.insert(std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error));
+    for (std::string const& link : programs) {
+        watch_for_self_check(link, result);
+        if (!link.ends_with(deleted) || link.starts_with("/memfd:")) continue;
+        std::string program = link.substr(0, link.size() - deleted.size());
+        if (!programs.contains(program) && !program.ends_with("/bash") && !program.ends_with("/dash")) return program;
+    }
+    return {};
+}
+
+void check_server_program(Finding problem, ServerProcesses const& processes, SelfCheckResult& result) {
+    problem.message = deleted_program_among(processes, result);
+    if (problem.message.empty()) return;
+    if (find_program(problem.message).empty())
+        problem.next = "Install the program again first, because a restart would fail without it.";
+    result.replaced.push_back(std::move(problem));
+}
+
+// By the socket's name in /proc/PID/fd.
+std::map<std::string, ServerPort> tcp_listeners() {
+    std::map<std::string, ServerPort> listeners;
+    for (TcpListener const& each : list_tcp_listeners())
+        if (each.port < first_ephemeral_port)
+            listeners[fmt::format("socket:[{}]", each.inode)] = {.address = each.address, .port = each.port};
+    return listeners;
+}
+
+void claim_listeners(std::string const& resource, int pid, std::map<std::string, ServerPort>& listeners) {
+    std::error_code error;
+    std::filesystem::directory_iterator entry(fmt::format("/proc/{}/fd", pid), error);
+    for (int seen = 0; !error && entry != end(entry) && seen < most_server_descriptors; entry.increment(error), ++seen)
+        if (auto const found = listeners.find(std::filesystem::read_symlink(*entry, error)); found != listeners.end())
+            found->second.resource = resource;
+}
+
+bool has_rival_listener(ServerPort const& port, std::map<std::string, ServerPort> const& listeners) {
+    auto const is_wildcard = [](ServerPort const& each) { return each.address.find_first_not_of('0') == std::string::npos; };
+    // IPv6's wildcard, which is the longer text, normally takes the port for IPv4 too.
+    auto const covers = [&](ServerPort const& one, ServerPort const& other) {
+        return one.address == other.address || (is_wildcard(one) && one.address.size() >= other.address.size());
+    };
+    return std::ranges::any_of(listeners, [&](auto const& entry) {
+        ServerPort const& rival = entry.second;
+        return rival.port == port.port && rival.resource != port.resource && (covers(rival, port) || covers(port, rival));
+    });
+}
+
+}  // namespace
+
+void check_running_servers(SelfCheckRequest const& request, SelfCheckResult& result) {
+    std::map<std::string, ServerPort> listeners;
+    if (!request.peer_ports.empty() || std::ranges::any_of(request.servers, &WatchedServer::moves)) listeners = tcp_listeners();
+    std::map<std::string, std::string> users_of_units;
+    for (WatchedServer const& server : request.servers) {
+        ServerProcesses const processes = processes_of_server(server, request.run_dir);
+        check_server_program({.resource = server.resource}, processes, result);
+        for (std::string const& unit : server.units) users_of_units.emplace(unit, server.resource);
+        if (!server.moves) continue;
+        for (int const pid : processes) claim_listeners(server.resource, pid, listeners);
+    }
+    for (auto const& [unit, resource] : users_of_units) {
+        ServerProcesses processes;
+        add_unit_processes("/system.slice/" + unit, processes);
+        check_server_program({.next = fmt::format("Run on {}: systemctl restart {}", request.node, unit), .resource = resource},
+                             processes, result);
+    }
+    // A server that shares its port here can share it on the peer too.
+    for (auto const& [socket, port] : listeners)
+        if (!port.resource.empty() && !has_rival_listener(port, listeners)) result.ports.push_back(port);
+    for (ServerPort const& port : request.peer_ports)
+        if (has_rival_listener(port, listeners)) result.taken.push_back(port);
+}
+
+}  // namespace clusterd

@@ -1,0 +1,104 @@
+// make_warm_starts_duty() of move_duties.hpp.
+#include "clusterd/core/model/warm.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/features/update/duty/move_duties.hpp"
+#include "clusterd/features/update/duty/nonlocal_bind.hpp"
+#include "clusterd/features/update/model/proof.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd::ops {
+namespace {
+
+// Many programs count as online before they have read their configuration. The owner keeps serving during this time.
+constexpr Duration warm_start_must_last = std::chrono::seconds(1);
+
+class WarmStarts final : public Duty {
+public:
+    explicit WarmStarts(DutyContext context) : context_(std::move(context)), bind_(context_.options.run_dir) {}
+
+    void follow() override {
+        std::vector<std::string> overtaken;
+        for (auto const& [name, start] : starts_)
+            if (!can_be_cancelled(name)) overtaken.push_back(name);
+        for (std::string const& name : overtaken) release(name);
+        std::erase_if(binding_, [this](std::string const& name) { return arriving_group_of(name) == nullptr; });
+        if (binding_.empty()) bind_.restore();
+    }
+
+    void before(Effect const& effect) override {
+        if (std::holds_alternative<effect::EmergencyStop>(effect)) starts_.clear();
+        auto const* const action = std::get_if<effect::ResourceAction>(&effect);
+        if (action == nullptr || action->kind != ActionKind::start || arriving_group_of(action->resource) == nullptr) return;
+        binding_.insert(action->resource);
+        bind_.allow();
+        if (can_be_cancelled(action->resource)) starts_[action->resource] = {action->action};
+    }
+
+    bool withholds(Event const& event) override {
+        auto const* const changed = std::get_if<event::ResourceChanged>(&event);
+        auto const found = changed != nullptr ? starts_.find(changed->resource) : starts_.end();
+        if (found == starts_.end()) return false;
+        Start& start = found->second;
+        if (changed->action != (start.news.empty() ? start.action : 0)) return false;
+        if (changed->state != ResourceState::online) {
+            start.news = {*changed};
+            start.news.front().action = start.action;
+            release(changed->resource);
+            return true;
+        }
+        if (start.news.empty())
+            start.timer = context_.loop.at(context_.loop.now().mono + warm_start_must_last,
+                                           [this, name = changed->resource] { release(name); });
+        start.news.push_back(*changed);
+        return true;
+    }
+
+private:
+    struct Start {
+        std::uint64_t action = 0;
+        std::vector<event::ResourceChanged> news = {};  // The first is the result of the action.
+        Loop::HandlePtr timer = {};
+    };
+
+    void release(std::string const& resource) {
+        if (auto const entry = starts_.extract(resource))
+            for (event::ResourceChanged const& each : entry.mapped().news) context_.order(each);
+    }
+
+    // Null unless the resource is a warm program whose group is moving to this node.
+    GroupSpec const* arriving_group_of(std::string const& resource) {
+        if (std::exchange(config_, context_.node.config()) != context_.node.config()) {
+            groups_.clear();
+            for (GroupSpec const& group : config_->spec.groups)
+                for (ResourceSpec const& each : group.resources)
+                    if (is_warm(each) && !is_clone(each) && needs_proof(each)) groups_[each.name] = &group;
+        }
+        auto const found = groups_.find(resource);
+        DecisionPtr const decision = context_.node.decision();
+        if (found == groups_.end() || !decision || !decision->groups.contains(found->second->name)) return nullptr;
+        return decision->groups.at(found->second->name).draining_to == context_.self ? found->second : nullptr;
+    }
+
+    bool can_be_cancelled(std::string const& resource) {
+        GroupSpec const* const group = arriving_group_of(resource);
+        return group != nullptr && !optional_move_of(config_->spec, *context_.node.decision(), *group, is_optional_move).empty();
+    }
+
+    DutyContext const context_;
+    NonlocalBind bind_;
+    ConfigPtr config_;
+    std::map<std::string, GroupSpec const*> groups_;  // By warm program. They point into config_.
+    std::set<std::string> binding_;
+    std::map<std::string, Start> starts_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_warm_starts_duty(DutyContext const& context, DutyPost& /*post*/) {
+    return std::make_unique<WarmStarts>(context);
+}
+
+}  // namespace clusterd::ops

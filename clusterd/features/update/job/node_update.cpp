@@ -1,0 +1,113 @@
+// See node_update.hpp.
+#include "clusterd/features/update/job/node_update.hpp"
+
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_child.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <map>
+#include <sstream>
+#include <thread>
+
+namespace clusterd::ops {
+namespace {
+
+constexpr char const* update_unit = "clusterd-update-step.service";
+constexpr std::size_t largest_package_list = 1U << 20U;
+
+Result<std::string> ask_systemd(std::vector<std::string> const& argv) {
+    auto const ran = os::run_child({.argv = argv}, {.timeout = std::chrono::minutes(1)});
+    if (!ran) return Error{argv[0] + " cannot be run: " + ran.error()};
+    std::string const line = ran->output.substr(0, ran->output.find('\n'));
+    if (!ran->success()) return Error{argv[0] + " failed: " + line};
+    return line;
+}
+
+// systemd does not answer while it is being upgraded itself.
+void await_update_unit() {
+    for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+        auto const state = ask_systemd({"systemctl", "show", "--value", "--property=ActiveState", update_unit});
+        if (state && (*state == "inactive" || *state == "failed")) return;
+    }
+}
+
+Result<std::string> start_update_script(JobOrder const& order, std::string const& folder, std::string const& log) {
+    std::filesystem::remove_all(std::filesystem::path(folder).parent_path());
+    std::filesystem::create_directories(folder);
+    std::filesystem::permissions(folder, std::filesystem::perms::owner_all);
+    if (!order.order.command.empty())
+        if (auto const written = os::replace_file(folder + "/command", order.order.command); !written) return written.failure();
+    if (auto const written = os::replace_file(folder + "/tried", order.tried_versions.value_or("")); !written)
+        return written.failure();
+    if (auto const written = os::replace_file(folder + "/applications", order.applications.value_or("")); !written)
+        return written.failure();
+    static std::map<StepKind, char const*> const actions{
+        {StepKind::fetch, "fetch"},     {StepKind::install, "install"}, {StepKind::rejoin, "check"},   {StepKind::survey, "survey"},
+        {StepKind::provide, "provide"}, {StepKind::stage, "stage"},     {StepKind::migrate, "migrate"}};
+    std::vector<std::string> argv{"systemd-run",
+                                  "--quiet",
+                                  "--collect",
+                                  std::string("--unit=") + update_unit,
+                                  "--description=clusterctl update",
+                                  "--service-type=exec",
+                                  "--uid=0",
+                                  "--",
+                                  std::filesystem::read_symlink("/proc/self/exe").replace_filename("update-node").string(),
+                                  actions.at(order.kind),
+                                  folder,
+                                  log,
+                                  order.order.reboot};
+    argv.insert(argv.end(), order.order.packages.begin(), order.order.packages.end());
+    return ask_systemd(argv);
+}
+
+std::vector<std::string> items_in_file(std::string const& path) {
+    auto const text = os::read_file(path, largest_package_list);
+    std::istringstream lines(text ? *text : "");
+    std::vector<std::string> items;
+    for (std::string line; std::getline(lines, line);) items.push_back(line);
+    return items;
+}
+
+TaskResult with_node_check(TaskResult result, std::string const& folder) {
+    if (!std::filesystem::exists(folder + "/versions")) return result;
+    auto const versions = os::read_file(folder + "/versions", largest_package_list);
+    if (!versions) return {State::failed, "the list of packages cannot be read: " + versions.error()};
+    result.versions = *versions;
+    result.check = NodeCheck{.kept_back = items_in_file(folder + "/kept-back"),
+                             .different = items_in_file(folder + "/different"),
+                             .replaced = items_in_file(folder + "/replaced"),
+                             .needs_reboot = std::filesystem::exists(folder + "/reboot")};
+    return result;
+}
+
+TaskResult run_update_script(JobOrder const& order) {
+    std::string const folder = order.run_dir + "/update/" + order.token, log = order.state_dir + "/update.log";
+    await_update_unit();
+    if (!std::filesystem::exists(folder + "/started")) {
+        if (auto const started = start_update_script(order, folder, log); !started) return {State::failed, started.error()};
+        await_update_unit();
+    }
+    if (auto const result = os::read_file(folder + "/result", largest_package_list))
+        return with_node_check({State::done, *result}, folder);
+    auto const failure = os::read_file(folder + "/failure", 4096);
+    return {State::failed, fmt::format("{}. The output is in {}", failure ? *failure : "it was interrupted", log)};
+}
+
+}  // namespace
+
+TaskResult update_this_node(JobOrder const& order) {
+    if (auto const cgroups = os::read_file("/proc/self/cgroup", 1U << 16U);
+        !cgroups || cgroups->find("/clusterd.service") == std::string::npos)
+        return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
+    if (order.kind != StepKind::reboot) return run_update_script(order);
+    if (machine::package_manager().is_at_work()) return {State::failed, "another program is installing packages"};
+    auto const done = order.reboot ? ask_systemd({"systemctl", "reboot"})
+                                   : ask_systemd({"systemctl", "--no-block", "restart", "clusterd.service"});
+    return done ? TaskResult{} : TaskResult{State::failed, done.error()};
+}
+
+}  // namespace clusterd::ops
