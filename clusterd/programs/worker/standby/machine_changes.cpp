@@ -6,9 +6,7 @@
 
 #include <fcntl.h>
 #include <sys/epoll.h>
-#include <sys/inotify.h>
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace clusterd {
@@ -45,7 +43,6 @@ void MachineChanges::Subscription::expect(std::vector<std::string> paths, std::u
 // The mount table signals a change as urgent data, and only once. An epoll instance passes that on to the loop.
 MachineChanges::MachineChanges(Loop& loop, Scheduler& scheduler)
     : loop_(loop),
-      inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)),
       mounts_(::open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC)),
       mount_events_(::epoll_create1(EPOLL_CLOEXEC)),
       reading_(scheduler, {.interval = reading_interval}, [this] { read(); }) {
@@ -70,7 +67,7 @@ void MachineChanges::listen_to_files(bool wanted) {
 }
 
 void MachineChanges::await_files() {
-    files_readable_ = loop_.on_readable(inotify_.get(), [this] {
+    files_readable_ = loop_.on_readable(inotify_.fd(), [this] {
         pause_ = loop_.at(loop_.now().mono + between_file_events, [this] { await_files(); });
         drain_files();
         note_event();
@@ -78,9 +75,8 @@ void MachineChanges::await_files() {
     });
 }
 
-void MachineChanges::drain_files() const {
-    std::array<char, 16384> events{};
-    for (int round = 0; round < 64 && ::read(inotify_.get(), events.data(), events.size()) > 0;) ++round;
+void MachineChanges::drain_files() {
+    for (int round = 0; round < 32 && inotify_.read([](os::Inotify::Event const&) {}) > 0;) ++round;
 }
 
 void MachineChanges::note_event() {

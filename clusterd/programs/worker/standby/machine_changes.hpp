@@ -7,7 +7,7 @@
 
 #include "clusterd/duties/scheduler.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/platform/os/inotify.hpp"
 
 #include <optional>
 
@@ -45,7 +45,7 @@ public:
     MachineChanges(Loop& loop, Scheduler& scheduler);
 
     // Jobs add the watches to this inotify instance, because that reads the disk. It is never closed, because that can block.
-    int watches() const { return inotify_.get(); }
+    int watches() const { return inotify_.fd(); }
     // While this is off, events of files wake nobody. An owner's files may change all the time.
     void listen_to_files(bool wanted);
     bool has_untold_events() const { return first_event_ != forever; }
@@ -55,14 +55,15 @@ private:
     using PathStamps = std::vector<std::pair<std::shared_ptr<std::vector<std::string> const>, std::uint32_t>>;
 
     void await_files();
-    void drain_files() const;
+    void drain_files();
     void note_event();
     void read();
     void tell(PathStamps const& stamps, std::size_t ports);
 
     Loop& loop_;
     std::vector<Subscription*> subscriptions_;
-    UniqueFd inotify_, mounts_, mount_events_;
+    os::Inotify inotify_;
+    UniqueFd mounts_, mount_events_;
     Instant first_event_ = forever;  // Since the subscribers were last told.
     std::optional<std::size_t> ports_;
     std::unique_ptr<IoThread> thread_;  // It exists during a reading.

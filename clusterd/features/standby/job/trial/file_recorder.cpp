@@ -6,10 +6,6 @@
 #include "clusterd/platform/os/clock.hpp"
 
 #include <poll.h>
-#include <sys/inotify.h>
-#include <unistd.h>
-#include <array>
-#include <cstring>
 
 namespace clusterd::trial {
 namespace {
@@ -28,7 +24,7 @@ bool is_worth_a_watch(std::string const& directory) {
 }  // namespace
 
 // A large tree of data must not take the watches of the software. The walk itself would fill the queue, so the watches come last.
-FileRecorder::FileRecorder(std::size_t most_watches) : events_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
+FileRecorder::FileRecorder(std::size_t most_watches) {
     must(static_cast<bool>(events_), "use inotify");
     watch_from({"/"}, most_watches / 3);
     watch_from({"/usr"}, most_watches - directories_.size());
@@ -43,29 +39,23 @@ void FileRecorder::watch_from(std::vector<std::string> directories, std::size_t 
                 directories.push_back(it->path());
     }
     for (std::string const& directory : directories)
-        if (int const watch = ::inotify_add_watch(events_.get(), directory.c_str(), IN_OPEN | change_events); watch >= 0)
+        if (int const watch = events_.watch(directory, IN_OPEN | change_events); watch >= 0)
             directories_[watch] = directory == "/" ? "" : directory;
 }
 
-void FileRecorder::take_events() {
-    std::array<char, 65536> buffer{};
-    ssize_t const count = ::read(events_.get(), buffer.data(), buffer.size());
-    inotify_event event{};
-    for (std::size_t place = 0; count > 0 && place < static_cast<std::size_t>(count); place += sizeof event + event.len) {
-        std::memcpy(&event, buffer.data() + place, sizeof event);
-        if (event.len == 0 || !directories_.contains(event.wd)) continue;
-        bool const is_change = (event.mask & change_events) != 0;
-        std::set<std::string>& files = is_change ? written_ : read_;
-        if ((is_change || (event.mask & IN_ISDIR) == 0) && files.size() < most_recorded_files)
-            files.insert(directories_.at(event.wd) + "/" + (buffer.data() + place + sizeof event));
-    }
+void FileRecorder::note(os::Inotify::Event const& event) {
+    if (event.name.empty() || !directories_.contains(event.watch)) return;
+    bool const is_change = (event.mask & change_events) != 0;
+    std::set<std::string>& files = is_change ? written_ : read_;
+    if ((is_change || (event.mask & IN_ISDIR) == 0) && files.size() < most_recorded_files)
+        files.insert(directories_.at(event.watch) + "/" + event.name);
 }
 
 bool FileRecorder::listen(Duration time) {
     std::size_t const before = read_.size() + written_.size();
-    pollfd input{events_.get(), POLLIN, 0};
+    pollfd input{events_.fd(), POLLIN, 0};
     for (Instant const end = boot_now() + time; ms_left(end) > 0;)
-        if (::poll(&input, 1, ms_left(end)) > 0) take_events();
+        if (::poll(&input, 1, ms_left(end)) > 0) events_.read([this](os::Inotify::Event const& event) { note(event); });
     return read_.size() + written_.size() > before;
 }
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/platform/os/inotify.hpp"
 
 #include <map>
 #include <set>
@@ -25,9 +25,9 @@ public:
 
 private:
     void watch_from(std::vector<std::string> directories, std::size_t most_watches);
-    void take_events();
+    void note(os::Inotify::Event const& event);
 
-    UniqueFd events_;
+    os::Inotify events_;
     std::map<int, std::string> directories_;
     std::set<std::string> read_, written_;
 };

@@ -1,19 +1,15 @@
 #include "clusterd/features/data/machine/copies/model/change_watch.hpp"
 
-#include <sys/inotify.h>
 #include <sys/ioctl.h>
 #include <algorithm>
-#include <array>
 
 namespace clusterd::copying {
-
-ChangeWatch::ChangeWatch(Closing closing) : inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)), closing_(closing) {}
 
 // A renamed directory keeps its watch, and gets its new path here.
 void ChangeWatch::watch(int directory, std::string const& path) {
     std::uint32_t const changes =
         IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | (closing_ == Closing::counts ? IN_CLOSE_WRITE : IN_EXCL_UNLINK);
-    int const watch = ::inotify_add_watch(inotify_.get(), files::path_of_descriptor(directory).c_str(), changes);
+    int const watch = inotify_.watch(files::path_of_descriptor(directory), changes);
     if (watch < 0)
         lacks_watches_ = true;
     else
@@ -24,21 +20,16 @@ void ChangeWatch::watch(int directory, std::string const& path) {
 ChangeWatch::Changes ChangeWatch::take() {
     Changes changes{.is_complete = !std::exchange(lacks_watches_, false)};
     int queued = 0;
-    if (::ioctl(inotify_.get(), FIONREAD, &queued) != 0) changes.is_complete = false;
-    alignas(inotify_event) std::array<char, 65536> buffer{};
+    if (::ioctl(inotify_.fd(), FIONREAD, &queued) != 0) changes.is_complete = false;
     for (ssize_t left = queued, count = 0; left > 0; left -= count) {
-        count = ::read(inotify_.get(), buffer.data(), buffer.size());
+        count = inotify_.read([&](os::Inotify::Event const& event) { note(event, changes); });
         if (count <= 0) return {.is_complete = false};
-        for (ssize_t offset = 0; offset < count;) {
-            auto const* const event = reinterpret_cast<inotify_event const*>(buffer.data() + offset);
-            note(event->wd, event->mask, event->len > 0 ? event->name : "", changes);
-            offset += static_cast<ssize_t>(sizeof *event + event->len);
-        }
     }
     return changes;
 }
 
-void ChangeWatch::note(int watch, std::uint32_t mask, char const* name, Changes& changes) {
+void ChangeWatch::note(os::Inotify::Event const& event, Changes& changes) {
+    auto const& [watch, mask, name] = event;
     if ((mask & IN_Q_OVERFLOW) != 0) changes.is_complete = false;
     auto const directory = directories_.find(watch);
     if (directory == directories_.end()) return;

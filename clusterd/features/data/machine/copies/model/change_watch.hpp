@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/features/data/machine/copies/model/tree_index.hpp"
+#include "clusterd/platform/os/inotify.hpp"
 
 namespace clusterd::copying {
 
@@ -9,7 +10,7 @@ class ChangeWatch {
 public:
     // Closing a file that was open for writing is the only sign of a brief mapping, but does not prove a change.
     enum class Closing : std::uint8_t { counts, ignored };
-    explicit ChangeWatch(Closing closing = Closing::counts);
+    explicit ChangeWatch(Closing closing = Closing::counts) : closing_(closing) {}
 
     void watch(int directory, std::string const& path);
 
@@ -22,9 +23,9 @@ public:
     Changes take();
 
 private:
-    void note(int watch, std::uint32_t mask, char const* name, Changes& changes);
+    void note(os::Inotify::Event const& event, Changes& changes);
 
-    UniqueFd inotify_;
+    os::Inotify inotify_;
     Closing closing_;
     std::unordered_map<int, std::string> directories_;
     bool lacks_watches_ = false;

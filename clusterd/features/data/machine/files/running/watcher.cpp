@@ -5,10 +5,8 @@
 #include "config/file_sets.hpp"
 
 #include <fcntl.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <algorithm>
-#include <array>
 
 namespace clusterd::files {
 namespace {
@@ -27,26 +25,17 @@ bool can_be_open_for_writing(std::string const& root, std::string const& path) {
 
 }  // namespace
 
-Watcher::Watcher(FilesSpec files) : files_(std::move(files)), inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {}
-
 void Watcher::read_events() {
-    alignas(inotify_event) std::array<char, 32768> buffer;  // Only the pages that events reach take memory.
-    ssize_t const count = ::read(inotify_.get(), buffer.data(), buffer.size());
-    for (ssize_t offset = 0; offset < count;) {
-        auto const* const event = reinterpret_cast<inotify_event const*>(buffer.data() + offset);
-        take(*event);
-        offset += static_cast<ssize_t>(sizeof *event + event->len);
-    }
+    inotify_.read([this](os::Inotify::Event const& event) { take(event); });
 }
 
-void Watcher::take(inotify_event const& event) {
-    std::string const name = event.len > 0 ? event.name : "";
-    auto const directory = directories_.find(event.wd);
+void Watcher::take(os::Inotify::Event const& event) {
+    auto const directory = directories_.find(event.watch);
     bool const is_inside = directory != directories_.end();
-    std::string const path = is_inside ? joined(directory->second, name) : "";
-    if ((event.mask & IN_IGNORED) != 0) directories_.erase(event.wd);
-    if (name.starts_with(temporary_prefix) || is_excluded(files_, path)) return;
-    if (!is_inside && !name.empty() && !roots_.contains({event.wd, name})) return;
+    std::string const path = is_inside ? joined(directory->second, event.name) : "";
+    if ((event.mask & IN_IGNORED) != 0) directories_.erase(event.watch);
+    if (event.name.starts_with(temporary_prefix) || is_excluded(files_, path)) return;
+    if (!is_inside && !event.name.empty() && !roots_.contains({event.watch, event.name})) return;
     last_path_ = path;
     last_event_ = boot_now();
     first_event_ = std::min(first_event_, last_event_);
@@ -72,7 +61,7 @@ void Watcher::watch_directory(int directory, std::string const& path) {
 
 int Watcher::add_watch(std::string const& path) {
     constexpr std::uint32_t changes = IN_MODIFY | IN_CLOSE_WRITE | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF;
-    int const watch = ::inotify_add_watch(inotify_.get(), path.c_str(), changes | IN_EXCL_UNLINK);
+    int const watch = inotify_.watch(path, changes | IN_EXCL_UNLINK);
     if (watch < 0) must_poll_ = true;
     return watch;
 }

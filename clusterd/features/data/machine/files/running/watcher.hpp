@@ -2,21 +2,19 @@
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/platform/os/inotify.hpp"
 
 #include <map>
 #include <set>
 #include <string>
 
-struct inotify_event;
-
 namespace clusterd::files {
 
 class Watcher {
 public:
-    explicit Watcher(FilesSpec files);
+    explicit Watcher(FilesSpec files) : files_(std::move(files)) {}
 
-    int fd() const { return inotify_.get(); }
+    int fd() const { return inotify_.fd(); }
     void read_events();
     void scan_begins();
     void watch_directory(int directory, std::string const& path);
@@ -28,10 +26,10 @@ public:
 
 private:
     int add_watch(std::string const& path);
-    void take(inotify_event const& event);
+    void take(os::Inotify::Event const& event);
 
     FilesSpec files_;
-    UniqueFd inotify_;
+    os::Inotify inotify_;
     std::map<int, std::string> directories_;
     std::set<std::pair<int, std::string>> roots_;  // The set's own name in its directory, before and after following links.
     std::set<std::string> being_written_;
