@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/mariadb/plugins.hpp"
 #include "resources/replication/mariadb/table_files.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +20,16 @@ public:
     ProbeRound(Settings const& settings, std::atomic<bool> const& cancelled)
         : settings_(settings), primary_(cancelled), replica_(cancelled) {}
 
-    Result<TableProbe::Round> run(Part const& first) {
+    Result<TableProbe::Round> run(TableProbe::Round last) {
+        if (open(primary_, settings_.peer_login()) && open(replica_, settings_.local_login()))
+            last.plugins = follow_plugins(primary_, replica_, last.plugins, deadline());
+        auto round = read_tables(last.next);
+        if (round) round->plugins = std::move(last.plugins);
+        return round;
+    }
+
+private:
+    Result<TableProbe::Round> read_tables(Part const& first) {
         auto problem = check_files();
         if (!problem) return problem.failure();
         if (!problem->empty()) return TableProbe::Round{*problem, first};
@@ -37,7 +47,6 @@ public:
         return TableProbe::Round{};
     }
 
-private:
     static Instant deadline() { return boot_now() + probe_statement_timeout; }
 
     static Result<Done> open(Session& server, Result<Login> const& login) {
@@ -99,8 +108,8 @@ void TableProbe::look(ServerStatus const& status, CopyState& state) {
         due_ = boot_now() + (has_seen_all_ && last_.problem.empty() ? usual_probe_pause : short_probe_pause);
     }
     if (status.connected && round_.is_idle() && boot_now() >= due_)
-        round_.start([settings = settings_, first = last_.next](std::atomic<bool> const& cancelled) {
-            return ProbeRound(settings, cancelled).run(first);
+        round_.start([settings = settings_, last = last_](std::atomic<bool> const& cancelled) {
+            return ProbeRound(settings, cancelled).run(last);
         });
     if (last_.problem.empty()) return;
     state.attributes[unreadable_key] = last_.problem;

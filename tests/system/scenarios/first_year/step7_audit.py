@@ -99,8 +99,7 @@ def audit_mariadb(db, add):
     mentions(adopt(db, add), 'binlog-format="row"')
     await_status(db, "shop.old (MyISAM)")
     db.query("ALTER TABLE old ENGINE InnoDB; INSTALL SONAME 'ha_blackhole'")
-    expect_findings(db, "plugins")
-    db.query("INSTALL SONAME 'ha_blackhole'", replica)
+    wait_for("the plugin on the replica", lambda: "BLACKHOLE" in db.query("SHOW PLUGINS", replica), limit=60)
 
 
 def audit_redis(db, add):
