@@ -9,6 +9,7 @@
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
 #include "resources/commands/manual_stop.hpp"
+#include "resources/commands/package_reconfiguration.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_daemons.hpp"
@@ -484,6 +485,7 @@ private:
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;
         UnitDaemons daemons(wake_fd_);
+        PackageReconfiguration reconfiguration;
         while (!stopping_) {
             if (!bus) {
                 auto made = SystemdManager::connect(boot_now() + std::chrono::seconds(2));
@@ -502,13 +504,15 @@ private:
             unsigned const offline = watched_offline_;
             auto const state = bus->state(unit_);
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
-            if (state && which != 0 && follow_administrator(*bus, *state, which) != Intervention::none) which = 0;
+            Intervention const intervention = state && which != 0 ? follow_administrator(*bus, *state, which) : Intervention::none;
+            if (intervention != Intervention::none) which = 0;
+            if (state && reconfiguration.follow(*bus, unit_, intervention == Intervention::stopped)) continue;
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, how_it_ended(*state));
             if (state)
                 if (std::string const gone = daemons.follow(*state, which); !gone.empty()) ended_outside(*state, which, fmt::format("the unit's daemon {} has exited", gone));
             if (state && state->runs() && which != 0 && has_warnings()) review_warnings(*bus, *state, which);
-            bus->deadline(std::min(daemons.next_look(), has_warnings() ? boot_now() + unit_warning_pace : forever));
+            bus->deadline(std::min({daemons.next_look(), reconfiguration.next_look(), has_warnings() ? boot_now() + unit_warning_pace : forever}));
             if (!state || !bus->wait_for_change(unit_, daemons.wake_fd())) {
                 bus.reset();
                 rest();
