@@ -1,6 +1,7 @@
 """One node gets its data back without a daemon or a peer, and a removal of the package leaves it safe."""
 import pytest
 
+from harness.application import options_for
 from harness.protect_steps import audit, store
 
 from ..protect.trial import await_copies
@@ -47,4 +48,18 @@ def test_purge(pair, kind):
     text = pair.alpha.sh("cat /var/lib/clusterd-data/README.txt")
     print(text)
     pair.alpha.sh("\n".join(line for line in text.splitlines() if line.startswith("    ")))
+    serves_alone(app, pair.alpha)
+
+
+@pytest.mark.pair(**options_for(Notes))
+def test_purge_without_state(pair):
+    app = protected(pair, Notes)
+    pair.beta.power_off()
+    pair.alpha.sh("systemctl stop clusterd; rm -r /var/lib/clusterd/*")
+    assert "README" in pair.alpha.sh("apt-get purge -y clusterd")
+    assert pair.alpha.systemctl("start", "notes", check=False).returncode != 0
+    pair.alpha.sh("""cd /var/lib/clusterd-data; grep -q 'name="notes"' cluster.xml
+        rm sealed/*/path; while umount /var/lib/notes; do :; done
+        mv /var/lib/notes /root/; mv copies/*/files /var/lib/notes
+        rm /etc/systemd/system/notes.service.d/zzz-clusterd-removed.conf; systemctl daemon-reload; systemctl enable --now notes""")
     serves_alone(app, pair.alpha)

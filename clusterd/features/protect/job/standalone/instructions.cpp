@@ -88,7 +88,9 @@ std::string block_units(ResourceSpec const& resource, std::string& units) {
                                                   instructions_file, assertion)))
             throw std::runtime_error(file.string() + " cannot be written");
         text += fmt::format("    rm -f {}/zzz-clusterd*\n", for_shell(file.parent_path()));
-        if (resource.traits.replicated || unit == Attributes(resource.attributes).text("unit")) units += " " + for_shell(unit);
+        // A database's socket cannot start beside its server.
+        if (resource.traits.replicated ? unit.ends_with(".service") : unit == Attributes(resource.attributes).text("unit"))
+            units += " " + for_shell(unit);
     }
     return text;
 }
