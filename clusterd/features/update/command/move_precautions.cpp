@@ -36,6 +36,7 @@ Readinesses new_inspection(Daemon& daemon, bool of_this_node) {
 }
 
 bool has_shown_doubts = false;
+bool knows_of_failure = false;
 
 void add_working_directory_warning(std::vector<std::string>& warnings, Spec const& spec, std::string const& group) {
     std::error_code error;
@@ -71,7 +72,8 @@ bool print_move_warnings(Options const& options, std::vector<std::string> const&
         ops::Evidence const evidence = ops::weigh_evidence(view, {ops::arrival_of(view, {group.name}, node.name)});
         // The daemon checks the failures again, and then refuses the command.
         for (Finding const& doubt : evidence.doubts) warnings.push_back(doubt.message);
-        has_shown_doubts = evidence.failures.empty();
+        knows_of_failure = !evidence.failures.empty();
+        has_shown_doubts = !knows_of_failure;
         for (std::string& text : failing_check_texts(*status, group, standby)) warnings.push_back(std::move(text));
         if (standby != status->self && !options.socket.starts_with("https://"))
             add_working_directory_warning(warnings, *active.spec, group.name);
@@ -93,8 +95,9 @@ bool warn_about_move(Options const& options, std::vector<std::string> const& gro
     return print_move_warnings(options, groups, "");
 }
 
+// A yes forces the move, so it is not offered while the daemon has another reason to refuse.
 bool confirm_move_of_held_group(Options const& options, std::string const& name) {
-    if (options.json || !user_can_answer()) return false;
+    if (options.json || !user_can_answer() || knows_of_failure) return false;
     auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
     if (!status) return false;
     for (GroupStatus const& group : status->groups)

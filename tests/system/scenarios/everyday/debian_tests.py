@@ -47,6 +47,11 @@ class Redis(Application):
 
 
 class LocalSamba(Samba):
+    def configure(self):
+        # On a shared disk, dora needs her own ID.
+        self.pair.both[-1].sh("userdel other1000 || true; groupdel -f other1000 || true")
+        super().configure()
+
     def read(self):
         return self.client("bob", self.words[-1], "; ".join(f"get {word} -" for word in self.words))
 

@@ -6,6 +6,7 @@ import pytest
 from harness.application import options_for
 from harness.probe import expect
 from harness.protect_steps import CLIENT_ERRORS, await_all_well, findings, settle
+from harness.terminal import Terminal
 from tools import wait_for
 
 from ..protect.directory import OpenLdap
@@ -99,6 +100,11 @@ def test_directory(pair):
                "systemctl stop slapd", "rm /var/lib/ldap/*", "sleep 5", "slapadd -l backup.ldif",
                "chown -R openldap: /var/lib/ldap", "systemctl start slapd", lambda: oracle.write("after-the-restore"))
     assert not any("after-the-backup" in line for line in oracle.move())
+    oracle.act("dpkg-reconfigure", "echo 'slapd slapd/no_configuration boolean true' | debconf-set-selections",
+               "dpkg-reconfigure slapd", oracle.read, "systemctl is-active slapd")
+    owner = oracle.app.owner()
+    owner.sh("systemctl stop slapd; dpkg --configure -a; apt-get install -y --reinstall ldap-utils")
+    assert findings(owner, "unit-held"), "Another package's scripts have ended an administrator's hold."
 
 
 def restore_database(oracle, unit, data):
@@ -140,6 +146,10 @@ def test_database(pair, kind):
     restore_database(oracle, unit, data)
     pair.other(oracle.app.owner()).clusterctl("status")
     if not is_postgres:
+        replica = pair.other(oracle.app.owner())
+        for verb, is_loaded in (("INSTALL", True), ("UNINSTALL", False)):
+            oracle.act(f"{verb} SONAME", f"mariadb -e \"{verb} SONAME 'ha_archive'\"")
+            wait_for("the replica", lambda: ("ARCHIVE" in replica.sh("mariadb -e 'SHOW PLUGINS'")) == is_loaded, limit=60)
         oracle.act("A binary log", "printf '[mariadbd]\\nlog_bin = own\\n' >/etc/mysql/conf.d/log.cnf", "systemctl restart mariadb")
         wait_for("the warning", lambda: "log_bin is ignored" in pair.alpha.sh("clusterctl status || true"))
     if is_postgres:
@@ -204,3 +214,35 @@ def test_holds_and_faults(pair):
             wait_for("a crash", crashes_in_place, every=3)
         owner.clusterctl("status")
         assert app.owner() is survivor and owner.group("notes")["failovers_in_window"] == 1
+
+
+@pytest.mark.pair(**options_for(Notes))
+def test_reports(pair):
+    """What cannot be as on one machine is said in time."""
+    oracle = Oracle(pair, Notes)
+    alpha, beta = pair.both
+    alpha.write("/etc/cron.d/dump", "0 3 * * * root tar -cf /root/dump.tar /var/lib/notes\n")
+    wait_for("the job's report", lambda: "/etc/cron.d/dump" in str(findings(alpha, "state-unprotected")), limit=180, every=2)
+    alpha.sh("rm /etc/cron.d/dump")
+    await_all_well(pair)
+
+    alpha.clusterctl("offline", "notes")
+    for command in ("tar -cf /dev/null /var/lib/notes/.", "touch /var/lib/notes/restored"):
+        assert alpha.run(["sh", "-c", command], check=False).returncode != 0
+    alpha.clusterctl("online", "notes")
+    await_all_well(pair)
+
+    alpha.sh("systemd-run --unit visitor --working-directory /var/lib/notes sleep 1000; systemctl stop notes")
+    wait_for("the hold", lambda: findings(alpha, "unit-held"))
+    terminal = Terminal(alpha, ["clusterctl", "move", "notes", "beta"])
+    for warning in ("The move will end these programs.*sleep", "was stopped with systemctl"):
+        terminal.wait(warning)
+        terminal.wait(r"anyway\?")
+        terminal.type("y\n")
+    terminal.finish(0)
+    assert beta.systemctl("is-active", "notes", check=False).returncode == 3
+    beta.systemctl("start", "notes")
+    oracle.read()
+
+    alpha.power_off()
+    wait_for("the warning", lambda: "The services now depend on the" in str(beta.status()["diagnosis"]["findings"]))
