@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 
 #include <fcntl.h>
 #include <libmnl/libmnl.h>
@@ -13,7 +14,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <functional>
 #include <memory>
@@ -45,16 +45,6 @@ DiagRequest diag_request(std::uint16_t type, std::uint16_t flags, std::uint8_t f
     request.body.sdiag_protocol = IPPROTO_TCP;
     request.body.idiag_states = waiting_states;
     return request;
-}
-
-// A server that listens on IPv6 sees its IPv4 clients with mapped addresses.
-IpAddress address_of_socket(std::uint8_t family, void const* words) {
-    constexpr std::array<std::uint8_t, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-    auto const* const bytes = static_cast<std::uint8_t const*>(words);
-    bool const is_mapped = family == AF_INET6 && std::equal(mapped.begin(), mapped.end(), bytes);
-    IpAddress address{.v6 = family == AF_INET6 && !is_mapped};
-    std::copy_n(is_mapped ? bytes + mapped.size() : bytes, address.v6 ? 16 : 4, address.bytes.begin());
-    return address;
 }
 
 int visit_diag_message(nlmsghdr const* message, void* visitor) {
@@ -96,8 +86,8 @@ std::string_view pop_counter_field(std::string_view& line) {
 Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& addresses) {
     ConnectionsByAddress found;
     auto const listed = for_each_socket([&](inet_diag_msg const& socket) {
-        IpAddress const local = address_of_socket(socket.idiag_family, socket.id.idiag_src);
-        IpAddress const client = address_of_socket(socket.idiag_family, socket.id.idiag_dst);
+        IpAddress const local = net::socket_address(socket.idiag_family == AF_INET6, socket.id.idiag_src);
+        IpAddress const client = net::socket_address(socket.idiag_family == AF_INET6, socket.id.idiag_dst);
         if (addresses.contains(local) && !addresses.contains(client))
             found[local].insert({client, ntohs(socket.id.idiag_dport), ntohs(socket.id.idiag_sport)});
     });
@@ -108,8 +98,8 @@ Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& address
 Result<OpenSockets> list_open_sockets(std::set<IpAddress> const& addresses, std::set<IpAddress> const& ignored_clients) {
     OpenSockets found;
     auto const take = [&](inet_diag_msg const& socket) {
-        IpAddress const local = address_of_socket(socket.idiag_family, socket.id.idiag_src);
-        IpAddress const client = address_of_socket(socket.idiag_family, socket.id.idiag_dst);
+        IpAddress const local = net::socket_address(socket.idiag_family == AF_INET6, socket.id.idiag_src);
+        IpAddress const client = net::socket_address(socket.idiag_family == AF_INET6, socket.id.idiag_dst);
         if (!addresses.contains(local) || ignored_clients.contains(client)) return;
         found.lists[local].insert({client, ntohs(socket.id.idiag_dport), ntohs(socket.id.idiag_sport)});
         if (socket.idiag_state != TCP_FIN_WAIT2 || socket.idiag_inode != 0) ++found.in_use;
@@ -123,7 +113,7 @@ Result<OpenSockets> list_open_sockets(std::set<IpAddress> const& addresses, std:
 void abort_connections(IpAddress const& address) {
     std::vector<DiagRequest> requests;
     auto const take = [&](inet_diag_msg const& socket) {
-        if (address_of_socket(socket.idiag_family, socket.id.idiag_src) != address) return;
+        if (net::socket_address(socket.idiag_family == AF_INET6, socket.id.idiag_src) != address) return;
         requests.push_back(diag_request(SOCK_DESTROY, NLM_F_REQUEST, socket.idiag_family));
         requests.back().body.id = socket.id;
     };

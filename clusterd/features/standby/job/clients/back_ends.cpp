@@ -85,7 +85,7 @@ std::string source_towards(IpAddress const& address) {
 
 struct PastContacts {
     std::set<IpAddress> addresses;
-    std::vector<OpenedConnection> connections;
+    std::vector<net::SocketEntry> connections;
 };
 
 void approach_one_as_owner(BackEnd& back_end, PastContacts const& past, Network const& network) {
@@ -99,8 +99,8 @@ void approach_one_as_owner(BackEnd& back_end, PastContacts const& past, Network 
     });
     for (IpAddress const& address : addresses) {
         back_end.is_used = back_end.is_used || past.addresses.contains(address);
-        auto const open = std::ranges::find(past.connections, address, &OpenedConnection::address);
-        if (mention.place.port == 0 && open != past.connections.end()) mention.place.port = open->port;
+        auto const open = std::ranges::find(past.connections, address, &net::SocketEntry::peer);
+        if (mention.place.port == 0 && open != past.connections.end()) mention.place.port = open->peer_port;
     }
     if (back_end.is_used && mention.place.port != 0) reach_back_end(mention, addresses, back_end.owner);
 }
@@ -131,7 +131,7 @@ void approach_as_owner(std::vector<BackEnd>& back_ends, Network const& network) 
     if (!std::ranges::all_of(back_ends, &BackEnd::is_used))
         each_past_connection([&past](IpAddress const& /*local*/, IpAddress const& remote) { past.addresses.insert(remote); });
     if (std::ranges::any_of(back_ends, [](BackEnd const& each) { return each.mention.place.port == 0; }))
-        past.connections = opened_connections(listening_sockets(false), true);
+        past.connections = opened_connections(net::listening_sockets(), true);
     for_each_back_end(back_ends, [&](BackEnd& back_end) { approach_one_as_owner(back_end, past, network); });
 }
 

@@ -6,15 +6,10 @@
 #include "clusterd/platform/net/routes.hpp"
 
 #include <linux/genetlink.h>
-#include <linux/inet_diag.h>
-#include <linux/sock_diag.h>
 #include <linux/tcp_metrics.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <netlink/attr.h>
 #include <algorithm>
-#include <array>
-#include <cstring>
 
 namespace clusterd::clients {
 namespace {
@@ -70,58 +65,17 @@ std::optional<Value> link_attribute(int link, int type) {
     return value;
 }
 
-// Java, for one, listens on an IPv4 address through an IPv6 socket.
-IpAddress address_of_socket(KernelMessage<inet_diag_msg> socket, __be32 const* words) {
-    bool const mapped = socket->idiag_family == AF_INET6 && words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
-    IpAddress address{.v6 = socket->idiag_family == AF_INET6 && !mapped};
-    std::memcpy(address.bytes.data(), &words[mapped ? 3 : 0], address.v6 ? 16 : 4);
-    return address;
-}
-
 }  // namespace
 
-bool ListeningSocket::accepts_on(IpAddress const& wanted) const {
-    if (address.bytes != IpAddress().bytes) return address == wanted;
-    return address.v6 == wanted.v6 || (address.v6 && !v6_only);
-}
-
-std::vector<ListeningSocket> listening_sockets(bool udp) {
-    std::vector<ListeningSocket> sockets;
-    for (int const family : {AF_INET, AF_INET6}) {
-        inet_diag_req_v2 request{};
-        request.sdiag_family = static_cast<std::uint8_t>(family);
-        request.sdiag_protocol = udp ? IPPROTO_UDP : IPPROTO_TCP;
-        request.idiag_states = 1U << (udp ? TCP_CLOSE : TCP_LISTEN);
-        ask_kernel<inet_diag_msg>(
-            NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request, [&](KernelMessage<inet_diag_msg> socket) {
-                sockets.push_back({address_of_socket(socket, socket->id.idiag_src), ntohs(socket->id.idiag_sport),
-                                   socket.attribute<std::uint8_t>(INET_DIAG_SKV6ONLY).value_or(0) != 0,
-                                   socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0), socket->idiag_inode});
-            });
-    }
-    return sockets;
-}
-
 // The kernel leaves out the clients' connections to low ports, of which there may be very many.
-std::vector<OpenedConnection> opened_connections(std::vector<ListeningSocket> const& listening, bool with_ended) {
+std::vector<net::SocketEntry> opened_connections(std::vector<net::SocketEntry> const& listening, bool with_ended) {
     constexpr std::size_t most_connections = 4096;
-    constexpr unsigned short lowest_source_port = 10000;
-    std::array<inet_diag_bc_op, 2> const filter{{{INET_DIAG_BC_S_GE, 8, 12}, {0, 0, lowest_source_port}}};
-    std::vector<OpenedConnection> connections;
-    auto const take = [&](KernelMessage<inet_diag_msg> socket) {
-        if (connections.size() < most_connections &&
-            std::ranges::count(listening, ntohs(socket->id.idiag_sport), &ListeningSocket::port) == 0)
-            connections.push_back({address_of_socket(socket, socket->id.idiag_dst), ntohs(socket->id.idiag_dport),
-                                   socket.attribute<std::uint64_t>(INET_DIAG_CGROUP_ID).value_or(0)});
-    };
-    for (int const family : {AF_INET, AF_INET6}) {
-        inet_diag_req_v2 request{};
-        request.sdiag_family = static_cast<std::uint8_t>(family);
-        request.sdiag_protocol = IPPROTO_TCP;
-        request.idiag_states = 1U << TCP_ESTABLISHED | (with_ended ? 1U << TCP_TIME_WAIT : 0U);
-        ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request, take,
-                                  {{INET_DIAG_REQ_BYTECODE, {reinterpret_cast<char const*>(filter.data()), sizeof filter}}});
-    }
+    std::uint32_t const states = 1U << TCP_ESTABLISHED | (with_ended ? 1U << TCP_TIME_WAIT : 0U);
+    std::vector<net::SocketEntry> connections;
+    net::for_each_socket({.states = states, .lowest_port = 10000}, [&](net::SocketEntry const& socket) {
+        if (connections.size() < most_connections && std::ranges::count(listening, socket.port, &net::SocketEntry::port) == 0)
+            connections.push_back(socket);
+    });
     return connections;
 }
 

@@ -1,31 +1,16 @@
-// The kernel's listening sockets, routes, neighbours and carrier counters, read over netlink.
+// The kernel's connections, routes, neighbours and carrier counters, read over netlink.
 #pragma once
 
 #include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 
 #include <functional>
 #include <map>
 
 namespace clusterd::clients {
 
-struct ListeningSocket {
-    IpAddress address = {};
-    int port = 0;
-    bool v6_only = false;
-    std::uint64_t cgroup = 0;  // The inode of the cgroup's directory. It is 0 before Linux 5.8.
-    std::uint32_t inode = 0;
-
-    bool accepts_on(IpAddress const& wanted) const;
-};
-std::vector<ListeningSocket> listening_sockets(bool udp);
-
-// A TCP connection that this machine has opened.
-struct OpenedConnection {
-    IpAddress address = {};  // The address and the port are those of the server.
-    int port = 0;
-    std::uint64_t cgroup = 0;  // It is 0 for a connection that has ended.
-};
-std::vector<OpenedConnection> opened_connections(std::vector<ListeningSocket> const& listening, bool with_ended);
+// The TCP connections that this machine has opened.
+std::vector<net::SocketEntry> opened_connections(std::vector<net::SocketEntry> const& listening, bool with_ended);
 
 struct KernelRoute {
     IpPrefix to = {};

@@ -43,9 +43,9 @@ Cgroups cgroups_of(Server const& server) {
     return inodes;
 }
 
-void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets, bool udp,
+void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<net::SocketEntry> const& sockets, bool udp,
                   std::vector<Port>& ports) {
-    for (ListeningSocket const& socket : sockets) {
+    for (net::SocketEntry const& socket : sockets) {
         if (!cgroups.contains(socket.cgroup) || socket.port >= first_ephemeral_port) continue;
         for (std::string const& text : server.addresses)
             if (auto const address = parse_address(text); address && socket.accepts_on(*address))
@@ -53,9 +53,9 @@ void add_ports_of(Server const& server, Cgroups const& cgroups, std::vector<List
     }
 }
 
-void note_listeners(Port& port, std::vector<ListeningSocket> const& sockets) {
+void note_listeners(Port& port, std::vector<net::SocketEntry> const& sockets) {
     auto const address = parse_address(port.address);
-    for (ListeningSocket const& socket : sockets) {
+    for (net::SocketEntry const& socket : sockets) {
         if (!address || socket.port != port.number) continue;
         if (socket.accepts_on(*address))
             port.listening = true;
@@ -72,9 +72,9 @@ std::string first_process_in(Cgroups const& cgroups) {
     return {};
 }
 
-void add_listener(Service& service, Listener listener, std::vector<ListeningSocket> const& sockets) {
+void add_listener(Service& service, Listener listener, std::vector<net::SocketEntry> const& sockets) {
     auto const address = parse_address(listener.address);
-    for (ListeningSocket const& socket : sockets)
+    for (net::SocketEntry const& socket : sockets)
         if (address && socket.port == listener.port && socket.accepts_on(*address))
             listener.socket = std::max<std::int64_t>(listener.socket, socket.inode);
     if (std::ranges::count(service.listeners, listener) == 0) service.listeners.push_back(listener);
@@ -87,8 +87,8 @@ bool is_for_udp_clients(Service const& service, int port) {
                                [port](PortHint const& hint) { return hint.port == port && !hint.dialect.empty(); });
 }
 
-void add_udp_listeners(Service& service, Cgroups const& cgroups, std::vector<ListeningSocket> const& sockets) {
-    for (ListeningSocket const& socket : sockets) {
+void add_udp_listeners(Service& service, Cgroups const& cgroups, std::vector<net::SocketEntry> const& sockets) {
+    for (net::SocketEntry const& socket : sockets) {
         if (!cgroups.contains(socket.cgroup) || !is_for_udp_clients(service, socket.port)) continue;
         for (std::string const& text : service.addresses)
             if (auto const address = parse_address(text); address && socket.accepts_on(*address))
@@ -96,12 +96,12 @@ void add_udp_listeners(Service& service, Cgroups const& cgroups, std::vector<Lis
     }
 }
 
-void add_contacts(Service& service, Cgroups const& cgroups, std::vector<OpenedConnection> const& connections) {
+void add_contacts(Service& service, Cgroups const& cgroups, std::vector<net::SocketEntry> const& connections) {
     std::set<Place> places;
-    for (OpenedConnection const& each : connections)
-        if (cgroups.contains(each.cgroup) && each.port < first_ephemeral_port && is_private_address(each.address) &&
-            may_be_back_end(each.address) && places.size() < most_back_ends)
-            places.insert({format_address(each.address), each.port});
+    for (net::SocketEntry const& each : connections)
+        if (cgroups.contains(each.cgroup) && each.peer_port < first_ephemeral_port && is_private_address(each.peer) &&
+            may_be_back_end(each.peer) && places.size() < most_back_ends)
+            places.insert({format_address(each.peer), each.peer_port});
     service.contacts.assign(places.begin(), places.end());
 }
 
@@ -109,11 +109,11 @@ void add_contacts(Service& service, Cgroups const& cgroups, std::vector<OpenedCo
 
 void complete_ports(Survey& survey) {
     if (survey.ports.empty() && survey.servers.empty()) return;
-    auto const tcp = listening_sockets(false);
-    auto const udp = listening_sockets(true);
+    auto const tcp = net::listening_sockets();
+    auto const udp = net::listening_sockets(true);
     // A DNS server ignores a knock. Other UDP servers might log it.
     auto name_servers = udp;
-    std::erase_if(name_servers, [](ListeningSocket const& socket) { return socket.port != dns_port; });
+    std::erase_if(name_servers, [](net::SocketEntry const& socket) { return socket.port != dns_port; });
     std::map<std::string, Cgroups> cgroups;
     for (Server const& server : survey.servers) {
         Cgroups const& own = cgroups[server.resource] = cgroups_of(server);
