@@ -1,6 +1,7 @@
 #include "resources/data/data_home.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/directory_entries.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
@@ -64,7 +65,7 @@ void make_folder_of_node(std::string const& folder) {
 // A directory in a place where others may write could have been put there by them.
 UniqueFd open_private_directory(int parent, std::string const& name, std::string const& shown) {
     require_call(::mkdirat(parent, name.c_str(), 0700) == 0 || errno == EEXIST, "create", shown);
-    UniqueFd directory(::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    UniqueFd directory = os::open_in(parent, name, O_RDONLY | O_DIRECTORY);
     struct stat status{};
     require_call(directory && ::fstat(directory.get(), &status) == 0, "open", shown);
     if (status.st_uid != ::geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
@@ -81,10 +82,6 @@ std::string unused_dated_name(std::string const& stem) {
 
 std::string copy_back_folder(std::filesystem::path const& path) {
     return "." + path.filename().string() + ".clusterd-hand-back";
-}
-
-std::string path_through(int directory, std::string const& name) {
-    return fmt::format("/proc/self/fd/{}/{}", directory, name);
 }
 
 std::string served_elsewhere(std::string const& path, std::string const& home) {
@@ -289,7 +286,7 @@ void DataHome::discard_copy_back() const {
     if (!entry_exists(path.parent_path() / folder)) return;
     UniqueFd const parent = open_real_directory(path.parent_path());
     UniqueFd const staging = open_private_directory(parent.get(), folder, path.parent_path() / folder);
-    for (auto const& entry : std::filesystem::directory_iterator(path_through(staging.get(), ".")))
+    for (auto const& entry : std::filesystem::directory_iterator(os::path_of_descriptor(staging.get())))
         std::filesystem::remove_all(entry);
     ::unlinkat(parent.get(), folder.c_str(), AT_REMOVEDIR);
 }

@@ -2,13 +2,13 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/directory_entries.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/resource_types/data_bystanders.hpp"
 
 #include <fmt/format.h>
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
@@ -19,7 +19,6 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <memory>
 #include <sstream>
 #include <unordered_set>
 #include <vector>
@@ -43,10 +42,8 @@ struct LocalEntry {
     std::string name;
 
     // For the calls that take no descriptor of a directory.
-    std::string path() const { return fmt::format("/proc/self/fd/{}/{}", directory, name); }
-    UniqueFd open(int flags) const {
-        return UniqueFd(::openat(directory, name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600));
-    }
+    std::string path() const { return os::path_of_descriptor(directory) + "/" + name; }
+    UniqueFd open(int flags) const { return os::open_in(directory, name, flags | O_NONBLOCK); }
     bool examine(struct stat& status) const { return ::fstatat(directory, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0; }
     void remove() const { std::filesystem::remove_all(path()); }
 };
@@ -57,15 +54,10 @@ bool entry_has_gone() {
 }
 
 std::vector<std::string> sorted_names(int directory, std::string const& shown) {
-    std::unique_ptr<DIR, int (*)(DIR*)> const stream(::opendir(LocalEntry{directory, "."}.path().c_str()), ::closedir);
-    std::vector<std::string> names;
-    if (!stream && entry_has_gone()) return names;
-    require_call(stream != nullptr, "read", shown);
-    for (errno = 0; dirent const* const entry = ::readdir(stream.get()); errno = 0)
-        if (std::string_view const name = entry->d_name; name != "." && name != "..") names.emplace_back(name);
-    require_call(errno == 0 || entry_has_gone(), "read", shown);
-    std::ranges::sort(names);
-    return names;
+    os::DirectoryListing listing = os::list_directory(directory);
+    require_call(listing.is_complete || entry_has_gone(), "read", shown);
+    std::ranges::sort(listing.names);
+    return std::move(listing.names);
 }
 
 ExtendedAttributes extended_attributes(LocalEntry const& entry, std::string const& shown) {

@@ -1,5 +1,6 @@
 #include "resources/replication/redis/data_directory.hpp"
 
+#include "clusterd/platform/os/directory_entries.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "resources/replication/redis/preflight.hpp"
@@ -22,7 +23,7 @@ Error file_failure(std::string const& action, std::string const& path) {
 }
 
 UniqueFd open_subdirectory(UniqueFd const& parent, std::string const& name) {
-    return UniqueFd(openat(parent.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    return os::open_in(parent.get(), name, O_RDONLY | O_DIRECTORY);
 }
 
 bool is_plain_name(std::string const& name) {
@@ -30,10 +31,7 @@ bool is_plain_name(std::string const& name) {
 }
 
 std::vector<std::string> names_in(UniqueFd const& directory) {
-    std::vector<std::string> names;
-    for (auto const& entry : unit_files::entries_of_directory(fmt::format("/proc/self/fd/{}", directory.get())))
-        names.push_back(entry.filename());
-    return names;
+    return os::list_directory(directory.get()).names;
 }
 
 // The directory has only files.

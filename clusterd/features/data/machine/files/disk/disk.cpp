@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -50,25 +49,10 @@ void fail_to(char const* verb, std::string const& path) {
     throw Failure(fmt::format("cannot {} {}: {}", verb, path, errno_text()));
 }
 
-UniqueFd open_in(int directory, std::string const& name, int flags) {
-    return UniqueFd(::openat(directory, name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, 0600));
-}
-
 std::vector<std::string> names_in_directory(int directory, std::string const& shown) {
-    DIR* const listing = ::opendir(path_of_descriptor(directory).c_str());
-    if (listing == nullptr) fail_to("list", shown);
-    std::vector<std::string> names;
-    for (errno = 0; dirent const* const item = ::readdir(listing); errno = 0)
-        if (std::string_view const name = item->d_name; name != "." && name != "..") names.emplace_back(name);
-    int const error = errno;
-    ::closedir(listing);
-    errno = error;
-    if (error != 0) fail_to("list", shown);
-    return names;
-}
-
-std::string path_of_descriptor(int fd) {
-    return "/proc/self/fd/" + std::to_string(fd);
+    os::DirectoryListing listing = os::list_directory(directory);
+    if (!listing.is_complete) fail_to("list", shown);
+    return std::move(listing.names);
 }
 
 }  // namespace clusterd::files

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "clusterd/features/data/machine/files/model/manifest.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/platform/os/directory_entries.hpp"
 
 namespace clusterd::files {
 
@@ -25,10 +25,8 @@ public:
 
 // Throws "cannot VERB PATH: " with the text of errno.
 [[noreturn]] void fail_to(char const* verb, std::string const& path);
-// Never follows a link. A new file has mode 0600.
-UniqueFd open_in(int directory, std::string const& name, int flags);
 std::vector<std::string> names_in_directory(int directory, std::string const& shown);
-// A path that leads to exactly the open file.
-std::string path_of_descriptor(int fd);
+using os::open_in;
+using os::path_of_descriptor;
 
 }  // namespace clusterd::files
