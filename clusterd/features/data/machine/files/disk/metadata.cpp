@@ -103,6 +103,7 @@ Entry Metadata::read_any(int fd, std::string const& shown) {
     std::string const path = path_of_descriptor(fd);
     for (std::string const& name : copied_attributes(path, shown)) {
         auto const value = attribute_value(path, name.c_str());
+        if (!value && errno == ENODATA) continue;
         if (!value) fail_to("read the attributes of", shown);
         entry.attributes[name] = is_acl(name) ? acl_with_names(*value) : *value;
     }
