@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/directory_entries.hpp"
+#include "clusterd/platform/os/extended_attributes.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/resource_types/data_bystanders.hpp"
@@ -11,6 +12,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <linux/posix_acl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
@@ -30,11 +32,10 @@ constexpr int deepest_local_tree = 200;
 constexpr std::int64_t local_block = 4096;
 constexpr std::size_t local_chunk = 256U << 10U;
 constexpr std::size_t largest_known_list = 1U << 30U;
-constexpr std::size_t largest_attribute = 64U << 10U;
 // Some filesystems count whole seconds, so a second write within this time may leave the time stamps as they are.
 constexpr std::time_t unsettled_seconds = 2;
 
-using ExtendedAttributes = std::map<std::string, std::string>;
+using os::ExtendedAttributes;
 
 // An entry of an open directory.
 struct LocalEntry {
@@ -61,39 +62,11 @@ std::vector<std::string> sorted_names(int directory, std::string const& shown) {
 }
 
 ExtendedAttributes extended_attributes(LocalEntry const& entry, std::string const& shown) {
-    std::string const path = entry.path();
-    ssize_t size = ::llistxattr(path.c_str(), nullptr, 0);
-    std::string names(size > 0 ? largest_attribute : 0, '\0');
-    if (size > 0) size = ::llistxattr(path.c_str(), names.data(), names.size());
-    require_call(size >= 0 || errno == ENOTSUP || entry_has_gone(), "read the extended attributes of", shown);
-    ExtendedAttributes attributes;
-    std::istringstream list(names.substr(0, static_cast<std::size_t>(std::max<ssize_t>(size, 0))));
-    for (std::string name; std::getline(list, name, '\0');) {
-        if (name == "system.nfs4_acl") continue;  // The server derives it from the mode.
-        std::string value(largest_attribute, '\0');
-        size = ::lgetxattr(path.c_str(), name.c_str(), value.data(), value.size());
-        require_call(size >= 0 || errno == ENODATA || entry_has_gone(), "read the extended attributes of", shown);
-        if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
-    }
-    return attributes;
-}
-
-// An ACL has a header of four bytes, and then entries with a tag, the rights and an id, in little-endian order.
-void add_accounts_in_acls(ExtendedAttributes const& attributes, TreeSummary& summary) {
-    struct AclEntry {
-        std::uint16_t tag, rights;
-        std::uint32_t id;
-    };
-    constexpr std::uint16_t named_user = 0x02, named_group = 0x08;
-    for (auto const& [name, value] : attributes) {
-        if (!name.starts_with("system.posix_acl_")) continue;
-        for (std::size_t offset = 4; offset + sizeof(AclEntry) <= value.size(); offset += sizeof(AclEntry)) {
-            AclEntry entry{};
-            std::memcpy(&entry, &value[offset], sizeof entry);
-            if (le16toh(entry.tag) == named_user) summary.users.insert(le32toh(entry.id));
-            if (le16toh(entry.tag) == named_group) summary.groups.insert(le32toh(entry.id));
-        }
-    }
+    // An NFS server derives that attribute from the mode.
+    auto const is_copied = [](std::string_view name) { return name != "system.nfs4_acl"; };
+    auto const attributes = os::AttributeReader{.path = entry.path(), .follows_link = false, .is_wanted = is_copied}.all();
+    require_call(attributes || entry_has_gone(), "read the extended attributes of", shown);
+    return attributes.value_or(ExtendedAttributes());
 }
 
 void count_entry(struct stat const& status, ExtendedAttributes const& attributes, TreeSummary& summary) {
@@ -102,7 +75,13 @@ void count_entry(struct stat const& status, ExtendedAttributes const& attributes
                      (S_ISDIR(status.st_mode) ? 1 : std::max<std::int64_t>(static_cast<std::int64_t>(status.st_nlink), 1));
     summary.users.insert(status.st_uid);
     summary.groups.insert(status.st_gid);
-    add_accounts_in_acls(attributes, summary);
+    for (auto const& [name, value] : attributes) {
+        if (!os::is_acl(name)) continue;
+        for (os::AclEntry const& entry : os::acl_entries(value)) {
+            if (entry.tag == ACL_USER) summary.users.insert(entry.id);
+            if (entry.tag == ACL_GROUP) summary.groups.insert(entry.id);
+        }
+    }
 }
 
 // Returns false for an entry that is left out.

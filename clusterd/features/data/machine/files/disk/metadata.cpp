@@ -4,6 +4,7 @@
 #include "clusterd/features/data/machine/files/model/packing.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
 #include "clusterd/platform/os/directory_accounts.hpp"
+#include "clusterd/platform/os/extended_attributes.hpp"
 
 #include <fmt/format.h>
 
@@ -44,39 +45,14 @@ struct AclRule {
 };
 BOOST_DESCRIBE_STRUCT(AclRule, (), (tag, account, permissions))
 
-bool is_acl(std::string_view attribute) {
-    return attribute.starts_with("system.posix_acl_");
-}
-
 bool is_copied_attribute(std::string_view name) {
-    if (name.starts_with("system.")) return is_acl(name);
+    if (name.starts_with("system.")) return os::is_acl(name);
     return name != "security.selinux" && name != "security.ima" && name != "security.evm" &&
            !name.starts_with("trusted.overlay.") && !name.starts_with("trusted.SGI_") && !name.starts_with("btrfs.");
 }
 
-// `call` is like getxattr: with an empty buffer, it returns the size.
-template <class Call>
-std::optional<std::string> sized_answer(Call const& call) {
-    ssize_t size = call(nullptr, 0);
-    std::string bytes(static_cast<std::size_t>(std::max<ssize_t>(size, 0)), '\0');
-    if (size > 0) size = call(bytes.data(), bytes.size());
-    if (size < 0) return std::nullopt;
-    bytes.resize(static_cast<std::size_t>(size));
-    return bytes;
-}
-
-std::optional<std::string> attribute_value(std::string const& path, char const* name) {
-    return sized_answer([&](char* to, std::size_t size) { return ::getxattr(path.c_str(), name, to, size); });
-}
-
-std::vector<std::string> copied_attributes(std::string const& path, std::string const& shown) {
-    auto const list = sized_answer([&](char* to, std::size_t size) { return ::listxattr(path.c_str(), to, size); });
-    if (!list && errno != ENOTSUP) fail_to("read the attributes of", shown);
-    std::vector<std::string> names;
-    for (std::size_t start = 0; list && start < list->size(); start += names.back().size() + 1)
-        names.emplace_back(list->c_str() + start);
-    std::erase_if(names, [](std::string const& name) { return !is_copied_attribute(name); });
-    return names;
+os::AttributeReader copied_attributes(int fd) {
+    return {.path = path_of_descriptor(fd), .follows_link = true, .is_wanted = is_copied_attribute};
 }
 
 }  // namespace
@@ -100,13 +76,9 @@ Entry Metadata::read_any(int fd, std::string const& shown) {
     entry.kind = S_ISDIR(status.st_mode) ? EntryKind::directory : EntryKind::file;
     entry.mode = status.st_mode & ALLPERMS;
     entry.modified_s = status.st_mtime;
-    std::string const path = path_of_descriptor(fd);
-    for (std::string const& name : copied_attributes(path, shown)) {
-        auto const value = attribute_value(path, name.c_str());
-        if (!value && errno == ENODATA) continue;
-        if (!value) fail_to("read the attributes of", shown);
-        entry.attributes[name] = is_acl(name) ? acl_with_names(*value) : *value;
-    }
+    auto const attributes = copied_attributes(fd).all();
+    if (!attributes) fail_to("read the attributes of", shown);
+    for (auto const& [name, value] : *attributes) entry.attributes[name] = os::is_acl(name) ? acl_with_names(value) : value;
     return entry;
 }
 
@@ -116,11 +88,13 @@ void Metadata::write(int fd, Entry const& entry, std::string const& shown) {
         fail_to("set the owner of", shown);
     if (entry.kind == EntryKind::link) return;
     std::string const path = path_of_descriptor(fd);
-    for (std::string const& name : copied_attributes(path, shown))
+    auto const present = copied_attributes(fd).names();
+    if (!present) fail_to("read the attributes of", shown);
+    for (std::string const& name : *present)
         if (!entry.attributes.contains(name) && ::removexattr(path.c_str(), name.c_str()) != 0)
             fail_to("set the attributes of", shown);
     for (auto const& [name, portable] : entry.attributes) {
-        std::string const value = is_acl(name) ? acl_with_ids(portable, shown) : portable;
+        std::string const value = os::is_acl(name) ? acl_with_ids(portable, shown) : portable;
         if (is_copied_attribute(name) && ::setxattr(path.c_str(), name.c_str(), value.data(), value.size(), 0) != 0)
             fail_to("set the ACL or an extended attribute of", shown);
     }
@@ -132,7 +106,7 @@ void Metadata::write(int fd, Entry const& entry, std::string const& shown) {
 void Metadata::check_accounts(Entry const& entry, std::string const& shown, UnnamedIds unnamed) {
     std::vector<AclRule> accounts{{ACL_USER, entry.user}, {ACL_GROUP, entry.group}};
     for (auto const& [name, value] : entry.attributes)
-        if (is_acl(name)) std::ranges::copy(unpacked<std::vector<AclRule>>(value), std::back_inserter(accounts));
+        if (os::is_acl(name)) std::ranges::copy(unpacked<std::vector<AclRule>>(value), std::back_inserter(accounts));
     for (AclRule const& rule : accounts) {
         if (rule.account.starts_with('#') && unnamed == UnnamedIds::refused)
             throw Failure(fmt::format("{} belongs to the id {}, which has no name on the other node; change the owner there", shown,
@@ -188,15 +162,12 @@ std::optional<std::uint32_t> Metadata::own_id(bool is_group, std::string const& 
     return is_group ? group.gr_gid : user.pw_uid;
 }
 
-// The kernel's form is in linux/posix_acl_xattr.h. libacl's text would not do, because it is ordered by id.
+// libacl's text would not do, because it is ordered by id.
 std::string Metadata::acl_with_names(std::string_view acl) {
-    wire::Reader in(acl);
-    in.u32();
     std::set<AclRule> rules;
-    while (in.left() > 0) {
-        AclRule rule{.tag = in.u16(), .permissions = in.u16()};
-        std::uint32_t const id = in.u32();
-        if (rule.is_named()) rule.account = account_name(rule.tag == ACL_GROUP, id);
+    for (os::AclEntry const& each : os::acl_entries(acl)) {
+        AclRule rule{.tag = each.tag, .permissions = each.permissions};
+        if (rule.is_named()) rule.account = account_name(rule.tag == ACL_GROUP, each.id);
         rules.insert(rule);
     }
     return packed(rules);
@@ -214,7 +185,7 @@ std::string Metadata::acl_with_ids(std::string_view acl, std::string const& show
 }
 
 void keep_security_label(int replaced, int replacement) {
-    if (auto const label = attribute_value(path_of_descriptor(replaced), "security.selinux"))
+    if (auto const label = copied_attributes(replaced).value("security.selinux"))
         ::fsetxattr(replacement, "security.selinux", label->data(), label->size(), 0);
 }
 
