@@ -8,7 +8,7 @@
 #include "resources/commands/daemon_watch.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
-#include "clusterd/platform/net/tcp_listeners.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 
 #include <fmt/format.h>
 
@@ -279,7 +279,9 @@ private:
         if (at_any(ready_loopback_)) return true;
         if (auto const present = present_among(ready_addresses_); !present.empty()) return at_any(present);
         // A warm start may listen only on an address that has not arrived, where nobody can connect yet.
-        return std::ranges::any_of(ready_addresses_, [this](IpAddress const& address) { return has_tcp_listener(address, ready_.port); });
+        return !ready_addresses_.empty() && std::ranges::any_of(net::listening_sockets(), [this](net::SocketEntry const& each) {
+            return each.port == ready_.port && std::ranges::count(ready_addresses_, each.address) > 0;
+        });
     }
 
     bool is_ready(FileSeen const& before) const {

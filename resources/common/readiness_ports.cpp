@@ -1,7 +1,7 @@
 // Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
 // health checks that are aimed at the resource itself.
 #include "clusterd/core/model/warm.hpp"
-#include "clusterd/platform/net/tcp_listeners.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
 #include "config/types.hpp"
@@ -34,13 +34,12 @@ void add_checked_port(HealthSpec const& check, InspectionRequest const& request,
 }
 
 void report_listeners(NeededPorts& ports, Inspection& found) {
-    for (TcpListener const& listener : list_tcp_listeners()) {
-        auto const needed = ports.find(listener.port);
+    for (net::SocketEntry const& listener : net::listening_sockets()) {
+        auto const needed = ports.find(static_cast<unsigned long>(listener.port));
         if (needed == ports.end()) continue;
-        std::string const& address = listener.address;
-        bool const is_wildcard = address.find_first_not_of('0') == std::string::npos;
-        bool const is_loopback = address == "0100007F" || address == "00000000000000000000000001000000";
-        if (!is_wildcard && !(is_loopback && needed->second)) continue;
+        std::string const address = format_address(listener.address);
+        bool const is_loopback = address == "127.0.0.1" || address == "::1";
+        if (!listener.has_wildcard_address() && !(is_loopback && needed->second)) continue;
         found.lacks.push_back({.message = fmt::format("another program is listening on port {} on this node", needed->first),
                                .next = fmt::format("ss -ltnp sport = :{}", needed->first)});
         ports.erase(needed);

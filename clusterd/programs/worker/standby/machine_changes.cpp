@@ -2,7 +2,7 @@
 #include "clusterd/programs/worker/standby/machine_changes.hpp"
 
 #include "clusterd/platform/machine/stamp.hpp"
-#include "clusterd/platform/net/tcp_listeners.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 
 #include <fcntl.h>
 #include <sys/epoll.h>
@@ -19,8 +19,9 @@ constexpr Duration between_file_events = std::chrono::milliseconds(500);
 std::size_t stamp_of_listening_ports() {
     constexpr int first_assigned_port = 32768;
     std::size_t stamp = 0;
-    for (TcpListener const& each : list_tcp_listeners())
-        if (each.port < first_assigned_port) stamp += std::hash<std::string>()(each.address + std::to_string(each.port));
+    for (net::SocketEntry const& each : net::listening_sockets())
+        if (each.port < first_assigned_port)
+            stamp += std::hash<std::string>()(format_address(each.address) + std::to_string(each.port));
     return stamp;
 }
 

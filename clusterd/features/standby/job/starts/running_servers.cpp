@@ -1,11 +1,12 @@
 // Examines the processes of the resources that run on this node: their programs, and the TCP ports on which they listen.
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
-#include "clusterd/platform/net/tcp_listeners.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 #include "resources/common/inspection_tools.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -70,12 +71,24 @@ void check_server_program(Finding problem, ServerProcesses const& processes, Sel
     result.replaced.push_back(std::move(problem));
 }
 
+// The peer expects this form. See ServerPort.
+std::string address_in_hexadecimal_words(IpAddress const& address) {
+    std::string words;
+    for (std::size_t offset = 0; offset < (address.v6 ? 16U : 4U); offset += 4) {
+        std::uint32_t word = 0;
+        std::memcpy(&word, address.bytes.data() + offset, sizeof word);
+        words += fmt::format("{:08X}", word);
+    }
+    return words;
+}
+
 // By the socket's name in /proc/PID/fd.
 std::map<std::string, ServerPort> tcp_listeners() {
     std::map<std::string, ServerPort> listeners;
-    for (TcpListener const& each : list_tcp_listeners())
+    for (net::SocketEntry const& each : net::listening_sockets())
         if (each.port < first_ephemeral_port)
-            listeners[fmt::format("socket:[{}]", each.inode)] = {.address = each.address, .port = each.port};
+            listeners[fmt::format("socket:[{}]", each.inode)] = {.address = address_in_hexadecimal_words(each.address),
+                                                                 .port = static_cast<std::uint16_t>(each.port)};
     return listeners;
 }
 
