@@ -156,9 +156,7 @@ private:
 
     // A backend that cannot connect says so only in the language of the job, so the kernel is asked.
     bool makes_progress(OneShot& shot, Instant deadline) const {
-        std::string const connections =
-            read_inspected_file("/proc/net/tcp").value_or("") + read_inspected_file("/proc/net/tcp6").value_or("");
-        if (!may_be_connected(connections, attributes_.text("device"))) return false;
+        if (!may_be_connected(net::sockets_seen_by("self"), attributes_.text("device"))) return false;
         return is_making_progress(shot.run(name_, "status", {"lpstat", "-l", "-p", queue_}, settings_,
                                            std::min(boot_now() + look_takes, before_deadline(deadline)))
                                       .output);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 
 namespace clusterd {
 
@@ -53,7 +52,7 @@ bool is_making_progress(std::string_view output) {
     return true;
 }
 
-bool may_be_connected(std::string_view table, std::string_view uri) {
+bool may_be_connected(std::vector<net::SocketEntry> const& sockets, std::string_view uri) {
     unsigned port = uri.starts_with("socket://")                              ? 9100
                     : uri.starts_with("lpd://")                               ? 515
                     : uri.starts_with("ipp://") || uri.starts_with("ipps://") ? 631
@@ -63,12 +62,10 @@ bool may_be_connected(std::string_view table, std::string_view uri) {
     uri = uri.substr(0, uri.find_first_of("/?"));
     if (std::size_t const colon = uri.find_last_of(":]@"); colon != std::string_view::npos && uri[colon] == ':')
         std::from_chars(uri.data() + colon + 1, uri.data() + uri.size(), port);
-    // The state follows the remote port. A backend closes its half after the job, and waits for the printer to finish.
-    for (unsigned const state : {1U, 4U, 5U}) {
-        char wanted[24];
-        std::snprintf(wanted, sizeof wanted, ":%04X %02X ", port, state);
-        if (table.find(wanted) != std::string_view::npos) return true;
-    }
+    // A backend closes its half after the job, and waits for the printer to finish.
+    for (net::SocketEntry const& each : sockets)
+        if (static_cast<unsigned>(each.peer_port) == port && (each.state == TCP_ESTABLISHED || each.state == TCP_FIN_WAIT1 || each.state == TCP_FIN_WAIT2))
+            return true;
     return false;
 }
 

@@ -1,6 +1,8 @@
 // What lpstat(1) says of a queue, in the C locale. For the type print-queue; pure.
 #pragma once
 
+#include "clusterd/platform/net/sockets.hpp"
+
 #include <string>
 #include <string_view>
 
@@ -17,8 +19,8 @@ struct QueueSeen {
 QueueSeen read_lpstat(std::string_view output, std::string_view queue);
 // Of `lpstat -l -p QUEUE`: a job is being printed, and the printer neither is off nor waits for an operator.
 bool is_making_progress(std::string_view output);
-// Of /proc/net/tcp or tcp6: a connection to the port of this printer's URI is open. True for a URI whose port is not known.
-bool may_be_connected(std::string_view table, std::string_view uri);
+// Of the TCP sockets: a connection to the port of this printer's URI is open. True for a URI whose port is not known.
+bool may_be_connected(std::vector<net::SocketEntry> const& sockets, std::string_view uri);
 // Of `lpstat -o QUEUE`: jobs that wait or are printed.
 int count_jobs(std::string_view output, std::string_view queue);
 

@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (clusterd::count_jobs(in, queue) < 0) std::abort();
     }
     if (clusterd::is_making_progress(in) && in.find("printing") == std::string::npos) std::abort();
-    if (clusterd::may_be_connected("", "socket://" + in) || !clusterd::may_be_connected(in, "usb:/x")) std::abort();
+    if (clusterd::may_be_connected({}, "socket://" + in) || !clusterd::may_be_connected({}, "usb:/x")) std::abort();
     if (clusterd::is_queue_name(in) && (in.find_first_of(" \n\t/#'\"") != std::string::npos || in[0] == '-')) std::abort();
     if (clusterd::is_device_uri(in) && (in.find_first_of(" \n\t") != std::string::npos || in.find(':') == std::string::npos)) std::abort();
     return 0;

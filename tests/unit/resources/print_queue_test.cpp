@@ -64,7 +64,7 @@ TEST(Lpstat, OnlyAPrinterThatTakesAJobMakesProgress) {
 }
 
 TEST(PrinterConnection, IsFoundByThePortOfTheUri) {
-    std::string const table = "   0: 0B00000A:0277 00000000:0000 0A 00000000:00000000\n   1: 0B00000A:A001 1400000A:238C 01 00000000:00000000\n";
+    std::vector<net::SocketEntry> const table{{.state = TCP_LISTEN, .port = 631}, {.state = TCP_ESTABLISHED, .port = 40961, .peer_port = 9100}};
     for (char const* uri : {"socket://printer", "socket://[fd00::1]", "ipp://me:secret@printer:9100/ipp", "usb://HP/Laser"})
         EXPECT_TRUE(may_be_connected(table, uri)) << uri;
     for (char const* uri : {"socket://printer:9101?waiteof=false", "ipp://printer/ipp/print"})
