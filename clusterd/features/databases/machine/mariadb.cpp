@@ -151,7 +151,6 @@ DatabaseReply install_mariadb_backup() {
         std::string const version = manager.installed()[owners[program]].version;
         if (version.empty()) throw std::runtime_error("no package has " + program);
         ToolCall call{.argv = {"systemd-run", "--quiet", "--wait", "--pipe", "--collect"}, .timeout = std::chrono::minutes(8)};
-        for (std::string const& variable : manager.traits.environment) call.argv.push_back("--setenv=" + variable);
         std::ranges::copy(manager.installation_command({manager.with_version("mariadb-backup", version)}),
                           std::back_inserter(call.argv));
         run_database_tool(call);

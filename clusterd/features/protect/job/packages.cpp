@@ -37,11 +37,9 @@ struct Installation {
 
 Result<machine::Transaction> simulate_transaction(Texts const& arguments, std::string const& lists) {
     if (arguments.empty()) return machine::Transaction();
-    Texts command = package_manager().simulation_command(arguments, lists);
-    if (!package_manager().can_install()) return Error{command.front() + " is not installed"};
-    command.front() = machine::program_path(command.front());
+    if (!package_manager().can_install()) return Error{package_manager().traits.program + " is not installed"};
     tool::ProgramResult const result =
-        tool::run_program(followed_by({"/usr/bin/env", "LC_ALL=C"}, command), std::chrono::minutes(5));
+        tool::run_program(package_manager().simulation_command(arguments, lists), std::chrono::minutes(5));
     auto transaction = package_manager().read_simulation(result.code, result.out);
     if (!transaction) return Error{result.failure};
     return std::move(*transaction);
@@ -107,14 +105,13 @@ void await_earlier_installation() {
 
 // The program gets a unit of its own, so that nothing interrupts it. With SYSTEMD_OFFLINE, the packages' scripts start no unit.
 void run_installer(Texts const& command) {
-    Texts runner{"systemd-run",
-                 "--quiet",
-                 "--wait",
-                 "--collect",
-                 fmt::format("--unit={}", installation_unit),
-                 "--setenv=SYSTEMD_OFFLINE=1",
-                 fmt::format("--property=StandardOutput=append:{}", installation_log)};
-    for (std::string const& variable : package_manager().traits.environment) runner.push_back("--setenv=" + variable);
+    Texts const runner{"systemd-run",
+                       "--quiet",
+                       "--wait",
+                       "--collect",
+                       fmt::format("--unit={}", installation_unit),
+                       "--setenv=SYSTEMD_OFFLINE=1",
+                       fmt::format("--property=StandardOutput=append:{}", installation_log)};
     if (failure_from([&] { output_or_stop(followed_by(runner, command), std::chrono::hours(2)); }))
         throw Stop{exit_failed, fmt::format("the installation failed. See {} there", installation_log)};
 }
@@ -230,8 +227,7 @@ void install_packages(Equipment const& equipment) {
     await_earlier_installation();
     bool const was_interrupted = std::filesystem::exists(installation_record);
     // A failure here shows again in the installation, which may also cure it.
-    if (Texts const repair = package_manager().repair_command(); was_interrupted && !repair.empty())
-        failure_from([&] { run_installer(repair); });
+    if (was_interrupted) failure_from([] { run_installer(package_manager().repair_command()); });
     Texts forestalled;
     auto const failure = failure_from([&] {
         Installation const installation = downloaded_installation(equipment);

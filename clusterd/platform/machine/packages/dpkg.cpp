@@ -17,10 +17,10 @@ public:
     Dpkg()
         : PackageManager({.installer = "apt",
                           .program = "apt-get",
+                          .format = "deb",
                           .refresh = "apt-get update",
                           .database = "/var/lib/dpkg/status",
-                          .locks = {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock"},
-                          .environment = {"DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1"}}) {}
+                          .locks = {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock"}}) {}
 
     std::map<std::string, Package> installed() const override {
         std::map<std::string, Package> packages;
@@ -88,14 +88,6 @@ public:
 
     std::string with_version(std::string const& name, std::string const& version) const override { return name + "=" + version; }
 
-    Words refresh_command(std::string const& lists) const override {
-        return with_lists({"apt-get", "-oAcquire::Retries=0", "-oAcquire::http::Timeout=20", "update"}, lists);
-    }
-
-    Words simulation_command(Words const& packages, std::string const& lists) const override {
-        return with_operands(with_lists({"apt-get", "--simulate", "--no-install-recommends", "install"}, lists), packages);
-    }
-
     // apt prints "Inst NAME [OLD] (NEW ...)" and "Remv NAME [OLD]".
     std::optional<Transaction> read_simulation(int exit_code, std::string_view output) const override {
         if (exit_code != 0) return std::nullopt;
@@ -109,24 +101,6 @@ public:
             transaction.versions[words[1]] = words[is_upgrade ? 3 : 2];
         }
         return transaction;
-    }
-
-    Words download_command(Words const& packages) const override { return install("--download-only", packages); }
-    Words installation_command(Words const& packages) const override { return install("--quiet", packages); }
-    Words repair_command() const override { return {"dpkg", "--force-confold", "--configure", "--pending"}; }
-
-private:
-    static Words with_lists(Words command, std::string const& lists) {
-        if (!lists.empty())
-            command.insert(command.end(),
-                           {"-oDir::State::lists=" + lists, "-oDir::Cache::pkgcache=", "-oDir::Cache::srcpkgcache="});
-        return command;
-    }
-
-    static Words install(char const* mode, Words const& packages) {
-        return with_operands({"apt-get", "--yes", mode, "--no-remove", "--no-install-recommends", "-oDPkg::Lock::Timeout=300",
-                              "-oDPkg::Options::=--force-confold", "install"},
-                             packages);
     }
 };
 

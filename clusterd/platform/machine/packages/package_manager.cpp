@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <algorithm>
+#include <filesystem>
 #include <span>
 
 namespace clusterd::machine {
@@ -56,6 +57,19 @@ PackageManager::Words PackageManager::configuration(std::string const& package) 
     Words paths = files(package);
     std::erase_if(paths, [](std::string const& path) { return !path.starts_with("/etc/"); });
     return paths;
+}
+
+PackageManager::Words PackageManager::script_command(Words action, Words const& packages) const {
+    action.insert(action.begin(), {package_manager_script(), traits.format});
+    action.insert(action.end(), packages.begin(), packages.end());
+    return action;
+}
+
+std::string package_manager_script() {
+    std::error_code error;
+    auto const here = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+    bool const is_beside = std::filesystem::exists(here / "package-manager", error);
+    return (is_beside ? here : here.parent_path() / "libexec/clusterd") / "package-manager";
 }
 
 PackageManager::Words package_listing(PackageManager::Words command, int worst_code) {

@@ -1,4 +1,5 @@
 // All that clusterd asks of a package manager. dpkg.cpp implements it with dpkg and apt, and rpm.cpp with rpm and dnf.
+// The commands that run apt-get and dnf are those of the script packaging/package-manager.
 #pragma once
 
 #include "config/profiles/layouts.hpp"
@@ -31,10 +32,10 @@ public:
     struct Traits {
         std::string installer;  // The name that users type.
         std::string program;    // The one that the commands below run.
+        std::string format;     // The extension of a package's file.
         std::string refresh;    // The command with which a user fetches the lists of packages.
         std::string database;   // This file changes with each installation.
         Words locks;
-        Words environment;  // With these variables, an installation asks nothing and restarts nothing.
     };
 
     explicit PackageManager(Traits own) : traits(std::move(own)) {}
@@ -63,19 +64,28 @@ public:
     // The names may include other words, and packages that are not installed.
     virtual Words recommended_by(std::set<std::string> const& packages) const = 0;
 
-    // The caller runs the commands below. They leave out recommended packages, and keep configuration files that exist.
+    // The caller runs the commands below. They ask nothing, wait for locks, leave out recommended packages, and keep configuration
+    // files that exist.
     // Each of `packages` is a name, or the result of this function.
     virtual std::string with_version(std::string const& name, std::string const& version) const = 0;
     // `lists` is empty for the machine's own lists of packages, or a directory in which the manager may keep separate ones.
-    virtual Words refresh_command(std::string const& lists) const = 0;
-    virtual Words simulation_command(Words const& packages, std::string const& lists) const = 0;
+    Words refresh_command(std::string const& lists) const { return script_command({"refresh", lists}, {}); }
+    Words simulation_command(Words const& packages, std::string const& lists) const {
+        return script_command({"simulate", lists}, packages);
+    }
     // Nothing if the packages cannot be installed.
     virtual std::optional<Transaction> read_simulation(int exit_code, std::string_view output) const = 0;
-    virtual Words download_command(Words const& packages) const = 0;
-    virtual Words installation_command(Words const& packages) const = 0;
-    // It completes an interrupted installation. It is empty if a repetition of the installation does that.
-    virtual Words repair_command() const = 0;
+    Words download_command(Words const& packages) const { return script_command({"download"}, packages); }
+    Words installation_command(Words const& packages) const { return script_command({"install"}, packages); }
+    // It completes an interrupted installation, unless a repetition of the installation does that.
+    Words repair_command() const { return script_command({"repair"}, {}); }
+
+private:
+    Words script_command(Words action, Words const& packages) const;
 };
+
+// The path of the installed packaging/package-manager.
+std::string package_manager_script();
 
 // By os-release. For a system that is unknown, it depends on whether dpkg has any packages.
 layouts::Family distribution_family();

@@ -85,10 +85,10 @@ public:
     Rpm()
         : PackageManager({.installer = "dnf",
                           .program = "dnf",
+                          .format = "rpm",
                           .refresh = "dnf makecache",
                           .database = "/var/lib/rpm/rpmdb.sqlite",
-                          .locks = {"/var/lib/rpm/.rpm.lock"},
-                          .environment = {}}) {}
+                          .locks = {"/var/lib/rpm/.rpm.lock"}}) {}
 
     std::map<std::string, Package> installed() const override {
         std::map<std::string, Package> packages;
@@ -162,13 +162,6 @@ public:
 
     std::string with_version(std::string const& name, std::string const& version) const override { return name + "-" + version; }
 
-    // The lists are only a cache, which dnf also renews unasked, and separate ones would be a large download.
-    Words refresh_command(std::string const& /*lists*/) const override { return {"dnf", "--refresh", "makecache"}; }
-
-    Words simulation_command(Words const& packages, std::string const& /*lists*/) const override {
-        return install({"--assumeno"}, packages);
-    }
-
     // dnf exits with 1 both after an error and after the answer no.
     std::optional<Transaction> read_simulation(int exit_code, std::string_view output) const override {
         std::size_t const summary = output.find("\nTransaction Summary");
@@ -176,23 +169,6 @@ public:
         DnfTable table;
         for (std::string_view const line : split_lines(output.substr(0, summary))) table.add_line(line);
         return std::move(table.transaction);
-    }
-
-    Words download_command(Words const& packages) const override { return install({"--assumeyes", "--downloadonly"}, packages); }
-    Words installation_command(Words const& packages) const override { return install({"--assumeyes"}, packages); }
-    Words repair_command() const override { return {}; }
-
-private:
-    // Without `strict`, dnf skips a package that it cannot install.
-    static Words install(Words const& options, Words const& packages) {
-        Words command{"dnf",
-                      "install",
-                      "--setopt=install_weak_deps=False",
-                      "--setopt=strict=True",
-                      "--setopt=color=never",
-                      "--setopt=debuglevel=2"};
-        command.insert(command.end(), options.begin(), options.end());
-        return with_operands(std::move(command), packages);
     }
 };
 
