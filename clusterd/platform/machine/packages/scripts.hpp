@@ -3,18 +3,11 @@
 
 namespace clusterd::machine {
 
-// The first two pass through any login shell, so each is one line without single quotes, backslashes and exclamation marks.
-
-// Sets $format to deb, rpm or none. A machine can have the programs of both families.
+// Sets $format to deb, rpm or none. A machine can have the programs of both families. It passes through any login shell, so it is
+// one line without single quotes, backslashes and exclamation marks.
 inline constexpr char const* package_format_script =
     R"sh(format=none; command -v dnf >/dev/null && format=rpm; )sh"
     R"sh(grep -Eqs "^ID(_LIKE)?=.*(rhel|fedora|centos)" /etc/os-release || { command -v apt-get >/dev/null && format=deb; })sh";
-
-// Installs $file, which has $format. The last command does all the work, so a redirection may follow.
-inline constexpr char const* package_file_script =
-    R"sh(export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1; )sh"
-    R"sh(deb() { apt-get -qy --no-remove -oDPkg::Lock::Timeout=300 -oDPkg::Options::=--force-confold install "$file"; }; )sh"
-    R"sh(if [ "$format" = rpm ]; then dnf -y install "$file"; else deb || { apt-get -q update; deb; }; fi)sh";
 
 // Packs the installed files into clusterd.deb in the empty directory $1. /etc/default/clusterd may have this node's name, so it is
 // left out if it was edited. A minimal system omits the manuals.

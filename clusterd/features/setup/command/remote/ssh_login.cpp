@@ -8,6 +8,7 @@
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/packages/scripts.hpp"
+#include "clusterd/platform/os/files.hpp"
 
 #include <fmt/format.h>
 
@@ -28,19 +29,20 @@ constexpr int installation_failed = 100;
 std::string login_script(bool may_prompt) {
     return fmt::format(
         R"sh(as=; [ "$(id -u)" = 0 ] || as="sudo {0}"; command -v clusterctl >/dev/null && exec $as clusterctl {1}; )sh"
-        R"sh({3}; echo "{2}$format $(uname -m)"; read -r size && exec $as sh -c "$1" sh "$size" $format)sh",
+        R"sh({3}; echo "{2}$format $(uname -m)"; read -r size script && exec $as sh -c "$1" sh "$size" $format "$script")sh",
         may_prompt ? fmt::format("-S -p {}%p:", sudo_prompt) : "-n", helper_argument, package_is_missing,
         machine::package_format_script);
 }
 
-// $1 is the package's size, and $2 its format. The output goes to a file, so that a lost connection does not break the
-// installation.
+// The machine receives $1 bytes: the $3 bytes of packaging/package-manager, and then the package, whose format is $2. The output
+// goes to a file, so that a lost connection does not break the installation.
 std::string installation_script() {
     return fmt::format(
-        R"sh(umask 022; d=$(mktemp -d) && chmod 755 "$d" || exit {0}; file=$d/clusterd.$2; echo {1}; head -c "$1" >"$file"; )sh"
-        R"sh(format=$2; {3} </dev/null >"$d/log" 2>&1; )sh"
+        R"sh(umask 022; d=$(mktemp -d) && chmod 755 "$d" || exit {0}; file=$d/clusterd.$2; echo {1}; head -c "$1" >"$d/all"; )sh"
+        R"sh(head -c "$3" "$d/all" >"$d/package-manager"; tail -c +$(($3 + 1)) "$d/all" >"$file"; )sh"
+        R"sh(sh "$d/package-manager" "$2" install-file "$file" </dev/null >"$d/log" 2>&1; )sh"
         R"sh(code=$?; [ $code = 0 ] || tail -n 8 "$d/log" >&2; rm -rf "$d"; [ $code = 0 ] || exit {0}; exec clusterctl {2})sh",
-        installation_failed, ready_for_package, helper_argument, machine::package_file_script);
+        installation_failed, ready_for_package, helper_argument);
 }
 
 std::vector<std::string> ssh_command(std::string const& host, bool ssh_may_prompt, bool sudo_may_prompt) {
@@ -84,7 +86,10 @@ private:
             auto words = split_blanks(line.substr(start + package_is_missing.size()));
             words.resize(2);
             package_ = choose_package(words[0], words[1]);
-            helper_.send(std::to_string(package_->bytes.size()));
+            auto const script = os::read_file(machine::package_manager_script(), 1U << 20U);
+            if (!script) leave_without_package(", because setup cannot read its own installation script: " + script.error());
+            package_->bytes.insert(0, *script);
+            helper_.send(fmt::format("{} {}", package_->bytes.size(), script->size()));
         } else if (line.ends_with(ready_for_package) && package_ && !is_installing_) {
             dialog_.say("Installing clusterd on " + host_);
             is_installing_ = true;
