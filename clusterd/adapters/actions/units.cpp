@@ -1,14 +1,10 @@
 #include "clusterd/adapters/actions/units.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <filesystem>
 
-#include "clusterd/adapters/actions/child_program.hpp"
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/units.hpp"
@@ -40,12 +36,12 @@ void flush_unit_links() {
 UnitStates read_units(ReadUnits const& action) {
     UnitStates found{.links = read_unit_links()};
     for (std::string const& unit : action.units) {
-        auto properties = unit_properties(unit, "ActiveState,UnitFileState");
+        auto properties = value_or_stop(systemctl::properties(unit, "ActiveState,UnitFileState"));
         if (properties["ActiveState"] != "inactive")
             (properties["ActiveState"] == "failed" ? found.failed : found.running).push_back(unit);
         // Only is-enabled knows the links of a SysV init script.
         std::string state = properties["UnitFileState"];
-        if (state == "generated") state = tool::run_program({"systemctl", "is-enabled", "--", unit}, std::chrono::seconds(30)).out;
+        if (state == "generated") state = systemctl::run({"is-enabled", "--", unit}, std::chrono::seconds(30)).out;
         if (state.starts_with("enabled")) found.enabled.push_back(unit);
     }
     return found;
@@ -55,20 +51,20 @@ void change_unit(UnitChange change, std::string const& unit) {
     switch (change) {
         case UnitChange::start:
         case UnitChange::stop:
-            run_systemctl({change == UnitChange::start ? "start" : "stop", "--", unit});
+            value_or_stop(systemctl::order({change == UnitChange::start ? "start" : "stop", "--", unit}));
             return;
         case UnitChange::enable:
-            run_systemctl({"enable", "--", unit});
+            value_or_stop(systemctl::order({"enable", "--", unit}));
             return flush_unit_links();
         case UnitChange::disable:
             unit_files::keep_aliases(unit);
-            run_systemctl({"disable", "--", unit});
-            if (unit_properties(unit, "UnitFileState")["UnitFileState"] == "enabled-runtime")
-                run_systemctl({"disable", "--runtime", "--", unit});
+            value_or_stop(systemctl::order({"disable", "--", unit}));
+            if (value_or_stop(systemctl::property(unit, "UnitFileState")) == "enabled-runtime")
+                value_or_stop(systemctl::order({"disable", "--runtime", "--", unit}));
             return flush_unit_links();
         case UnitChange::reset_failed:
             // A unit that is not loaded has no failure to reset.
-            tool::run_program({"systemctl", "reset-failed", "--", unit}, std::chrono::seconds(30));
+            systemctl::run({"reset-failed", "--", unit}, std::chrono::seconds(30));
     }
 }
 
@@ -83,11 +79,11 @@ void restore_unit_links(RestoreUnitLinks const& action) {
         fs::create_symlink(link.target, link.path);
     }
     // This also restores the links of a SysV init script.
-    for (std::string const& unit : action.units) run_systemctl({"enable", "--no-reload", "--", unit});
+    for (std::string const& unit : action.units) value_or_stop(systemctl::order({"enable", "--no-reload", "--", unit}));
     for (UnitLink const& link : read_unit_links())
         if (std::ranges::count(wanted, link.path, &UnitLink::path) == 0) fs::remove(link.path);
     flush_unit_links();
-    run_systemctl({"daemon-reload"});
+    value_or_stop(systemctl::order({"daemon-reload"}));
 }
 
 }  // namespace
@@ -102,25 +98,6 @@ void offer_unit_actions(Performer& performer) {
     performer.offer<ChangeUnits>([](ChangeUnits const& action) {
         for (std::string const& unit : action.units) change_unit(action.change, unit);
     });
-}
-
-std::string run_systemctl(Texts arguments) {
-    arguments.insert(arguments.begin(), "systemctl");
-    tool::ProgramResult result = tool::run_program(arguments, std::chrono::minutes(3));
-    if (result.failure.empty()) return std::move(result.out);
-    std::string_view errors = result.err;
-    std::erase(arguments, "--");
-    std::string_view const cause = errors.empty() ? result.failure : pop_line(errors);
-    throw Stop{exit_failed, fmt::format("'{}' failed: {}", fmt::join(arguments, " "), trim_end(cause, ". "))};
-}
-
-std::map<std::string, std::string> unit_properties(std::string const& unit, std::string const& names) {
-    std::string const output = run_systemctl({"show", "--property=" + names, "--", unit});
-    std::map<std::string, std::string> properties;
-    for (std::string_view const line : split_lines(output))
-        if (std::size_t const equals = line.find('='); equals != std::string_view::npos)
-            properties.emplace(line.substr(0, equals), line.substr(equals + 1));
-    return properties;
 }
 
 }  // namespace clusterd::procedures

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <algorithm>
@@ -45,7 +46,7 @@ std::string group_behind(Spec const& spec, std::string const& gateway) {
 }
 
 bool add_routes(Spec const& spec, Survey& survey, char const* family, std::string const& everywhere) {
-    auto const listing = output_of({"ip", family, "-o", "route", "show", "table", "all"});
+    auto const listing = os::run_program({"ip", family, "-o", "route", "show", "table", "all"}, os::system_query).output();
     auto const routes = configured_routes(listing.value_or(""), everywhere);
     if (!listing || routes.size() > most_routes_or_rules) return false;
     std::string const router = routes.contains(everywhere) ? routes.at(everywhere).gateway : "";
@@ -103,11 +104,12 @@ void add_kernel_settings(Spec const& spec, Survey& survey) {
 }
 
 bool add_firewall(Survey& survey) {
-    auto listing = program_path("nft").empty() ? output_of({"iptables-save"}) : output_of({"nft", "-s", "-t", "list", "ruleset"});
+    auto listing = program_path("nft").empty() ? os::run_program({"iptables-save"}, os::system_query).output()
+                                               : os::run_program({"nft", "-s", "-t", "list", "ruleset"}, os::system_query).output();
     if (!listing) return false;
     for (std::string const family : {"ip", "ip6"})
         if (!text_of_file("/proc/net/" + family + "_tables_names").empty())
-            *listing += output_of({family + "tables-legacy-save"}).value_or("");
+            *listing += os::run_program({family + "tables-legacy-save"}, os::system_query).output().value_or("");
     auto const rules = firewall_rules(*listing);
     if (rules.size() > 2 * most_routes_or_rules) return false;
     for (std::string const& rule : rules) survey.facts.push_back({FactKind::firewall, rule, "present"});

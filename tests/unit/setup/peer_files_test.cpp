@@ -5,6 +5,7 @@
 #include "clusterd/features/setup/machine/saved_tree.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"
 
 #include <gtest/gtest.h>
@@ -65,9 +66,9 @@ TEST_F(PeerFiles, ASecretAndItsDirectoryKeepTheirOwnersAndModes) {
         return unpack<Texts>(performer.perform({packed(InstallFile{key, content, true}), setup_journal}));
     };
     EXPECT_TRUE(install({"secret", true, rights}).empty());
-    EXPECT_EQ(machine::output_of({"stat", "-c", "%u %g %a", tree, key}), "0 0 710\n1 2 640\n");
+    EXPECT_EQ(os::run_program({"stat", "-c", "%u %g %a", tree, key}, os::system_query).output(), "0 0 710\n1 2 640\n");
     EXPECT_EQ(install({"other", true, {key, "no-such-user", "root", "384"}}).size(), 1U);
-    EXPECT_EQ(machine::output_of({"stat", "-c", "%a", base + "/journal/setup.json"}), "600\n");
+    EXPECT_EQ(os::run_program({"stat", "-c", "%a", base + "/journal/setup.json"}, os::system_query).output(), "600\n");
     EXPECT_EQ(machine::text_of_file(base + "/journal/setup.json").find("secret"), std::string::npos);
     performer.abandon();
     EXPECT_TRUE(std::filesystem::is_empty(base));

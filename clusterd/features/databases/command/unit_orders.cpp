@@ -4,6 +4,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
@@ -70,10 +71,7 @@ public:
 
     // systemctl reports success for a stop whose command has failed, but not for one that was cancelled.
     void cancel_job() const {
-        (void)procedures::failure_from([this] {
-            std::string const job = procedures::unit_properties(unit_, "Job")["Job"];
-            if (!job.empty()) procedures::run_systemctl({"cancel", job});
-        });
+        if (auto const job = systemctl::property(unit_, "Job"); job && !job->empty()) systemctl::run({"cancel", *job});
     }
 
 private:

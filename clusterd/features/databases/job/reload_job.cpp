@@ -2,7 +2,7 @@
 
 #include "clusterd/features/data/machine/files/running/programs.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/json_fields.hpp"
 
 #include <map>
@@ -12,12 +12,10 @@ namespace {
 
 // Returns false if the unit has no way to reload.
 Result<bool> reload_if_possible(std::string const& unit) {
-    os::RunOptions const limits{.timeout = std::chrono::seconds(30)};
-    auto const shown = os::run_child({.argv = {"systemctl", "show", "--property=CanReload", "--", unit}}, limits);
-    if (shown && shown->output.starts_with("CanReload=no")) return false;
-    auto const ran = os::run_child({.argv = {"systemctl", "reload", "--job-mode=fail", "--", unit}}, limits);
-    if (!ran) return ran.failure();
-    if (!ran->success()) return Error{"'systemctl reload " + unit + "' failed; see 'journalctl -u " + unit + "'"};
+    constexpr Duration timeout = std::chrono::seconds(30);
+    if (auto const can_reload = systemctl::property(unit, "CanReload", timeout); can_reload && *can_reload == "no") return false;
+    if (!systemctl::order({"reload", "--job-mode=fail", "--", unit}, timeout))
+        return Error{"'systemctl reload " + unit + "' failed; see 'journalctl -u " + unit + "'"};
     return true;
 }
 

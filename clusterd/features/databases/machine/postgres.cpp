@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/databases/postgres_units.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/text/values.hpp"
 
@@ -158,7 +159,8 @@ std::string release_postgres(PackagedDatabase const& server) {
     edit_database_file(server.config + "/pg_hba.conf", "/# managed by clusterd$/d");
     set_postgres_start(server, "auto");
     start_database_unit(server.unit);
-    run_database_tool({{"systemctl", "enable", "--", server.cluster.empty() ? server.unit : layouts::DebianCluster::parent_unit}});
+    value_or_throw(systemctl::order({"enable", "--", server.cluster.empty() ? server.unit : layouts::DebianCluster::parent_unit},
+                                    database_tool_timeout));
     // postgresql.conf may still name a replica from before the adoption.
     return run_database_tool(psql_call(server, R"(SET synchronous_commit = local;
         SELECT 'ALTER SYSTEM SET synchronous_standby_names = ''''',

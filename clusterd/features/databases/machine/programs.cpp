@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
@@ -58,7 +59,7 @@ bool edit_database_file(std::string const& path, std::string const& script) {
 }
 
 bool database_unit_runs(std::string const& unit) {
-    std::string const state = run_database_tool({{"systemctl", "show", "--value", "--property=ActiveState", "--", unit}});
+    std::string const state = value_or_throw(systemctl::property(unit, "ActiveState", database_tool_timeout));
     return state != "inactive" && state != "failed";
 }
 
@@ -68,9 +69,8 @@ void start_database_unit(std::string const& unit) {
     };
     for (int round = 0; round < 300 && std::ranges::any_of(unit_files::unit_directories(), blocks); ++round)
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    run_database_tool({{"systemctl", "daemon-reload"}});
-    if (!try_database_tool({.argv = {"systemctl", "start", "--", unit}, .timeout = std::chrono::minutes(8)}).success() ||
-        !database_unit_runs(unit))
+    value_or_throw(systemctl::order({"daemon-reload"}, database_tool_timeout));
+    if (!systemctl::order({"start", "--", unit}, std::chrono::minutes(8)) || !database_unit_runs(unit))
         throw std::runtime_error(fmt::format("{0} did not start. See 'systemctl status {0}' and the server's log", unit));
 }
 

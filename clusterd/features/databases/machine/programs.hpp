@@ -1,16 +1,19 @@
-// How the steps run systemctl and the servers' own tools. A failure is thrown as std::runtime_error.
+// How the steps start units and run the servers' own tools. A failure is thrown as std::runtime_error.
 #pragma once
 
 #include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/value_or_throw.hpp"
 
 namespace clusterd::machine {
+
+inline constexpr Duration database_tool_timeout = std::chrono::seconds(60);
 
 struct ToolCall {
     std::vector<std::string> argv;
     std::string user = {};  // Root must not write where the server's user can put a link.
     std::string input = {};
     std::vector<std::string> environment = {};
-    Duration timeout = std::chrono::seconds(60);
+    Duration timeout = database_tool_timeout;
     std::size_t max_output = 1U << 20U;
 };
 

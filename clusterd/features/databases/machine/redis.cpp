@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/file_sets.hpp"
 
 #include <fmt/format.h>
@@ -77,7 +78,7 @@ std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
         return std::nullopt;
     auto const units = layouts::redis_units(product, name == product ? "" : "@" + name.substr(product.size() + 1));
     auto const is_installed = [](std::string const& unit) {
-        return try_database_tool({{"systemctl", "cat", "--", unit}}).success();
+        return systemctl::run({"cat", "--", unit}, database_tool_timeout).code == 0;
     };
     auto const* const unit = std::ranges::find_if(units, is_installed);
     if (unit == units.end()) return std::nullopt;
@@ -144,7 +145,7 @@ void release_redis(PackagedDatabase const& server) {
     // The line may be left from a replication before the adoption, and would replace the data.
     edit_database_file(server.config, R"(s/^\s*(replicaof|slaveof)\s/# &/I)");
     start_database_unit(server.unit);
-    run_database_tool({{"systemctl", "enable", "--", server.unit}});
+    value_or_throw(systemctl::order({"enable", "--", server.unit}, database_tool_timeout));
 }
 
 }  // namespace clusterd::machine

@@ -5,6 +5,7 @@
 #include "clusterd/features/databases/machine/programs.hpp"
 #include "clusterd/features/databases/machine/servers.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 #include "config/profiles/database_type.hpp"
 #include "config/text/values.hpp"
@@ -34,8 +35,8 @@ DatabaseReply find_database_servers(DatabaseRequest const& request) {
 }
 
 void order_database_units(char const* verb, PackagedDatabase const& server) {
-    if (server.type == "mariadb") try_database_tool({{"systemctl", verb, "mariadb.socket", "mariadb-extra.socket"}});
-    run_database_tool({.argv = {"systemctl", verb, "--", server.unit}, .timeout = std::chrono::minutes(8)});
+    if (server.type == "mariadb") systemctl::run({verb, "mariadb.socket", "mariadb-extra.socket"}, database_tool_timeout);
+    value_or_throw(systemctl::order({verb, "--", server.unit}, std::chrono::minutes(8)));
 }
 
 // Whoever may create the directory could also put a link there, which `chown -h` does not follow.

@@ -1,11 +1,11 @@
 #include "clusterd/features/protect/command/printer_addition.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/protect/command/server_first.hpp"
 #include "clusterd/features/protect/command/survey.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "config/resource_types/printing.hpp"
 
 #include <fmt/format.h>
@@ -23,9 +23,9 @@ struct PrinterWishes {
 };
 
 // Root's own client.conf could name another server.
-ProgramResult run_cups_client(procedures::Texts command) {
+os::ProgramResult run_cups_client(procedures::Texts command) {
     command.insert(command.begin(), {"env", "LC_ALL=C", "CUPS_SERVER=/run/cups/cups.sock", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"});
-    return run_program(std::move(command), std::chrono::minutes(2));
+    return os::run_program(std::move(command), {.timeout = std::chrono::minutes(2)});
 }
 
 void check_printer_wishes(PrinterWishes const& wishes) {
@@ -48,7 +48,7 @@ std::string model_of(PrinterWishes const& wishes) {
 
 // lpadmin would change a queue of that name without a word.
 bool has_queue_already(PrinterWishes const& wishes) {
-    ProgramResult const found = run_cups_client({"lpstat", "-v", wishes.name});
+    os::ProgramResult const found = run_cups_client({"lpstat", "-v", wishes.name});
     if (found.code != 0) return false;
     if (trim(found.out).ends_with(" " + wishes.device)) return true;
     throw data_refusal(
@@ -60,7 +60,7 @@ bool has_queue_already(PrinterWishes const& wishes) {
 std::string obstacle_to_driver(DaemonPair& pair, std::string const& queue) {
     return pair.obstacle_to([&] {
         pair.await(std::chrono::seconds(15), [&] {
-            ProgramResult const listed = run_cups_client({"lpoptions", "-p", queue, "-l"});
+            os::ProgramResult const listed = run_cups_client({"lpoptions", "-p", queue, "-l"});
             return listed.code == 0 && !listed.out.empty() ? "" : "the printer has not described itself";
         });
     });
@@ -76,7 +76,7 @@ void create_queue(DaemonPair& pair, PrinterWishes const& wishes) {
     for (auto const& [option, value] :
          {std::pair("-m", model), std::pair("-P", wishes.ppd), std::pair("-D", wishes.info), std::pair("-L", wishes.location)})
         if (!value.empty()) command.insert(command.end(), {option, value});
-    ProgramResult const result = run_cups_client(command);
+    os::ProgramResult const result = run_cups_client(command);
     std::string obstacle;
     if (result.code != 0)
         obstacle = trim(result.err).empty() ? result.failure : std::string(split_lines(trim(result.err, " .\n")).back());

@@ -1,6 +1,5 @@
 #include "clusterd/features/protect/command/stages.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
@@ -14,6 +13,7 @@
 #include "clusterd/features/protect/machine/preparation.hpp"
 #include "clusterd/features/protect/model/application_steps.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/sync_mounts.hpp"
@@ -127,8 +127,8 @@ private:
 
     void change_units(char const* verb, Texts command) const {
         if (command.empty()) return;
-        command.insert(command.begin(), {"systemctl", verb, "--"});
-        if (std::string const why = run_program(command, options_.timeout).failure; !why.empty()) throw Stop{exit_failed, why};
+        command.insert(command.begin(), {verb, "--"});
+        procedures::value_or_stop(systemctl::order(command, options_.timeout));
     }
 
     // The adoption takes the lock of procedures itself.

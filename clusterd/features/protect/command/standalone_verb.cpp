@@ -1,8 +1,8 @@
 #include "clusterd/features/protect/command/standalone_verb.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/agent_program.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
@@ -33,7 +33,7 @@ void refuse_beside_known_peer(Options const& options) {
 }
 
 int run_departure_step(char const* step) {
-    ProgramResult const result = run_program({agent_program(), "--standalone", step}, std::chrono::hours(48));
+    os::ProgramResult const result = os::run_program({agent_program(), "--standalone", step}, {.timeout = std::chrono::hours(48)});
     fmt::print("{}", escape_controls(result.out, Escaping::lines));
     (void)std::fflush(stdout);
     fmt::print(stderr, "{}", escape_controls(result.err, Escaping::lines));

@@ -1,8 +1,7 @@
 #include "clusterd/features/protect/job/container_actions.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
-#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/daemon/socket_client.hpp"
 #include "clusterd/platform/machine/container_engine.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -10,6 +9,8 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/containers.hpp"
 #include "config/resource_types/data_layout.hpp"
@@ -24,6 +25,7 @@
 namespace clusterd::procedures {
 namespace {
 
+// It also applies to a unit's job, which may take as long as its containers need to stop.
 constexpr Duration slow_engine_command = std::chrono::hours(1);
 
 std::string engine_output(std::string const& engine, Texts arguments, Texts const& more = {}) {
@@ -60,16 +62,9 @@ void require_system_daemon() {
         throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
 }
 
-// A unit's job may take as long as its containers need to stop.
-void change_container_unit(Texts arguments) {
-    arguments.insert(arguments.begin(), "systemctl");
-    if (std::string const why = tool::run_program(std::move(arguments), slow_engine_command).failure; !why.empty())
-        throw Stop{exit_failed, why};
-}
-
 void disable_former_unit(std::string const& unit) {
-    if (!unit.empty() && unit_properties(unit, "UnitFileState")["UnitFileState"] == "enabled")
-        run_systemctl({"disable", "--", unit});
+    if (!unit.empty() && value_or_stop(systemctl::property(unit, "UnitFileState")) == "enabled")
+        value_or_stop(systemctl::order({"disable", "--", unit}));
 }
 
 PreviewContainers::Reply preview_containers(PreviewContainers const& action) {
@@ -77,7 +72,7 @@ PreviewContainers::Reply preview_containers(PreviewContainers const& action) {
     auto const uses_docker = [](ContainerDefinition const& each) { return each.container.engine == "docker"; };
     if (action.starts_engines && std::ranges::any_of(action.definitions, uses_docker)) {
         require_system_daemon();
-        change_container_unit({"enable", "--now", "containerd.service", "docker.service"});
+        value_or_stop(systemctl::order({"enable", "--now", "containerd.service", "docker.service"}, slow_engine_command));
     }
     for (ContainerDefinition const& each : action.definitions) {
         bool const can_ask = machine::has_engine(each.container.engine);
@@ -210,8 +205,8 @@ void seize_containers(SeizeContainers const& action) {
         auto const& [engine, name, unit, restart, resource] = each.container;
         disable_former_unit(unit);
         if (!unit.empty()) {
-            change_container_unit({"stop", "--", unit});
-            failure_from([&each] { run_systemctl({"reset-failed", "--", each.container.former_unit}); });
+            value_or_stop(systemctl::order({"stop", "--", unit}, slow_engine_command));
+            systemctl::run({"reset-failed", "--", each.container.former_unit});
         }
         if (auto const present = present_container(each.container); present && present->is_running)
             engine_output(engine, {"stop", name});
@@ -246,7 +241,7 @@ void restore_podman_policy(HandedContainer const& container) {
         engine_output("podman", {"commit", old, "localhost/in-clusterd:" + container.name});
         [[maybe_unused]] auto const removed = machine::ask_engine("podman", {"rm", old});
     }
-    if (container.former_unit.empty()) run_systemctl({"enable", "podman-restart.service"});
+    if (container.former_unit.empty()) value_or_stop(systemctl::order({"enable", "podman-restart.service"}));
 }
 
 void restore_container(HandedContainer const& container) {
@@ -272,24 +267,26 @@ void await_removal_of_drop_ins(HandedContainer const& container) {
 }
 
 void start_former_unit(std::string const& unit) {
-    run_systemctl({"unmask", "--", unit});
-    if (unit_properties(unit, "UnitFileState")["UnitFileState"] == "disabled") run_systemctl({"enable", "--", unit});
-    change_container_unit({"start", "--", unit});
+    value_or_stop(systemctl::order({"unmask", "--", unit}));
+    if (value_or_stop(systemctl::property(unit, "UnitFileState")) == "disabled")
+        value_or_stop(systemctl::order({"enable", "--", unit}));
+    value_or_stop(systemctl::order({"start", "--", unit}, slow_engine_command));
 }
 
 // podman's monitor must not be a process of clusterd.service, whose stop would end it.
 void start_released_container(HandedContainer const& container) {
     if (!container.former_unit.empty()) return start_former_unit(container.former_unit);
     Texts const command{"systemd-run", "--quiet", "--scope", "--collect", container.engine, "start", container.name};
-    if (std::string const why = tool::run_program(command, slow_engine_command).failure; !why.empty()) throw Stop{exit_failed, why};
+    if (std::string const why = os::run_program(command, {.timeout = slow_engine_command}).failure; !why.empty())
+        throw Stop{exit_failed, why};
 }
 
 void release_containers(ReleaseContainers const& action) {
     require_system_daemon();
     if (!action.is_holder) {
         for (HandedContainer const& each : action.containers)
-            if (!each.former_unit.empty() && unit_properties(each.former_unit, "UnitFileState")["UnitFileState"] == "generated")
-                run_systemctl({"mask", "--", each.former_unit});
+            if (!each.former_unit.empty() && value_or_stop(systemctl::property(each.former_unit, "UnitFileState")) == "generated")
+                value_or_stop(systemctl::order({"mask", "--", each.former_unit}));
         return;
     }
     std::for_each(action.containers.rbegin(), action.containers.rend(), restore_container);

@@ -1,6 +1,5 @@
 #include "clusterd/features/protect/job/packages.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
@@ -8,6 +7,8 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 
 #include <fmt/format.h>
@@ -38,8 +39,8 @@ struct Installation {
 Result<machine::Transaction> simulate_transaction(Texts const& arguments, std::string const& lists) {
     if (arguments.empty()) return machine::Transaction();
     if (!package_manager().can_install()) return Error{package_manager().traits.program + " is not installed"};
-    tool::ProgramResult const result =
-        tool::run_program(package_manager().simulation_command(arguments, lists), std::chrono::minutes(5));
+    os::ProgramResult const result =
+        os::run_program(package_manager().simulation_command(arguments, lists), {.timeout = installation_tool.timeout});
     auto transaction = package_manager().read_simulation(result.code, result.out);
     if (!transaction) return Error{result.failure};
     return std::move(*transaction);
@@ -80,7 +81,7 @@ Installation simulate_installation(std::vector<NeededPackage> const& packages, s
 
 // A source that fails leaves the others usable, and the simulation tells whether they suffice.
 void update_lists(std::string const& lists) {
-    failure_from([&] { output_or_stop(package_manager().refresh_command(lists)); });
+    os::run_program(package_manager().refresh_command(lists), installation_tool);
 }
 
 std::optional<Installation> simulate_with_fresh_lists(std::vector<NeededPackage> const& packages) {
@@ -99,8 +100,7 @@ std::optional<Installation> simulate_with_fresh_lists(std::vector<NeededPackage>
 
 // An installation goes on if the command that has started it ends.
 void await_earlier_installation() {
-    while (tool::run_program({"systemctl", "--quiet", "is-active", installation_unit}, std::chrono::seconds(30)).code == 0)
-        std::this_thread::sleep_for(std::chrono::seconds(1));
+    while (systemctl::is_active(installation_unit, std::chrono::seconds(30))) std::this_thread::sleep_for(std::chrono::seconds(1));
 }
 
 // The program gets a unit of its own, so that nothing interrupts it. With SYSTEMD_OFFLINE, the packages' scripts start no unit.
@@ -112,7 +112,7 @@ void run_installer(Texts const& command) {
                        fmt::format("--unit={}", installation_unit),
                        "--setenv=SYSTEMD_OFFLINE=1",
                        fmt::format("--property=StandardOutput=append:{}", installation_log)};
-    if (failure_from([&] { output_or_stop(followed_by(runner, command), std::chrono::hours(2)); }))
+    if (!os::output_of(followed_by(runner, command), {.timeout = std::chrono::hours(2), .searches_path = false}))
         throw Stop{exit_failed, fmt::format("the installation failed. See {} there", installation_log)};
 }
 
@@ -148,15 +148,16 @@ std::set<std::string> units_wanted_at_boot() {
 
 void disable_new_units(Equipment const& equipment) {
     Texts const before = machine::words_between(machine::text_of_file(installation_record), "\n");
-    output_or_stop({"systemctl", "daemon-reload"});
+    value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout));
     for (std::string const& unit : units_wanted_at_boot()) {
         if (std::ranges::count(before, unit) > 0 || std::ranges::count(equipment.housekeeping, unit) > 0) continue;
         // An init script's name may belong to a masked unit, or to none.
         unit_files::keep_aliases(unit);
-        auto const failure = failure_from([&] { output_or_stop({"systemctl", "disable", "--no-reload", "--", unit}); });
-        if (failure && !machine::paths_matching("/etc/systemd/system/*.target.wants/" + unit).empty()) throw Stop{*failure};
+        auto const disabled = systemctl::order({"disable", "--no-reload", "--", unit}, installation_tool.timeout);
+        if (!disabled && !machine::paths_matching("/etc/systemd/system/*.target.wants/" + unit).empty())
+            throw Stop{exit_failed, disabled.error()};
     }
-    output_or_stop({"systemctl", "daemon-reload"});
+    value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout));
 }
 
 // A package keeps a configuration file that is already there, so an empty one takes the job's place. Returns the empty files.
@@ -198,15 +199,6 @@ void remove_blocking_drop_ins(Texts const& units) {
 }
 
 }  // namespace
-
-std::string output_or_stop(Texts command, Duration timeout) {
-    std::string const program = command.front();
-    command.front() = machine::program_path(program);
-    if (command.front().empty()) throw Stop{exit_failed, program + " is not installed"};
-    tool::ProgramResult result = tool::run_program(std::move(command), timeout);
-    if (!result.failure.empty()) throw Stop{exit_failed, fmt::format("{} failed: {}", program, result.failure)};
-    return std::move(result.out);
-}
 
 Texts followed_by(Texts command, Texts const& arguments) {
     command.insert(command.end(), arguments.begin(), arguments.end());

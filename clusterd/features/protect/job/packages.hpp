@@ -1,7 +1,7 @@
 // Simulates and makes an installation of packages, in which no unit or job starts. All functions block, and throw Stop.
 #pragma once
 
-#include "clusterd/core/model/time.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 
 namespace clusterd::procedures {
@@ -12,8 +12,8 @@ PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packa
 // It also completes an installation that was interrupted.
 void install_packages(Equipment const& equipment);
 
-// The standard output of a program that must succeed.
-std::string output_or_stop(Texts command, Duration timeout = std::chrono::minutes(5));
+inline constexpr os::ProgramOptions installation_tool{.timeout = std::chrono::minutes(5), .searches_path = false};
+
 Texts followed_by(Texts command, Texts const& arguments);
 
 }  // namespace clusterd::procedures

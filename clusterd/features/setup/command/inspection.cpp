@@ -1,7 +1,6 @@
 // See inspection.hpp.
 #include "clusterd/features/setup/command/inspection.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/adapters/quorum/signatures.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/unit_inspection.hpp"
@@ -10,6 +9,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/key_file.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "clusterd/revision.hpp"
@@ -119,7 +119,7 @@ MachineFacts inspect_machine(std::vector<std::string> const& units, std::vector<
     facts.revision = clusterd_revision;
     facts.boot_id = small_file("/proc/sys/kernel/random/boot_id");
     facts.has_systemd = std::filesystem::is_directory("/run/systemd/system");
-    ProgramResult const hypervisor = run_program({"systemd-detect-virt", "--vm"}, std::chrono::seconds(10));
+    os::ProgramResult const hypervisor = os::run_program({"systemd-detect-virt", "--vm"}, {.timeout = std::chrono::seconds(10)});
     if (hypervisor.failure.empty()) facts.hypervisor = trim(hypervisor.out);
     facts.router = default_router();
     char const* const connection = std::getenv("SSH_CONNECTION");
@@ -174,9 +174,10 @@ void check_fence_device(std::string const& agent, std::vector<std::string> const
     constexpr std::chrono::seconds limit{60};
     constexpr int powered_off = 2;
     // An agent that has no action `status` lists no such action in its metadata.
-    ProgramResult const metadata = run_program({path}, limit, "action=metadata\n");
+    os::ProgramResult const metadata = os::run_program({path}, {.timeout = limit, .input = "action=metadata\n"});
     bool const has_status = metadata.out.empty() || metadata.out.find("name=\"status\"") != std::string::npos;
-    ProgramResult const result = run_program({path}, limit, input + (has_status ? "action=status\n" : "action=monitor\n"));
+    os::ProgramResult const result =
+        os::run_program({path}, {.timeout = limit, .input = input + (has_status ? "action=status\n" : "action=monitor\n")});
     if (result.failure.empty()) return;
     if (has_status && result.code == powered_off && result.out.find("OFF") != std::string::npos)
         throw Stop{exit_failed, "the device reports that its machine is off, so it controls another machine. Check the parameters"};

@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 
 #include <unistd.h>
@@ -44,7 +45,7 @@ std::vector<std::string> packages_of_paths(std::vector<std::string> const& paths
 }
 
 std::vector<std::string> paths_of_unit(std::string const& unit) {
-    auto properties = unit_properties(unit, "FragmentPath,SourcePath,ExecStart");
+    auto properties = value_or_stop(systemctl::properties(unit, "FragmentPath,SourcePath,ExecStart"));
     // systemd prints a command as "{ path=/usr/sbin/nginx ; argv[]=... }".
     constexpr std::string_view start = "{ path=";
     std::string const& command = properties["ExecStart"];

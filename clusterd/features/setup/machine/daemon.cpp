@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/adapters/actions/journal_file.hpp"
-#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/machine/offers.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/setup/daemon.hpp"
 #include "config/text/values.hpp"
@@ -20,16 +21,15 @@ namespace clusterd::procedures {
 namespace {
 
 namespace fs = std::filesystem;
-using tool::ProgramResult;
-using tool::run_program;
 
 // A stopped clusterd leaves its address firewall and its drop-ins in place on purpose.
 void remove_daemon_leftovers() {
-    ProgramResult const tables = run_program({"nft", "list", "tables"}, std::chrono::seconds(30));
+    os::ProgramResult const tables = os::run_program({"nft", "list", "tables"}, {.timeout = std::chrono::seconds(30)});
     for (std::string_view const line : split_lines(tables.out)) {
         auto const words = split_blanks(line);
         if (words.size() != 3 || !(words[2].starts_with("clusterd_0") || words[2].starts_with("clusterd_1"))) continue;
-        ProgramResult const deleted = run_program({"nft", "delete", "table", words[1], words[2]}, std::chrono::seconds(30));
+        os::ProgramResult const deleted =
+            os::run_program({"nft", "delete", "table", words[1], words[2]}, {.timeout = std::chrono::seconds(30)});
         if (!deleted.failure.empty()) throw Stop{exit_failed, fmt::format("'nft delete {}' failed: {}", line, deleted.failure)};
     }
     for (fs::path const& directory : unit_files::unit_directories())
@@ -37,16 +37,17 @@ void remove_daemon_leftovers() {
             for (fs::path const& file : unit_files::entries_of_directory(unit))
                 if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd"))
                     unit_files::remove_drop_in(file);
-    run_systemctl({"stop", unit_files::shutdown_target});
+    value_or_stop(systemctl::order({"stop", unit_files::shutdown_target}));
     fs::remove_all("/run/clusterd");
     // The package's own files there would otherwise be missing until the next boot.
-    run_program({"systemd-tmpfiles", "--create", "--prefix=/run/clusterd"}, std::chrono::seconds(30));
-    run_systemctl({"daemon-reload"});
+    os::run_program({"systemd-tmpfiles", "--create", "--prefix=/run/clusterd"}, {.timeout = std::chrono::seconds(30)});
+    value_or_stop(systemctl::order({"daemon-reload"}));
 }
 
 void stop_daemon() {
-    run_systemctl({"stop", daemon_unit});
-    if (unit_properties(daemon_unit, "ActiveState")["ActiveState"] == "failed") run_systemctl({"reset-failed", daemon_unit});
+    value_or_stop(systemctl::order({"stop", daemon_unit}));
+    if (value_or_stop(systemctl::property(daemon_unit, "ActiveState")) == "failed")
+        value_or_stop(systemctl::order({"reset-failed", daemon_unit}));
 }
 
 void erase_state(EraseState const& action) {
@@ -63,20 +64,20 @@ void erase_state(EraseState const& action) {
 
 // The helper holds this lock for as long as it lives.
 void tie_daemon_to_helper() {
-    ProgramResult const result =
-        run_program({"systemd-run", "--quiet", "--collect", "--description=Stop clusterd if its setup does not finish", "flock",
-                     setup_lock, "sh", "-c", "systemctl --quiet is-enabled clusterd.service || systemctl stop clusterd.service"},
-                    std::chrono::minutes(1));
+    os::ProgramResult const result = os::run_program(
+        {"systemd-run", "--quiet", "--collect", "--description=Stop clusterd if its setup does not finish", "flock", setup_lock,
+         "sh", "-c", "systemctl --quiet is-enabled clusterd.service || systemctl stop clusterd.service"},
+        {.timeout = std::chrono::minutes(1)});
     if (!result.failure.empty()) throw Stop{exit_failed, "systemd-run failed: " + result.failure};
 }
 
 void start_daemon() {
     tie_daemon_to_helper();
-    auto const failure = failure_from([] { run_systemctl({"restart", daemon_unit}); });
+    auto const failure = failure_from([] { value_or_stop(systemctl::order({"restart", daemon_unit})); });
     if (!failure) return;
-    ProgramResult const log = run_program({"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=3", "--priority=err",
-                                           "--since=-2min", "--unit=clusterd.service"},
-                                          std::chrono::seconds(10));
+    os::ProgramResult const log = os::run_program({"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=3",
+                                                   "--priority=err", "--since=-2min", "--unit=clusterd.service"},
+                                                  {.timeout = std::chrono::seconds(10)});
     throw Stop{exit_failed, fmt::format("{}. 'journalctl -u clusterd' shows why:\n{}", failure->message, trim(log.out))};
 }
 

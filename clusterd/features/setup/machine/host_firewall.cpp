@@ -1,10 +1,11 @@
 // See host_firewall.hpp.
 #include "clusterd/features/setup/machine/host_firewall.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/machine/offers.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/values.hpp"
@@ -18,18 +19,16 @@
 namespace clusterd::procedures {
 namespace {
 
-using tool::ProgramResult;
-using tool::run_program;
 using FirewallUndo = std::function<void(std::vector<std::string> const& removal)>;
 
 // Both firewalls translate their output.
-ProgramResult try_firewall_command(std::vector<std::string> command) {
+os::ProgramResult try_firewall_command(std::vector<std::string> command) {
     command.insert(command.begin(), {"env", "LC_ALL=C", "LANGUAGE=C"});
-    return run_program(std::move(command), std::chrono::minutes(1));
+    return os::run_program(std::move(command), {.timeout = std::chrono::minutes(1)});
 }
 
 std::string run_firewall_command(std::vector<std::string> const& command) {
-    ProgramResult result = try_firewall_command(command);
+    os::ProgramResult result = try_firewall_command(command);
     if (result.failure.empty()) return std::move(result.out);
     throw Stop{exit_failed,
                fmt::format("'{}' failed: {}", fmt::join(command, " "), trim(result.err.empty() ? result.failure : result.err))};
@@ -98,7 +97,7 @@ std::vector<std::string> active_firewalls() {
     if (settings && settings->find("\nENABLED=no") == std::string::npos &&
         try_firewall_command({"ufw", "status"}).out.starts_with("Status: active"))
         active.emplace_back("ufw");
-    if (try_firewall_command({"systemctl", "is-active", "firewalld.service"}).code == 0) active.emplace_back("firewalld");
+    if (systemctl::is_active("firewalld.service", std::chrono::minutes(1))) active.emplace_back("firewalld");
     return active;
 }
 

@@ -11,6 +11,7 @@
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/call.hpp"
 #include "config/file_sets.hpp"
@@ -21,8 +22,8 @@ namespace {
 
 void copy_whole_tree(std::string const& from, std::string const& to) {
     if (!std::filesystem::exists(std::filesystem::symlink_status(from))) return;
-    if (!machine::output_of({"cp", "-aT", "--remove-destination", "--", from, to}) ||
-        !machine::output_of({"find", to, "-type", "f,d", "-exec", "sync", "--", "{}", "+"}))
+    if (!os::run_program({"cp", "-aT", "--remove-destination", "--", from, to}, os::system_query).output() ||
+        !os::run_program({"find", to, "-type", "f,d", "-exec", "sync", "--", "{}", "+"}, os::system_query).output())
         throw Stop{exit_failed, "cannot copy " + from + " to " + to};
     value_or_stop(os::sync_directory_of(to));
 }

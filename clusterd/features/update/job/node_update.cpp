@@ -3,7 +3,8 @@
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 
 #include <fmt/format.h>
 
@@ -17,19 +18,12 @@ namespace {
 
 constexpr char const* update_unit = "clusterd-update-step.service";
 constexpr std::size_t largest_package_list = 1U << 20U;
-
-Result<std::string> ask_systemd(std::vector<std::string> const& argv) {
-    auto const ran = os::run_child({.argv = argv}, {.timeout = std::chrono::minutes(1)});
-    if (!ran) return Error{argv[0] + " cannot be run: " + ran.error()};
-    std::string const line = ran->output.substr(0, ran->output.find('\n'));
-    if (!ran->success()) return Error{argv[0] + " failed: " + line};
-    return line;
-}
+constexpr Duration systemd_timeout = std::chrono::minutes(1);
 
 // systemd does not answer while it is being upgraded itself.
 void await_update_unit() {
     for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-        auto const state = ask_systemd({"systemctl", "show", "--value", "--property=ActiveState", update_unit});
+        auto const state = systemctl::property(update_unit, "ActiveState", systemd_timeout);
         if (state && (*state == "inactive" || *state == "failed")) return;
     }
 }
@@ -61,7 +55,7 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
                                   log,
                                   order.order.reboot};
     argv.insert(argv.end(), order.order.packages.begin(), order.order.packages.end());
-    return ask_systemd(argv);
+    return os::output_of(argv, {.timeout = systemd_timeout, .ends_with_caller = false});
 }
 
 std::vector<std::string> items_in_file(std::string const& path) {
@@ -105,8 +99,8 @@ TaskResult update_this_node(JobOrder const& order) {
         return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
     if (order.kind != StepKind::reboot) return run_update_script(order);
     if (machine::package_manager().is_at_work()) return {State::failed, "another program is installing packages"};
-    auto const done = order.reboot ? ask_systemd({"systemctl", "reboot"})
-                                   : ask_systemd({"systemctl", "--no-block", "restart", "clusterd.service"});
+    auto const done = order.reboot ? systemctl::order({"reboot"}, systemd_timeout)
+                                   : systemctl::order({"--no-block", "restart", "clusterd.service"}, systemd_timeout);
     return done ? TaskResult{} : TaskResult{State::failed, done.error()};
 }
 

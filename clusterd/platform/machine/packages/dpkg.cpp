@@ -3,6 +3,7 @@
 #include "clusterd/platform/machine/packages/managers.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 
 namespace clusterd::machine {
 namespace {
@@ -42,7 +43,7 @@ public:
         if (paths.empty()) return packages;
         Words command{"dpkg-query", "-S", "--"};
         for (std::string const& path : paths) command.insert(command.end(), {path, other_usr_name(path)});
-        auto const listing = output_of(command, 1);
+        auto const listing = os::run_program(command, os::system_query).output(1);
         if (!listing) return std::nullopt;
         for (std::string const& line : words_between(*listing, "\n")) {
             std::size_t const colon = line.find(": /");
@@ -66,7 +67,7 @@ public:
     // A line is " PATH MD5", which a remark such as "obsolete" may follow.
     Paths unchanged_configuration(Paths const& paths) const override {
         std::string const listing =
-            output_of({"dpkg-query", "--show", "--showformat=${Conffiles}\n"}, 0, longest_package_listing).value_or("");
+            os::run_program({"dpkg-query", "--show", "--showformat=${Conffiles}\n"}, os::system_query).output().value_or("");
         constexpr std::size_t md5_digits = 32;
         std::map<std::string, std::string> checksums;
         for (std::string const& path : paths) {
@@ -83,7 +84,11 @@ public:
 
     Words recommended_by(std::set<std::string> const& packages) const override {
         if (packages.empty()) return {};
-        return words_between(output_of(with_operands({"dpkg-query", "-W", "-f", "${Recommends},"}, packages)).value_or(""), ",| :");
+        return words_between(
+            os::run_program(with_operands({"dpkg-query", "-W", "-f", "${Recommends},"}, packages), os::system_query)
+                .output()
+                .value_or(""),
+            ",| :");
     }
 
     std::string with_version(std::string const& name, std::string const& version) const override { return name + "=" + version; }

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/packages/managers.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
 #include <fcntl.h>
@@ -29,7 +30,7 @@ std::map<std::string, std::string> checksums_of(std::string const& program, std:
     std::map<std::string, std::string> checksums;
     for (std::size_t first = 0; first < paths.size(); first += most_operands) {
         auto const some = paths.subspan(first, std::min(most_operands, paths.size() - first));
-        auto const output = output_of(with_operands({program, "--zero"}, some), 1);
+        auto const output = os::run_program(with_operands({program, "--zero"}, some), os::system_query).output(1);
         for (std::string const& line : words_between(output.value_or(""), std::string_view("\0", 1)))
             if (std::size_t const gap = line.find("  "); gap != std::string::npos)
                 checksums[line.substr(gap + 2)] = line.substr(0, gap);
@@ -73,7 +74,7 @@ std::string package_manager_script() {
 }
 
 PackageManager::Words package_listing(PackageManager::Words command, int worst_code) {
-    return words_between(output_of(std::move(command), worst_code, longest_package_listing).value_or(""), "\n");
+    return words_between(os::run_program(std::move(command), os::system_query).output(worst_code).value_or(""), "\n");
 }
 
 PackageManager::Paths files_with_checksums(std::map<std::string, std::string> const& checksums, bool equal) {

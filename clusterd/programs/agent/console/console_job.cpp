@@ -2,7 +2,7 @@
 
 #include "agents/text.hpp"
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/parse.hpp"
 
 #include <set>
@@ -15,12 +15,11 @@ namespace {
 std::vector<std::string> installed_units() {
     std::set<std::string> units;
     for (auto const& [list, filter] : {std::pair("list-unit-files", "--all"), std::pair("list-units", "--state=loaded")}) {
-        auto const output =
-            output_of({"systemctl", list, filter, "--type=service,timer,socket", "--plain", "--no-legend", "--full"});
-        if (!output && units.empty()) throw std::runtime_error(output.error());
-        if (!output) continue;
-        for (std::string_view const line : split_lines(*output)) {
-            std::string_view const unit = line.substr(0, line.find(' '));
+        auto const listed = systemctl::list({list, filter, "--type=service,timer,socket"}, console_tool.timeout);
+        if (!listed && units.empty()) throw std::runtime_error(listed.error());
+        if (!listed) continue;
+        for (systemctl::ListedUnit const& each : *listed) {
+            std::string_view const unit = each.name;
             bool const is_own = unit.starts_with("systemd-") || unit.starts_with("clusterd");
             bool const is_template = unit.find("@.") != std::string_view::npos;
             if (!is_own && !is_template && unit.find('.') != std::string_view::npos) units.emplace(unit);
@@ -45,14 +44,6 @@ ConsoleReply perform(std::string const& verb, ConsoleRequest const& request) {
 }
 
 }  // namespace
-
-Result<std::string> output_of(std::vector<std::string> const& argv) {
-    auto result = os::run_child({.argv = argv, .environment = os::environment_with({"LC_ALL=C.UTF-8"})},
-                                {.timeout = std::chrono::minutes(1), .max_output = 16U << 20U});
-    if (!result) return Error{argv.front() + " cannot be run: " + result.error()};
-    if (result->success()) return std::move(result->output);
-    return Error{result->output.empty() ? argv.front() + " failed or did not finish" : one_line(trim(result->output))};
-}
 
 void run(JobChannel& channel) {
     std::string const line = channel.receive();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/wire/console_messages.hpp"
 
@@ -21,8 +22,12 @@ void run(JobChannel& channel);
 // The job `console-users`, which responds to a ConsoleUsersOrder with a ConsoleUsersReport.
 void run_standings(JobChannel& channel);
 
-// The output and the errors of a program that has succeeded.
-Result<std::string> output_of(std::vector<std::string> const& argv);
+// A container's log includes its standard error.
+inline constexpr os::ProgramOptions console_tool{.timeout = std::chrono::minutes(1),
+                                                 .max_output = 16U << 20U,
+                                                 .errors = os::ErrorOutput::merged,
+                                                 .locale = "C.UTF-8",
+                                                 .ends_with_caller = false};
 
 // Each excerpt has at most 200 lines and 64 KiB.
 LogExcerpt log_of_unit(std::string const& unit);

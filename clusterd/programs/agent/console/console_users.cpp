@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/text/values.hpp"
 
@@ -70,11 +71,12 @@ void take_console_roles(std::string const& user) {
     std::erase_if(lines, [&user](std::string const& line) { return os::administrator_name(line) == user; });
     store_administrators(lines);
     for (char const* const name : role_groups)
-        if (std::ranges::count(members_of(name), user) > 0) (void)output_of({"gpasswd", "--delete=" + user, name});
+        if (std::ranges::count(members_of(name), user) > 0) os::run_program({"gpasswd", "--delete=" + user, name}, console_tool);
 }
 
 void grant_console_roles(ConsoleSetup const& setup) {
-    for (std::string const& user : setup.admins) required(output_of({"gpasswd", "--add=" + user, "clusterd-admin"}));
+    for (std::string const& user : setup.admins)
+        required(os::output_of({"gpasswd", "--add=" + user, "clusterd-admin"}, console_tool));
     auto lines = os::administrator_lines();
     for (std::string const& user : setup.administrators.value_or(UserNames())) lines.insert(os::administrator_line(user));
     store_administrators(lines);
@@ -83,7 +85,7 @@ void grant_console_roles(ConsoleSetup const& setup) {
 // A primary group, or a group of a directory service, cannot be left with gpasswd.
 void require_roles_revoked(ConsoleSetup const& setup) {
     for (std::string const& user : setup.revoked.value_or(UserNames())) {
-        auto const groups = output_of({"id", "-Gn", "--", user});
+        auto const groups = os::output_of({"id", "-Gn", "--", user}, console_tool);
         for (char const* const name : role_groups)
             if (groups && std::ranges::count(split_blanks(trim(*groups)), name) != 0)
                 throw std::runtime_error(

@@ -2,6 +2,8 @@
 // administrator's OPTIONS stay untouched and take precedence.
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/text/values.hpp"
@@ -30,7 +32,7 @@ std::string provide_certificate(std::vector<std::string> arguments) {
     if (!std::filesystem::exists(clients_ca)) required(os::replace_file(clients_ca, ""));
     std::string const program = std::filesystem::read_symlink("/proc/self/exe").replace_filename("clusterd-console");
     arguments.insert(arguments.begin(), {program, "--provide-certificate", tls_directory});
-    return std::string(trim(required(output_of(arguments))));
+    return std::string(trim(required(os::output_of(arguments, console_tool))));
 }
 
 bool is_read_only(std::string const& drop_in_content) {
@@ -60,21 +62,21 @@ void set_drop_in(std::string const& text) {
         std::filesystem::remove(drop_in);
     else
         required(os::replace_file(drop_in, text, {.mode = 0644}));
-    required(output_of({"systemctl", "daemon-reload"}));
-    (void)output_of({"systemctl", "reset-failed", remote_unit});
+    required(systemctl::order({"daemon-reload"}, console_tool.timeout));
+    systemctl::run({"reset-failed", remote_unit}, console_tool.timeout);
 }
 
 void restart_with(ConsoleSetup const& setup) {
     auto const previous = os::read_file(drop_in, 64U << 10U);
-    bool const was_active = static_cast<bool>(output_of({"systemctl", "is-active", remote_unit}));
+    bool const was_active = systemctl::is_active(remote_unit, console_tool.timeout);
     auto const began = std::chrono::system_clock::now();
     set_drop_in(drop_in_text(setup, previous ? *previous : ""));
-    auto const restarted = output_of({"systemctl", "restart", remote_unit});
+    auto const restarted = systemctl::order({"restart", remote_unit}, console_tool.timeout);
     if (restarted) return;
-    (void)output_of({"journalctl", "--sync"});
+    os::run_program({"journalctl", "--sync"}, console_tool);
     std::string const logged = os::last_messages_of_unit(remote_unit, began);
     set_drop_in(previous ? *previous : "");
-    (void)output_of({"systemctl", was_active ? "restart" : "stop", remote_unit});
+    systemctl::run({was_active ? "restart" : "stop", remote_unit}, console_tool.timeout);
     throw std::runtime_error("the console did not start, so its previous settings were restored: " +
                              (logged.empty() ? restarted.error() : logged));
 }
@@ -82,22 +84,23 @@ void restart_with(ConsoleSetup const& setup) {
 // The privileged helper cannot be reached unless somebody may use it.
 void switch_helper(ConsoleReply& reply) {
     bool const read_only = is_read_only(required(os::read_file(drop_in, 64U << 10U)));
-    required(output_of({"systemctl", has_console_administrators() && !read_only ? "enable" : "disable", "--now", helper_unit}));
+    required(systemctl::order({has_console_administrators() && !read_only ? "enable" : "disable", "--now", helper_unit},
+                              console_tool.timeout));
     if (read_only) reply.notes.emplace_back("The console is read-only for all users, until you turn it off with --disable.");
 }
 
 // Only the administrator knows which networks may reach the console.
 void add_firewall_notes(ConsoleReply& reply) {
     std::string const port = reply.port + "/tcp";
-    if (auto const ufw = output_of({"ufw", "status"}); ufw && ufw->starts_with("Status: active"))
+    if (auto const ufw = os::output_of({"ufw", "status"}, console_tool); ufw && ufw->starts_with("Status: active"))
         reply.notes.push_back("ufw is active. To admit all networks: ufw allow " + port);
-    if (output_of({"systemctl", "is-active", "firewalld.service"}))
+    if (systemctl::is_active("firewalld.service", console_tool.timeout))
         reply.notes.push_back("firewalld is active. To admit its default zone, run 'firewall-cmd --add-port=" + port +
                               "' with and without --permanent.");
 }
 
 void require_systemd() {
-    if (!std::filesystem::exists("/run/systemd/system")) throw std::runtime_error("the permanent console needs systemd");
+    if (!systemctl::is_available()) throw std::runtime_error("the permanent console needs systemd");
 }
 
 }  // namespace
@@ -108,13 +111,12 @@ ConsoleReply enable_console(ConsoleSetup const& setup, std::string const& state_
     ConsoleReply reply{.fingerprint = provide_certificate(setup.names)};
     record_console_roles(setup, state_directory, reply);
     restart_with(setup);
-    required(output_of({"systemctl", "enable", "--now", login_unit, remote_unit}));
+    required(systemctl::order({"enable", "--now", login_unit, remote_unit}, console_tool.timeout));
     grant_console_roles(setup);
     switch_helper(reply);
     require_roles_revoked(setup);
     // The service's status is "ADDRESS port PORT".
-    auto const status =
-        split_blanks(trim(required(output_of({"systemctl", "show", "--value", "--property=StatusText", remote_unit}))));
+    auto const status = split_blanks(required(systemctl::property(remote_unit, "StatusText", console_tool.timeout)));
     if (status.size() != 3) throw std::runtime_error("the console has stopped again. See 'journalctl -u clusterd-remote'");
     reply.address = status.front();
     reply.port = status.back();
@@ -125,13 +127,13 @@ ConsoleReply enable_console(ConsoleSetup const& setup, std::string const& state_
 
 ConsoleReply disable_console() {
     require_systemd();
-    required(output_of({"systemctl", "disable", "--now", login_unit, helper_unit}));
+    required(systemctl::order({"disable", "--now", login_unit, helper_unit}, console_tool.timeout));
     set_drop_in("");
     if (std::filesystem::exists(clients_ca) && !std::filesystem::is_empty(clients_ca)) {
-        required(output_of({"systemctl", "try-restart", remote_unit}));
+        required(systemctl::order({"try-restart", remote_unit}, console_tool.timeout));
         return {.notes = {"Logins with a password are off. Clients with a certificate keep their access."}};
     }
-    required(output_of({"systemctl", "disable", "--now", remote_unit}));
+    required(systemctl::order({"disable", "--now", remote_unit}, console_tool.timeout));
     return {.notes = {"The permanent console is off. Users keep their roles."}};
 }
 

@@ -3,6 +3,7 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/edit/edits.hpp"
 
@@ -35,7 +36,7 @@ LogExcerpt excerpt(std::string source, Result<std::string> const& log) {
 LogExcerpt journal(std::string source, std::vector<std::string> matches) {
     matches.insert(matches.begin(), {"journalctl", "--quiet", "--utc", "--no-hostname", "--output=short-iso",
                                      "--lines=" + std::to_string(most_log_lines)});
-    return excerpt(std::move(source), output_of(matches));
+    return excerpt(std::move(source), os::output_of(matches, console_tool));
 }
 
 class LogFinder {
@@ -79,7 +80,7 @@ private:
     // The journal does not learn the cgroup of a process that exits at once, so the shared output is shown too.
     void add_output() {
         std::vector<std::string> matches;
-        if (auto const cgroups = output_of({"journalctl", "--field=_SYSTEMD_CGROUP"}))
+        if (auto const cgroups = os::output_of({"journalctl", "--field=_SYSTEMD_CGROUP"}, console_tool))
             for (std::string_view const cgroup : split_lines(*cgroups))
                 if (cgroup.ends_with("/res-" + resource_.name)) matches.push_back("_SYSTEMD_CGROUP=" + std::string(cgroup));
         if (!matches.empty()) logs_.push_back(journal("Output of " + resource_.name, matches));
@@ -112,8 +113,9 @@ private:
     }
 
     void add_container(std::string const& name) {
-        logs_.push_back(excerpt("Output of the container " + name,
-                                output_of({value("engine"), "logs", "--tail=" + std::to_string(most_log_lines), "--", name})));
+        logs_.push_back(excerpt(
+            "Output of the container " + name,
+            os::output_of({value("engine"), "logs", "--tail=" + std::to_string(most_log_lines), "--", name}, console_tool)));
     }
 
     ResourceSpec const& resource_;

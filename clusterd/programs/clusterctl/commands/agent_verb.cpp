@@ -1,7 +1,7 @@
 // `clusterctl agent try TYPE NAME=VALUE...`: one health check, once, on this node. It is cluster-agent, beside this program or in
 // ../libexec/clusterd, that has the agents (and curl): it is run with --try and answers for itself.
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/programs/clusterctl/commands/agent_program.hpp"
 
@@ -23,7 +23,7 @@ int run_agent(std::vector<std::string> const& words, bool json) {
     if (access(program.c_str(), X_OK) != 0)
         throw Stop{exit_failed, program + " can't be run: " + std::strerror(errno) + ". Check that the clusterd package is completely installed"};
     // Its output passes through here, because it may quote a server's reply. The check has its own timeout, of at most an hour.
-    ProgramResult result = run_program(std::move(arguments), std::chrono::hours(2));
+    os::ProgramResult result = os::run_program(std::move(arguments), {.timeout = std::chrono::hours(2)});
     std::fputs(escape_controls(result.out, json ? Escaping::json : Escaping::lines).c_str(), stdout);
     if (result.code != 0 && result.out.empty()) {
         result.err.erase(result.err.find_last_not_of('\n') + 1);

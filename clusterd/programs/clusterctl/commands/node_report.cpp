@@ -1,8 +1,9 @@
 // See node_report.hpp.
 #include "clusterd/programs/clusterctl/commands/node_report.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/wire/api.hpp"
@@ -72,8 +73,11 @@ private:
         report_.files[name] = std::move(text);
     }
 
-    void add_output(std::string const& name, std::vector<std::string> argv, int also_good_code = 0) {
-        ProgramResult const result = run_program(std::move(argv), report_part_timeout);
+    void add_output(std::string const& name, std::vector<std::string> argv) {
+        add_result(name, os::run_program(std::move(argv), {.timeout = report_part_timeout}));
+    }
+
+    void add_result(std::string const& name, os::ProgramResult const& result, int also_good_code = 0) {
         if (result.code != 0 && result.code != also_good_code) report_.missing.push_back(name + ": " + result.failure);
         if (!result.out.empty() || result.code == 0) add(name, result.out + result.err);
     }
@@ -161,7 +165,8 @@ private:
         add_output("os-release.txt", {"cat", "/etc/os-release"});
         add_output("journal.txt", {"journalctl", "--no-pager", "--output=short-iso-precise", "--lines=5000", "--unit=clusterd"});
         add_output("kernel-log.txt", {"journalctl", "--no-pager", "--output=short-iso-precise", "--lines=500", "--dmesg"});
-        add_output("unit.txt", {"systemctl", "status", "--no-pager", "--full", "--lines=0", "clusterd"}, unit_is_not_running);
+        add_result("unit.txt", systemctl::run({"status", "--no-pager", "--full", "--lines=0", "clusterd"}, report_part_timeout),
+                   unit_is_not_running);
         add_output("addresses.txt", {"ip", "-statistics", "address"});
         add_output("routes.txt", {"ip", "route", "show", "table", "all"});
         add_output("mounts.txt", {"cat", "/proc/self/mounts"});

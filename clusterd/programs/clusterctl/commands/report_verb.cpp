@@ -1,7 +1,7 @@
 // `clusterctl report`: one archive with what a bug report needs from both nodes.
 //
 // The peer's part is fetched with ssh, not through the cluster's own channel, because it is needed most when a daemon is down.
-#include "clusterd/adapters/actions/child_program.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/commands/node_report.hpp"
 #include "clusterd/programs/clusterctl/commands/tar_archive.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
@@ -47,9 +47,10 @@ Result<NodeReport> fetch_peer_report(NodeReport const& own, ReportRequest const&
     destinations.insert(destinations.begin(), named ? request.peer : own.peer);
     std::vector<std::string> failures;
     for (std::string const& destination : destinations) {
-        ProgramResult const result = run_program({"ssh", "-o", named ? "BatchMode=no" : "BatchMode=yes", "-o", "ConnectTimeout=3",
-                                                  "--", destination, "clusterctl", "report", "--collect"},
-                                                 options.timeout);
+        os::ProgramResult const result =
+            os::run_program({"ssh", "-o", named ? "BatchMode=no" : "BatchMode=yes", "-o", "ConnectTimeout=3", "--", destination,
+                             "clusterctl", "report", "--collect"},
+                            {.timeout = options.timeout});
         if (result.code == 0) {
             auto part = parse_node_report(result.out.substr(std::min(result.out.find("{\"node\""), result.out.size())));
             if (part && part->node == own.node) return Error{fmt::format("ssh {} leads to this node itself", destination)};
@@ -117,7 +118,8 @@ int write_report(Options const& options, ReportRequest const& request) {
     contents.files["README.txt"] = fmt::format("Written by {} on {} at {}.\n{}", version_line(), own.node, time, summary);
     std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
     std::string const directory = fmt::format("clusterd-report-{}-{}-{}", own.node, time.substr(0, 8), time.substr(9));
-    ProgramResult const archive = run_program({"gzip"}, std::chrono::minutes(1), tar_archive(directory, contents.files));
+    os::ProgramResult const archive =
+        os::run_program({"gzip"}, {.timeout = std::chrono::minutes(1), .input = tar_archive(directory, contents.files)});
     if (archive.code != 0) throw Stop{exit_failed, "cannot compress the report: " + archive.failure};
     std::string const path = request.path.empty() ? directory + ".tar.gz" : request.path;
     if (path == "-") {

@@ -1,8 +1,8 @@
 // See system_tools.hpp.
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -28,7 +28,8 @@ Stop clusterctl_failure(std::string_view errors, std::string const& otherwise) {
 }
 
 std::string run_clusterctl(std::vector<std::string> arguments, std::string_view input) {
-    ProgramResult result = run_program(clusterctl_command(std::move(arguments)), std::chrono::minutes(3), input);
+    os::ProgramResult result =
+        os::run_program(clusterctl_command(std::move(arguments)), {.timeout = std::chrono::minutes(3), .input = input});
     if (!result.failure.empty()) throw clusterctl_failure(result.err, result.failure);
     return std::move(result.out);
 }

@@ -1,9 +1,10 @@
 #include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/setup_verb.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
@@ -47,7 +48,7 @@ std::string witness_program() {
 
 boost::json::value run_witness_action(char const* action, WitnessRequest const& request, std::vector<std::string> arguments = {}) {
     arguments.insert(arguments.begin(), {witness_program(), action, request.directory});
-    ProgramResult const result = run_program(std::move(arguments), std::chrono::minutes(2));
+    os::ProgramResult const result = os::run_program(std::move(arguments), {.timeout = std::chrono::minutes(2)});
     if (result.code == 0) return console::parse_json(result.out);
     int const code = result.code == exit_usage || result.code == exit_refused ? result.code : exit_failed;
     throw Stop{code, result.err.empty() ? result.failure : printable(trim(result.err))};
@@ -72,16 +73,15 @@ std::string pair_of(WitnessRequest const& request) {
 }
 
 bool has_witness_unit(WitnessRequest const& request) {
-    return request.directory == service_directory && access("/run/systemd/system", F_OK) == 0;
+    return request.directory == service_directory && systemctl::is_available();
 }
 
 void control_witness_unit(std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), "systemctl");
     arguments.emplace_back(witness_unit);
-    if (ProgramResult const result = run_program(arguments, std::chrono::minutes(2)); result.code != 0)
+    if (auto const result = systemctl::run(arguments, std::chrono::minutes(2)); result.code != 0)
         throw Stop{exit_failed, fmt::format("'systemctl {} {}' failed: {}\nSee 'journalctl -u clusterd-witness'. If the port is in "
                                             "use, choose another one with --port.",
-                                            arguments[1], witness_unit, result.failure)};
+                                            arguments[0], witness_unit, result.failure)};
 }
 
 // A new witness that cannot start is erased again, so that a failed command leaves nothing behind.
@@ -91,7 +91,7 @@ void start_witness_unit(WitnessRequest const& request, boost::json::value const&
         control_witness_unit({"enable"});
     } catch (Stop const&) {
         if (!flag_member(result, "created")) throw;
-        run_program({"systemctl", "stop", witness_unit}, std::chrono::minutes(2));
+        systemctl::run({"stop", witness_unit}, std::chrono::minutes(2));
         run_witness_action("erase", request);
         throw;
     }

@@ -6,6 +6,7 @@
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/fstab.hpp"
 #include "resources/storage/quota.hpp"
@@ -47,7 +48,7 @@ void set_fstab_line(procedures::SetFstabLine const& action) {
     if (after == before) return;
     auto const mode = static_cast<mode_t>(std::filesystem::status(path).permissions());
     value_or_throw(os::replace_file(path, after, {.mode = mode}));
-    if (::access("/run/systemd/system", F_OK) == 0) run_tool({"systemctl", "daemon-reload"});
+    if (systemctl::is_available()) value_or_throw(systemctl::order({"daemon-reload"}, mirrors::tool_timeout));
 }
 
 bool is_mounted_as(procedures::DiskMount const& filesystem) {

@@ -9,6 +9,7 @@
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
@@ -44,7 +45,7 @@ std::string shutdown_unit(std::string const& mirror) {
 // While DRBD holds the loop device, a shutdown cannot unmount the filesystem that holds the file. After an orderly disconnection,
 // the primary would not have this copy marked as outdated. The command fails if the unit exists already.
 void stop_mirror_at_shutdown(MirrorRecord const& record) {
-    if (!std::filesystem::exists("/run/systemd/system")) return;
+    if (!systemctl::is_available()) return;
     (void)try_tool({"systemd-run", "--no-block", "--collect", "--unit", shutdown_unit(record.name), "--description",
                     "The file of the mirror " + record.name, "--remain-after-exit", "--property=Before=clusterd.service",
                     "--property=After=network.target", "--property=IgnoreOnIsolate=yes",
@@ -415,7 +416,7 @@ private:
     }
 
     void free_file() {
-        if (std::filesystem::exists("/run/systemd/system")) (void)try_tool({"systemctl", "stop", shutdown_unit(name_)});
+        if (systemctl::is_available()) systemctl::run({"stop", shutdown_unit(name_)}, tool_timeout);
         if (request_.overwrite == MirrorOverwrite::everything) delete_backing_file(stored_->disk);
         if (request_.overwrite == MirrorOverwrite::metadata && has_file()) overwrite_disk(device_of(*stored_), request_.overwrite);
         std::error_code not_empty;

@@ -13,7 +13,7 @@ namespace clusterd::mirrors {
 Result<std::string> try_tool(std::vector<std::string> const& argv) {
     std::vector<std::string> const environment{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"};
     auto const done = os::run_child({.argv = argv, .program = find_program(argv[0]), .environment = environment},
-                                    {.timeout = std::chrono::minutes(8), .max_output = largest_inspected_text});
+                                    {.timeout = tool_timeout, .max_output = largest_inspected_text});
     if (!done) return Error{fmt::format("cannot run {}: {}", argv[0], done.error())};
     if (done->success()) return done->output;
     // drbdadm repeats a failed command line, and the message may appear in status.

@@ -1,19 +1,17 @@
 // Runs the programs that manage disks, mirrors and filesystems.
 #pragma once
 
-#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/time.hpp"
+#include "clusterd/platform/os/value_or_throw.hpp"
 
-#include <stdexcept>
 #include <string>
 #include <vector>
 
 namespace clusterd::mirrors {
 
-template <class Value>
-Value value_or_throw(Result<Value> result) {
-    if (!result) throw std::runtime_error(result.error());
-    return std::move(*result);
-}
+using clusterd::value_or_throw;
+
+inline constexpr Duration tool_timeout = std::chrono::minutes(8);
 
 // Returns the output. An error contains no secret.
 Result<std::string> try_tool(std::vector<std::string> const& argv);

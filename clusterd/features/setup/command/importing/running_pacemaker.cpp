@@ -1,7 +1,7 @@
 #include "clusterd/features/setup/command/importing/running_pacemaker.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/text/values.hpp"
 
@@ -10,7 +10,8 @@
 namespace clusterd::tool {
 
 importing::InputFile query_cib() {
-    ProgramResult result = run_program({"cibadmin", "--query", "--scope", "configuration"}, std::chrono::seconds(30));
+    os::ProgramResult result =
+        os::run_program({"cibadmin", "--query", "--scope", "configuration"}, {.timeout = std::chrono::seconds(30)});
     if (result.code != 0) {
         std::string const reason(result.err.empty() ? std::string_view(result.failure) : trim(result.err));
         throw Stop{exit_failed, "cibadmin cannot read the running cluster's configuration: " + reason +
@@ -21,7 +22,8 @@ importing::InputFile query_cib() {
 
 std::vector<importing::NodeAddresses> query_corosync_nodes() {
     constexpr std::string_view prefix = "nodelist.node.";
-    ProgramResult const result = run_program({"corosync-cmapctl", std::string(prefix)}, std::chrono::seconds(10));
+    os::ProgramResult const result =
+        os::run_program({"corosync-cmapctl", std::string(prefix)}, {.timeout = std::chrono::seconds(10)});
     std::map<std::string, importing::NodeAddresses> by_position;
     // A line looks like "nodelist.node.0.ring0_addr (str) = 10.0.0.1".
     for (std::string_view const line : split_lines(result.out)) {

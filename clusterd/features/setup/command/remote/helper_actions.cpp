@@ -5,13 +5,13 @@
 #include <filesystem>
 #include <thread>
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/network_probes.hpp"
 #include "clusterd/features/setup/command/remote/background_drill.hpp"
 #include "clusterd/features/setup/command/survey_actions.hpp"
 #include "clusterd/features/setup/machine/offers.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 #include "clusterd/programs/clusterctl/procedures/job_actions.hpp"
@@ -23,7 +23,7 @@ namespace clusterd::tool::setup {
 namespace {
 
 ProgramOutcome run_any_program(RunProgram const& action) {
-    ProgramResult const result = run_program(action.command, std::chrono::minutes(9));
+    os::ProgramResult const result = os::run_program(action.command, {.timeout = std::chrono::minutes(9)});
     if (result.failure.empty()) return {0, result.out};
     std::string cause(trim(result.err + result.out).substr(0, 1000));
     std::ranges::replace(cause, '\n', ' ');
@@ -34,7 +34,7 @@ ProgramOutcome run_for_the_user(RunClusterctl const& action) {
     Texts command = clusterctl_command({});
     std::erase(command, "--json");
     command.insert(command.end(), action.arguments.begin(), action.arguments.end());
-    ProgramResult const result = run_program(std::move(command), std::chrono::minutes(9));
+    os::ProgramResult const result = os::run_program(std::move(command), {.timeout = std::chrono::minutes(9)});
     return {result.code, result.out + result.err, result.code == 0 ? "" : clusterctl_failure(result.err, result.failure).message};
 }
 

@@ -1,10 +1,10 @@
 #include "clusterd/features/setup/command/remote/own_package.hpp"
 
-#include "clusterd/adapters/actions/child_program.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/packages/scripts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 
 #include <cstdlib>
@@ -31,8 +31,8 @@ Result<PackageFile> repack_own_package() {
     if (machine::distribution_family() != layouts::Family::debian) return Error{"rpm keeps no copy of the file"};
     std::string directory = "/var/tmp/clusterd-package-XXXXXX";
     if (::mkdtemp(directory.data()) == nullptr) return Error{"/var/tmp cannot be written: " + errno_text()};
-    ProgramResult const packed =
-        run_program({"env", "LC_ALL=C", "sh", "-c", machine::deb_repacking_script, "sh", directory}, std::chrono::minutes(5));
+    os::ProgramResult const packed = os::run_program(
+        {"env", "LC_ALL=C", "sh", "-c", machine::deb_repacking_script, "sh", directory}, {.timeout = std::chrono::minutes(5)});
     auto package = packed.failure.empty() ? read_package_file(directory + "/clusterd.deb") : Error{packed.failure};
     std::error_code ignored;
     std::filesystem::remove_all(directory, ignored);

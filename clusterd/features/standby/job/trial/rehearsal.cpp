@@ -6,7 +6,7 @@
 #include "clusterd/features/standby/job/trial/sandbox_systemd.hpp"
 #include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/machine/system.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/application_state.hpp"
 
 #include <fmt/format.h>
@@ -22,12 +22,11 @@ using procedures::Texts;
 
 // The units that they require stay stopped, because those units' files would count as the application's.
 bool change_units(std::string const& verb, Texts const& units, Duration patience, FileRecorder& recorder) {
-    Texts command{"systemctl", verb, "--job-mode=ignore-requirements", "--"};
+    Texts command{verb, "--job-mode=ignore-requirements", "--"};
     command.insert(command.end(), units.begin(), units.end());
-    auto run = std::async(std::launch::async, [&] { return os::run_child({.argv = command}, {.timeout = patience}); });
+    auto run = std::async(std::launch::async, [&] { return systemctl::run(command, patience); });
     while (run.wait_for(Duration{0}) != std::future_status::ready) recorder.listen(std::chrono::milliseconds(20));
-    auto const result = run.get();
-    return result && result->success();
+    return run.get().code == 0;
 }
 
 RehearsedStart start_and_stop(Texts const& units, std::size_t most_watches) {

@@ -3,7 +3,7 @@
 
 #include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/net/netlink.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -35,9 +35,9 @@ std::uint64_t snmp_counter(std::string const& wanted) {
 
 Result<Done> try_ip(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), "ip");
-    auto const run = os::run_child({.argv = std::move(arguments)}, {.timeout = std::chrono::seconds(20)});
-    if (run && run->success()) return Done{};
-    return Error{run ? std::string(trim(run->output)) : run.error()};
+    auto const run = os::run_program(std::move(arguments), {.timeout = std::chrono::seconds(20), .ends_with_caller = false});
+    if (run.code == 0) return Done{};
+    return Error{run.failure};
 }
 
 void run_ip(std::vector<std::string> const& arguments) {

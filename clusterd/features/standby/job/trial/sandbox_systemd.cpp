@@ -3,7 +3,7 @@
 
 #include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <unistd.h>
@@ -19,10 +19,9 @@ void mask_in(std::filesystem::path const& directory, std::string const& name) {
 
 std::string journal_text(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), {"journalctl", "--quiet", "--directory=/run/log/journal", "--output=cat"});
-    os::RunOptions const options{.timeout = std::chrono::seconds(10), .max_output = 1U << 20, .errors = os::ErrorOutput::discarded};
-    (void)os::run_child({.argv = {"journalctl", "--sync"}}, options);
-    auto const run = os::run_child({.argv = std::move(arguments)}, options);
-    return run ? run->output : std::string();
+    os::ProgramOptions const options{.timeout = std::chrono::seconds(10), .max_output = 1U << 20U, .ends_with_caller = false};
+    os::run_program({"journalctl", "--sync"}, options);
+    return os::run_program(std::move(arguments), options).out;
 }
 
 }  // namespace

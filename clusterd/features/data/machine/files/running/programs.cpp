@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/writers.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -16,14 +17,17 @@
 namespace clusterd::files {
 namespace {
 
-Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {}) {
+constexpr Duration file_program_timeout = std::chrono::seconds(30);
+
+// The program gets none of the caller's environment, and nothing that it starts outlives it.
+Result<os::RunResult> run_isolated(std::vector<std::string> argv, std::map<int, int> descriptors = {}) {
     std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"};
     return os::run_child({.argv = std::move(argv),
                           .environment = std::move(environment),
                           .descriptors = std::move(descriptors),
                           .own_process_group = true,
                           .parent_death_signal = SIGKILL},
-                         {.timeout = std::chrono::seconds(30), .kill_leftovers = true});
+                         {.timeout = file_program_timeout, .kill_leftovers = true});
 }
 
 // A path may be a part of an argument, as in --config=/etc/app.conf or in a shell's command.
@@ -66,7 +70,7 @@ Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_r
     // Without -z, BIND's test reads no zone file.
     if (name_of(argv->front()) == "named-checkconf") argv->insert(argv->begin() + 1, "-z");
     std::string const account = ::geteuid() == 0 ? drop_validation_rights(*argv, std::move(also_read)) : "";
-    auto const ran = run_program(*argv);
+    auto const ran = run_isolated(*argv);
     if (!ran) return {fmt::format("{} cannot be run: {}", program, ran.error())};
     if (ran->success()) return {};
     return {fmt::format("{} {}{}", program, ran->end == os::RunEnd::timed_out ? "did not end within 30 s" : "failed", account),
@@ -87,16 +91,15 @@ Paths packaged_files(std::string const& root, Paths const& paths) {
 
 std::string reload_unit(std::string const& unit, std::string& invocation) {
     auto const is_running = [&unit] {
-        auto const state = run_program({"systemctl", "is-active", "--", unit});
-        return state && (state->success() || trim(state->output) == "activating");
+        auto const state = systemctl::run({"is-active", "--", unit}, file_program_timeout);
+        return state.code == 0 || trim(state.out) == "activating";
     };
     if (!is_running()) return {};
-    auto const current = run_program({"systemctl", "show", "--property=InvocationID", "--", unit});
-    if (current && invocation.empty()) invocation = current->output;
-    if (current && invocation != current->output) return {};
-    auto const ran = run_program({"systemctl", "reload", "--job-mode=fail", "--", unit});
-    if (!ran) return ran.error();
-    return ran->success() || !is_running() ? "" : fmt::format("'systemctl reload {}' failed; see its journal, or restart it", unit);
+    auto const current = systemctl::property(unit, "InvocationID", file_program_timeout);
+    if (current && invocation.empty()) invocation = *current;
+    if (current && invocation != *current) return {};
+    if (systemctl::order({"reload", "--job-mode=fail", "--", unit}, file_program_timeout) || !is_running()) return {};
+    return fmt::format("'systemctl reload {}' failed; see its journal, or restart it", unit);
 }
 
 bool defines_unit(std::string const& path) {
@@ -107,16 +110,14 @@ bool defines_unit(std::string const& path) {
 }
 
 bool reload_unit_definitions() {
-    if (::access("/run/systemd/system", F_OK) != 0) return true;
-    auto const ran = run_program({"systemctl", "daemon-reload"});
-    return ran && ran->success();
+    return !systemctl::is_available() || systemctl::run({"daemon-reload"}, file_program_timeout).code == 0;
 }
 
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents) {
     auto const before = os::memory_file("before", contents[0]), after = os::memory_file("after", contents[1]);
     if (!before || !after) return "The contents differ.\n";
-    auto const ran = run_program({"diff", "-u", "--label", labels[0], "--label", labels[1], "/proc/self/fd/3", "/proc/self/fd/4"},
-                                 {{3, before->get()}, {4, after->get()}});
+    auto const ran = run_isolated({"diff", "-u", "--label", labels[0], "--label", labels[1], "/proc/self/fd/3", "/proc/self/fd/4"},
+                                  {{3, before->get()}, {4, after->get()}});
     if (!ran) return fmt::format("The contents differ, and diff cannot be run: {}\n", ran.error());
     return ran->output.size() < os::RunOptions{}.max_output ? ran->output : ran->output + "\nThe rest is left out.\n";
 }
