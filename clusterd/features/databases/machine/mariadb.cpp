@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/machine/unit_command.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
 
@@ -174,7 +175,7 @@ void admit_to_mariadb(DatabaseRequest const& request) {
 
 void release_mariadb(DatabaseRequest const& request) {
     start_database_unit(request.server.unit);
-    run_database_tool({{"systemctl", "enable", "--", request.server.unit}});
+    value_or_throw(systemctl::order({"enable", "--", request.server.unit}, database_tool_timeout));
     auto login = mariadb_root_login(request.server, "");
     if (!login) login = mariadb_login(request.server, "clusterd_replication", mariadb_secret(request.password_file));
     // An earlier attempt has removed that account.
