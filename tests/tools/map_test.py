@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that docs/internals/map.md names only files and folders that exist."""
+"""Checks that the map of the source and its three companion pages name only files and folders that exist."""
 import fnmatch
 import pathlib
 import re
@@ -7,7 +7,8 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOPS = ("agents", "clusterd", "config", "packaging", "resources", "tests")
-NAMES = set(re.findall(r"`([\w./*-]+)`", (ROOT / "docs/internals/map.md").read_text()))
+PAGES = [(ROOT / f"docs/internals/{name}.md").read_text() for name in ("map", "core", "processes", "topics")]
+NAMES = set(re.findall(r"`([\w./*-]+)`", "".join(PAGES)))
 
 
 def is_path(name):
