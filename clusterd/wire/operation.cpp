@@ -1,10 +1,8 @@
 // See operation.hpp.
 #include "clusterd/wire/operation.hpp"
 
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/json_struct.hpp"
-
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -100,11 +98,11 @@ std::string operation_json(Operation const& operation) {
 }
 
 std::string operations_json(std::vector<std::string> const& each_as_json) {
-    return fmt::format(R"({{"operations":[{}]}})", fmt::join(each_as_json, ","));
+    return JsonObject{{"operations", json_array(each_as_json, JsonValue::encoded)}}.text();
 }
 
 std::string greeting_json(std::vector<std::string> const& each_as_json) {
-    return std::string(greeting_start) + operations_json(each_as_json).substr(1);
+    return JsonObject{{"migrations", true}, {"operations", json_array(each_as_json, JsonValue::encoded)}}.text();
 }
 
 bool is_greeting(std::string_view text) {

@@ -7,7 +7,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 namespace clusterd::procedures {
 
@@ -34,8 +34,9 @@ Stop at_step(Stop failure, std::string const& command, std::string const& step) 
     failure.message = trim_end(as_sentence(failure.message));
     // The outcome of a command to the cluster keeps its members.
     bool const has_outcome = failure.result.find("\"outcome\":") != std::string::npos && !failure.result.starts_with("{\"step\"");
-    failure.result = fmt::format(R"({{"step":{}{})", step.empty() ? "null" : json_text(step),
-                                 has_outcome ? "," + failure.result.substr(1) : "}");
+    JsonObject result{{"step", json_or_null(step)}};
+    if (has_outcome) result.add_all(JsonObject::encoded(failure.result));
+    failure.result = result.text();
     return failure;
 }
 
@@ -142,7 +143,7 @@ private:
 
     void take(ProcedureStep const& step) {
         pair_.step = step.name;
-        pair_.show_progress(fmt::format(R"({{"step":{}}})", json_text(step.name)));
+        pair_.show_progress(JsonObject{{"step", step.name}}.text());
         if (!step.progress.empty()) pair_.say(step.progress);
         step.run(pair_);
     }
@@ -231,12 +232,12 @@ Texts changes_of(Procedure const& procedure) {
 }
 
 std::string steps_json(Procedure const& procedure) {
-    std::string text;
+    JsonArray steps;
     for (ProcedureSteps const* const list : {&procedure.steps, &procedure.final_steps})
         for (ProcedureStep const& step : *list)
-            text += fmt::format(R"({}{{"step":{},"change":{},"reversible":{}}})", text.empty() ? "" : ",", json_text(step.name),
-                                step.change.empty() ? "null" : json_text(step.change), list == &procedure.steps);
-    return "[" + text + "]";
+            steps.push_back(
+                JsonObject{{"step", step.name}, {"change", json_or_null(step.change)}, {"reversible", list == &procedure.steps}});
+    return JsonValue(steps).text();
 }
 
 void run_procedure(MachinePair& pair, Procedure const& procedure) {
@@ -244,7 +245,7 @@ void run_procedure(MachinePair& pair, Procedure const& procedure) {
         throw Stop{exit_refused, fmt::format("'clusterctl {}' has not finished. Run it again first", earlier->command)};
     std::string const id = fmt::format("{}-{}", pair.nodes[0]->name, pair.now().ns);
     ProcedureRun run(pair, procedure, {id, procedure.kind, procedure.command, procedure.plan});
-    pair.show_progress(fmt::format(R"({{"steps":{}}})", steps_json(procedure)));
+    pair.show_progress(JsonObject{{"steps", JsonValue::encoded(steps_json(procedure))}}.text());
     pair.step = "record the way back";
     auto const failure = failure_from([&] { run.approach(); });
     Uninterrupted const guard(pair);

@@ -3,7 +3,7 @@
 
 #include "agents/curl.hpp"
 #include "agents/text.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/text/values.hpp"
 #include "config/text/words.hpp"
 #include "clusterd/platform/os/run_child.hpp"
@@ -43,9 +43,9 @@ std::string run_command(host::Alert const& alert) {
 }
 
 std::string json_of(host::Alert const& alert) {
-    std::string json;
-    for (auto const& [name, value] : alert.fields) json += (json.empty() ? "{" : ",") + json_text(name) + ":" + json_text(value);
-    return json + "}";
+    JsonObject json;
+    for (auto const& [name, value] : alert.fields) json.add(name, value);
+    return json.text();
 }
 
 std::size_t take(char* data, std::size_t size, std::size_t n, void* answer) {

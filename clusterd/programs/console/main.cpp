@@ -5,7 +5,7 @@
 #include "clusterd/programs/console/access/node_certificate.hpp"
 #include "clusterd/programs/console/cluster/administered_cluster.hpp"
 #include "clusterd/programs/console/local/privileged_process.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <unistd.h>
 #include <cstdio>
@@ -77,9 +77,9 @@ int main(int argc, char** argv) {
     } catch (std::exception const& error) {
         for (std::string const& argument : arguments) {
             if (argument != "json=yes") continue;
-            std::printf(R"({"error":%s,"code":"failed","exit_code":1,"problems":[]})"
-                        "\n",
-                        clusterd::json_text(error.what()).c_str());
+            clusterd::JsonObject const failure{
+                {"error", error.what()}, {"code", "failed"}, {"exit_code", 1}, {"problems", clusterd::JsonArray()}};
+            std::puts(failure.text().c_str());
         }
         std::fflush(stdout);
         std::fprintf(stderr, "clusterctl: %s\n", error.what());

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/quorum/etcd/messages.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <boost/json.hpp>
 
@@ -81,34 +82,29 @@ Result<StoredObject> object_in(json::value const& range, std::string const& key,
     return StoredObject{.exists = true, .bytes = std::move(*bytes), .etag = std::move(revision)};
 }
 
-// The member "success" of a transaction, with one operation for each key.
-std::string operations_on(std::vector<std::string> const& keys, std::string const& operation) {
-    std::string list;
-    for (std::string const& key : keys) {
-        list += list.empty() ? "{\"" : ",{\"";
-        list += operation;
-        list += R"(":{"key":")" + to_base64(key) + R"("}})";
-    }
-    return R"("success":[)" + list + "]";
+JsonValue operations_on(std::vector<std::string> const& keys, std::string const& operation) {
+    return json_array(keys, [&](std::string const& key) { return JsonObject{{operation, JsonObject{{"key", to_base64(key)}}}}; });
 }
 
-std::string comparison_of(std::string const& key, std::string const& revision) {
-    return R"("compare":[{"key":")" + to_base64(key) + R"(","target":"MOD","result":"EQUAL","mod_revision":")" + revision + "\"}]";
+// A transaction that performs the operations only if the key still has this revision.
+std::string if_unchanged(std::string const& key, std::string const& revision, JsonValue const& operations) {
+    JsonObject const comparison{{"key", to_base64(key)}, {"target", "MOD"}, {"result", "EQUAL"}, {"mod_revision", revision}};
+    return JsonObject{{"compare", JsonArray{comparison}}, {"success", operations}}.text();
 }
 
 }  // namespace
 
 std::string read_request(std::vector<std::string> const& keys) {
-    return "{" + operations_on(keys, "request_range") + "}";
+    return JsonObject{{"success", operations_on(keys, "request_range")}}.text();
 }
 
 std::string write_request(std::string const& key, std::string_view value, std::string const& revision) {
-    return "{" + comparison_of(key, revision) + R"(,"success":[{"request_put":{"key":")" + to_base64(key) + R"(","value":")" +
-           to_base64(value) + R"("}}]})";
+    JsonObject const put{{"key", to_base64(key)}, {"value", to_base64(value)}};
+    return if_unchanged(key, revision, JsonArray{JsonObject{{"request_put", put}}});
 }
 
 std::string delete_request(std::vector<std::string> const& keys, std::string const& revision) {
-    return "{" + comparison_of(keys.at(0), revision) + "," + operations_on(keys, "request_delete_range") + "}";
+    return if_unchanged(keys.at(0), revision, operations_on(keys, "request_delete_range"));
 }
 
 Result<std::vector<StoredObject>> parse_read_response(std::string_view body, std::vector<std::string> const& keys,

@@ -8,6 +8,7 @@
 #include "clusterd/features/update/model/record.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/trial.hpp"
 #include "config/attributes.hpp"
 
@@ -101,7 +102,7 @@ void EvidenceChecks::prove_data(Check& check, View const& view, GroupSpec const*
     std::string const owner = view.owner_of(group->name);
     if (owner.empty() || owner == target) return;
     if (std::ranges::any_of(group->resources, [](ResourceSpec const& each) { return each.traits.copied; }))
-        ask(check, owner, {"copies", "prove", fmt::format(R"({{"group":"{}"}})", group->name)});
+        ask(check, owner, {"copies", "prove", JsonObject{{"group", group->name}}.text()});
     auto const take = [&check, target](Result<std::string> const& answer) {
         --check.awaited_answers;
         if (auto const reply = parse_mirror_reply(answer ? *answer : ""); reply && reply->went_backwards)

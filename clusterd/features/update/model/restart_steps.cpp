@@ -4,7 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/update/model/plans.hpp"
 #include "clusterd/features/update/model/turn.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ Verdict stop_or_start(Turn const& turn, Verb verb) {
 
 Verdict ask_server(Turn const& turn, char const* verb) {
     if (turn.has_asked()) return turn.outcome();
-    return Task(AskDuty{turn.step.node, "servers", verb, R"({"resource":)" + json_text(turn.operation.order.target) + "}"});
+    return Task(AskDuty{turn.step.node, "servers", verb, JsonObject{{"resource", turn.operation.order.target}}.text()});
 }
 
 // The servers' reports follow a moment after the reload.

@@ -1,7 +1,7 @@
 #include "clusterd/programs/console/access/request_checks.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <arpa/inet.h>
 #include <algorithm>
@@ -37,7 +37,7 @@ bool is_address_literal(std::string const& name) {
 }  // namespace
 
 HttpResponse error_response(unsigned status, std::string_view code, std::string_view message) {
-    return {.status = status, .body = R"({"error":)" + json_text(message) + R"(,"code":)" + json_text(code) + "}"};
+    return {.status = status, .body = JsonObject{{"error", message}, {"code", code}}.text()};
 }
 
 std::string printable_ascii(std::string_view text) {

@@ -1,5 +1,7 @@
 #include "clusterd/programs/console/api/event_stream.hpp"
 
+#include "clusterd/wire/json_builder.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -37,7 +39,7 @@ std::optional<std::string> EventStream::take(bool idle) {
     }
     if (!backlog_.empty() || !idle) return std::exchange(backlog_, {});
     auto const now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-    return event_text("ping", R"({"time_ms":)" + std::to_string(now.count()) + "}");
+    return event_text("ping", JsonObject{{"time_ms", now.count()}}.text());
 }
 
 }  // namespace clusterd::console

@@ -2,6 +2,7 @@
 
 #include "clusterd/programs/console/access/sessions.hpp"
 #include "clusterd/programs/console/api/operation_run.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <algorithm>
 
@@ -64,9 +65,8 @@ bool Operations::answer(std::string_view id, std::string const& user, std::int64
 
 std::string Operations::all() {
     std::lock_guard const lock(mutex_);
-    std::string list;
-    for (Entry const& entry : entries_) list += (list.empty() ? "" : ",") + entry.document;
-    return R"({"operations":[)" + list + "]}";
+    auto const document_of = [](Entry const& entry) { return JsonValue::encoded(entry.document); };
+    return JsonObject{{"operations", json_array(entries_, document_of)}}.text();
 }
 
 void Operations::for_each_running(std::function<void(std::string const&)> const& visit) {

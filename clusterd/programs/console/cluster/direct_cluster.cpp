@@ -9,6 +9,7 @@
 #include "clusterd/programs/console/cluster/offered.hpp"
 #include "clusterd/programs/console/http/server.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -63,7 +64,7 @@ Answer store_secret(std::string const& secret) {
     std::string const path = directory + "/alert-" + random_secret().substr(0, 12);
     mkdir(directory.c_str(), 0700);
     auto const stored = os::replace_file(path, secret + "\n");
-    return stored ? Answer{200, fmt::format(R"({{"path":{}}})", json_text(path))} : failed_call(500, "internal", stored.error());
+    return stored ? Answer{200, JsonObject{{"path", path}}.text()} : failed_call(500, "internal", stored.error());
 }
 
 }  // namespace
@@ -183,8 +184,8 @@ Answer DirectCluster::run_offered(Identity const& identity, Call const& call) co
     if (run->end == os::RunEnd::timed_out) return failed_call(504, "timed-out", "clusterctl did not finish in time");
     // A prompt ends with a colon and a space. Without input, a line end and the refusal follow.
     std::size_t const prompt = previews && command->preview == Preview::prompt ? run->output.rfind(": \n") : std::string::npos;
-    return {200, fmt::format(R"({{"ok":{},"output":{}}})", run->success() || prompt != std::string::npos,
-                             json_text(run->output.substr(0, prompt)))};
+    bool const ok = run->success() || prompt != std::string::npos;
+    return {200, JsonObject{{"ok", ok}, {"output", run->output.substr(0, prompt)}}.text()};
 }
 
 // The answer has clusterctl's exit code.
@@ -196,7 +197,7 @@ Answer DirectCluster::run_procedure(Identity const& identity, Call const& call) 
     if (!status) return failed_call(500, "internal", settings_.clusterctl + " cannot be run: " + status.error());
     if (status->signal != 0)
         return failed_call(502, "internal", fmt::format("the command was killed by signal {}. Run it again", status->signal));
-    return {200, fmt::format(R"({{"exit_code":{}}})", status->code)};
+    return {200, JsonObject{{"exit_code", status->code}}.text()};
 }
 
 // The child has its own process group and outlives this process, so that stopping the console does not interrupt a command.

@@ -7,6 +7,7 @@
 #include "clusterd/programs/console/local/channel.hpp"
 #include "clusterd/programs/console/local/gatekeeper.hpp"
 #include "clusterd/programs/console/local/network_process.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -134,7 +135,7 @@ void run_privileged_process(LocalSettings const& settings) {
     auto const service = std::make_shared<CallService>(settings.cluster, caller);
     auto const print_url = [&] {
         std::string const url = base_url(settings.address, port) + "#token=" + service->gatekeeper.new_token(Clock::now());
-        (void)os::write_all(STDOUT_FILENO, (settings.json ? R"({"url":")" + url + R"("})" : url) + "\n");
+        (void)os::write_all(STDOUT_FILENO, (settings.json ? JsonObject{{"url", url}}.text() : url) + "\n");
     };
     if (!is_loopback_address(settings.address))
         fmt::print(stderr, "warning: the connection is not encrypted. Prefer an ssh tunnel, or clusterd-remote with TLS.\n");

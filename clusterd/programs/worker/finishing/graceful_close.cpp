@@ -4,7 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/platform/guard/client.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/attributes.hpp"
 #include "config/text/words.hpp"
 
@@ -21,8 +21,8 @@ std::vector<std::unique_ptr<Job>> ask_servers_to_close(DutyContext const& contex
         Attributes const given(resource.attributes);
         if (resource.type != "service" && resource.type != "process") continue;
         auto const words = split_words(given.text("command"));
-        std::string const order = R"({"unit":)" + json_text(given.text("unit")) + R"(,"program":)" +
-                                  json_text(words && !words->empty() ? words->front() : "") + "}";
+        std::string const order =
+            JsonObject{{"unit", given.text("unit")}, {"program", words && !words->empty() ? words->front() : ""}}.text();
         auto const done = [&guard = context.guard, name = resource.name](Result<std::string> const& reply) {
             if (reply && *reply == "HUP") (void)guard.signal(name, "main", SIGHUP);
         };

@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 
 #include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <utility>
 
@@ -77,7 +78,7 @@ void EventRecorder::record(ClientAnswer const& answer) {
 }
 
 void EventRecorder::take_peer_event(std::string const& json) {
-    auto const events = parse_events("{\"events\":[" + json + "]}");
+    auto const events = parse_events(JsonObject{{"events", JsonArray{JsonValue::encoded(json)}}}.text());
     if (!events) {
         if (auto const failover = parse_failover(json)) callbacks_.failover_received(*failover);
         return;

@@ -2,6 +2,7 @@
 
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/programs/worker/history/grounds.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -21,7 +22,7 @@ History::History(std::string node, std::string const& state_dir, StateStore& sto
       event_file_(std::make_shared<Journal>(state_dir + "/events.jsonl", file_bytes)),
       failover_file_(std::make_shared<Journal>(state_dir + "/failovers.jsonl", file_bytes)) {
     for (auto const& line : event_file_->tail(events_kept)) {
-        auto parsed = parse_events("{\"events\":[" + line + "]}");
+        auto parsed = parse_events(JsonObject{{"events", JsonArray{JsonValue::encoded(line)}}}.text());
         if (!parsed || parsed->size() != 1) continue;
         last_event_ = std::max(last_event_, number_of(parsed->front().id));
         events_.push_back(parsed->front());

@@ -4,6 +4,7 @@
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 // Where in the source an event was written says nothing to an operator, and names the build machine's paths.
 #define SD_JOURNAL_SUPPRESS_LOCATION
@@ -101,8 +102,8 @@ void Log::start_refused(std::string const& why) const {
     std::string message = "start refused: " + why;
     if (format_ == "json") {
         auto const now = std::chrono::system_clock::now().time_since_epoch();
-        std::fprintf(stderr, "{\"time\":\"%s\",\"level\":\"error\",\"component\":\"worker\",\"message\":%s}\n",
-                     rfc3339(std::chrono::duration_cast<std::chrono::milliseconds>(now).count()).c_str(), json_text(message).c_str());
+        std::string const time = rfc3339(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+        std::fprintf(stderr, "%s\n", JsonObject{{"time", time}, {"level", "error"}, {"component", "worker"}, {"message", message}}.text().c_str());
         return;
     }
     std::string const prefix = format_ == "journal" ? "<3>" : "";  // sd-daemon(3): of each line

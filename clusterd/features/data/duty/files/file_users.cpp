@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -89,7 +90,8 @@ void FileUsers::reload(std::string const& set) {
     }
     if (resource->type == "postgres") (void)context_.guard.signal(resource->name, "server", SIGHUP);
     if (resource->type == "mariadb" || resource->type == "redis")
-        post_.ask(context_.self, {"servers", "reload", R"({"resource":")" + resource->name + R"("})"}, std::chrono::minutes(1), {});
+        post_.ask(context_.self, {"servers", "reload", JsonObject{{"resource", resource->name}}.text()}, std::chrono::minutes(1),
+                  {});
     if (resource->type != "process" || context_.guard.signal(resource->name, "main", SIGHUP)) return;
     if (auto const running = context_.guard.count(resource->name); running && *running > 0)
         context_.recorder.record({Severity::warning, group->name, resource->name,

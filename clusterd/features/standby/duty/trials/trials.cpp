@@ -11,6 +11,7 @@
 #include "clusterd/features/standby/duty/trials/run_records.hpp"
 #include "clusterd/features/standby/duty/trials/trial_verdicts.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 #include "config/attributes.hpp"
 #include "config/types.hpp"
@@ -381,7 +382,7 @@ private:
             bool const had_failed = last != state.verdicts.end();
             if (had_failed && !has_run(verdict)) verdict = *last;
             if (status.outcome == trial_outcome::passed && (state.changed || state.request != TrialRequest::none || had_failed))
-                post_.ask(context_.self, {"starts", "passed", fmt::format(R"({{"resource":"{}"}})", status.resource)},
+                post_.ask(context_.self, {"starts", "passed", JsonObject{{"resource", status.resource}}.text()},
                           std::chrono::seconds(5), [](Result<std::string> const&) {});
         }
         state.failures = has_trial_finding(verdicts) ? state.failures + 1 : 0;
