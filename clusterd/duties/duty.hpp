@@ -95,6 +95,8 @@ public:
     virtual bool withholds_update(effect::CommandUpdate const& /*update*/) { return false; }
     // Delays a start until DutyPost::release_starts. The duty must limit that time, because clients are waiting.
     virtual bool holds_back(effect::ResourceAction const& /*start*/) { return false; }
+    // Whether it also gets the requests to `duty`, which a released version has as a duty of its own.
+    virtual bool answers_for(std::string_view /*duty*/) const { return false; }
     // The role that a caller of the API needs. Without one, only duties may use the verb.
     virtual std::optional<api::Access> needs(std::string_view /*verb*/) const { return std::nullopt; }
     virtual void answer(DutyRequest const& request, DutyReply const& reply) {

@@ -9,7 +9,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <list>
 #include <utility>
 
 namespace clusterd {
@@ -177,6 +176,14 @@ std::unique_ptr<Job> Jobs::run(std::string const& name, std::string_view line, D
     link->end_after(patience, "did not answer within " + std::to_string(to_ms(patience) / 1000) + " s");
     link->send(line);
     return std::make_unique<JobOwner>(std::move(link));
+}
+
+void JobSet::run(std::string const& name, std::string_view line, Duration patience, std::function<void(Result<std::string>)> done) {
+    auto const job = running_.emplace(running_.end());
+    *job = jobs_.run(name, line, patience, [this, job, done = std::move(done)](Result<std::string> const& answer) {
+        done(answer);
+        running_.erase(job);
+    });
 }
 
 }  // namespace clusterd

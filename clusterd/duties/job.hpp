@@ -8,6 +8,7 @@
 #include "clusterd/platform/loop/loop.hpp"
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -41,6 +42,17 @@ public:
 
 private:
     std::shared_ptr<Processes> processes_;
+};
+
+// Jobs that run side by side, each as with Jobs::run. Destroying the set kills them.
+class JobSet {
+public:
+    explicit JobSet(Jobs& jobs) : jobs_(jobs) {}
+    void run(std::string const& name, std::string_view line, Duration patience, std::function<void(Result<std::string>)> done);
+
+private:
+    Jobs& jobs_;
+    std::list<std::unique_ptr<Job>> running_;
 };
 
 }  // namespace clusterd

@@ -15,6 +15,12 @@ std::optional<Stop> failure_from(std::function<void()> const& work) {
     }
 }
 
+std::string reply_or_stop(std::string_view answer, std::string const& node) {
+    auto outcome = unpack<ActionAnswer>(answer);
+    if (!outcome.error.empty()) throw Stop{exit_failed, (node.empty() ? "" : "on " + node + ", ") + outcome.error};
+    return std::move(outcome.reply);
+}
+
 ProcedureJournal parse_journal(std::string const& text) {
     if (text.empty()) return {};
     auto journal = unpack<ProcedureJournal>(text);

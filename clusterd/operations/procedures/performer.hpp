@@ -19,6 +19,9 @@ struct JournalStorage {
 // Runs `work`, and returns what it has thrown.
 std::optional<Stop> failure_from(std::function<void()> const& work);
 
+// Takes a packed ActionAnswer, and returns its packed reply. An error is thrown, and names `node` if that is given.
+std::string reply_or_stop(std::string_view answer, std::string const& node = {});
+
 ProcedureJournal parse_journal(std::string const& text);
 
 class Performer {
@@ -38,6 +41,13 @@ public:
                 return pack<typename Action::Reply>(handler(unpack<Action>(body)));
             }
         };
+    }
+
+    // Offers actions that another process performs. `send` returns the packed reply.
+    template <class... Actions>
+    void delegate(std::function<std::string(PackedAction const&)> const& send) {
+        for (char const* const name : {Actions::name...})
+            handlers_[name] = [send, name](std::string const& body) { return send({name, body}); };
     }
 
     std::string perform(ActionCall const& call);

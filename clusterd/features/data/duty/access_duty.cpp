@@ -92,11 +92,7 @@ private:
         order.node = name_of(context_.node.spec(), context_.self);
         order.peer = name_of(context_.node.spec(), other(context_.self));
         for (auto const& entry : paths_) order.known_paths.push_back(entry.second.path);
-        auto const job = jobs_.emplace(jobs_.end());
-        *job = context_.jobs.run("access", pack(order), access_patience, [this, job, reply](Result<std::string> const& line) {
-            reply(line);
-            jobs_.erase(job);
-        });
+        jobs_.run("access", pack(order), access_patience, reply);
     }
 
     void compare(AccessOrder const& order, DutyReply const& reply) {
@@ -153,7 +149,7 @@ private:
     std::map<std::string, NodeIndex> owners_;  // By group, at the last look.
     std::set<std::string> followed_, disputed_;
     std::string facts_;
-    std::list<std::unique_ptr<Job>> jobs_;
+    JobSet jobs_{context_.jobs};
     ScheduledTask task_{context_.scheduler, {.is_check = true}, [this] { look(); }};
     MachineChanges::Subscription changes_{context_.standby.changes(), {}, [this] { look_soon(); }};
 };

@@ -104,11 +104,7 @@ private:
         auto order = parse_audit_order(body);
         if (!order || !order->needs) return reply(Error{"the request has no list of needs"});
         order->xml = context_.node.config()->xml;
-        auto const job = peer_jobs_.emplace(peer_jobs_.end());
-        *job = context_.jobs.run("audit", audit_json(*order), needs_timeout, [this, job, reply](Result<std::string> const& line) {
-            reply(line);
-            peer_jobs_.erase(job);
-        });
+        peer_jobs_.run("audit", audit_json(*order), needs_timeout, reply);
     }
 
     void begin() {
@@ -201,7 +197,7 @@ private:
     Instant began_ = long_ago;
     std::map<std::string, std::vector<AuditFinding>> findings_;
     std::unique_ptr<Job> job_;
-    std::list<std::unique_ptr<Job>> peer_jobs_;
+    JobSet peer_jobs_{context_.jobs};
     std::list<Loop::HandlePtr> timers_;
     ScheduledTask task_{context_.scheduler, {}, [this] { begin(); }};
 };

@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <list>
 
 namespace clusterd {
 namespace {
@@ -105,12 +104,7 @@ private:
     }
 
     void run(UnitRequest const& request, DutyReply const& reply) {
-        auto const job = jobs_.emplace(jobs_.end());
-        *job = context_.jobs.run("unit", adoption_json(request), longest_unit_step,
-                                 [this, job, reply](Result<std::string> const& line) {
-                                     reply(line);
-                                     jobs_.erase(job);
-                                 });
+        jobs_.run("unit", adoption_json(request), longest_unit_step, reply);
     }
 
     // The enabled units are stored before they are disabled.
@@ -246,7 +240,7 @@ private:
     std::vector<AdoptedServer> published_;  // What the file and the peer have.
     ops::AdoptionLedger ledger_;
     std::map<std::string, Attempt> attempts_;  // By resource.
-    std::list<std::unique_ptr<Job>> jobs_;
+    JobSet jobs_{context_.jobs};
     Loop::HandlePtr timer_;
 };
 

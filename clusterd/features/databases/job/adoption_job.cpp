@@ -1,9 +1,12 @@
 #include "clusterd/features/databases/job/adoption_job.hpp"
 
+#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/features/databases/machine/server_units.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
 #include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/adopted_server.hpp"
 
 #include <fcntl.h>
@@ -13,11 +16,15 @@
 namespace clusterd {
 namespace {
 
+// A daemon that a test or the demo has started must leave the machine's own servers alone.
+bool runs_in_clusterd_service() {
+    return machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") != std::string::npos;
+}
+
 void answer_about_servers(JobChannel& channel, std::string (*perform)(std::string const&), std::string const& refusal) {
     ::umask(022);
     std::string const request = channel.receive();
-    // A daemon that a test or the demo has started must leave the machine's own servers alone.
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos) return channel.send(refusal);
+    if (!runs_in_clusterd_service()) return channel.send(refusal);
     // The step of an interrupted command may still be running, and must end before its undo or its repetition begins.
     UniqueFd const lock(::open("/run/clusterd/servers.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (lock) ::flock(lock.get(), LOCK_EX);
@@ -33,6 +40,23 @@ void run_adoption_job(JobChannel& channel) {
 void run_unit_job(JobChannel& channel) {
     answer_about_servers(channel, procedures::perform_unit_step,
                          adoption_json(UnitReply{.error = "clusterd does not run as clusterd.service"}));
+}
+
+void start_released_unit(std::string const& unit) {
+    UnitRequest const request{UnitStep::start, {.unit = unit}, {unit}};
+    UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
+    if (!reply.error.empty()) throw std::runtime_error(reply.error);
+    for (std::string const& whole : machine::words_between(procedures::unit_properties(unit, "PartOf")["PartOf"], " "))
+        if (auto wrapper = procedures::unit_properties(whole, "Type,UnitFileState");
+            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
+            procedures::run_systemctl({"enable", "--now", "--", whole});
+}
+
+void offer_hand_back_actions(procedures::Performer& performer) {
+    performer.offer<procedures::StartReleasedUnit>([](auto const& action) {
+        if (!runs_in_clusterd_service()) throw std::runtime_error("clusterd does not run as clusterd.service");
+        start_released_unit(action.unit);
+    });
 }
 
 }  // namespace clusterd

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/job/needed_places.hpp"
 #include "clusterd/features/protect/job/packages.hpp"
+#include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
@@ -100,6 +101,7 @@ void equip_node(Equip const& action) {
 void offer_equipment_actions(Performer& performer) {
     performer.offer<PreviewEquipment>(preview_equipment);
     performer.offer<Equip>(equip_node);
+    performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
     performer.offer<ReloadUnitFiles>([](ReloadUnitFiles const&) { output_or_stop({"systemctl", "daemon-reload"}); });
 }
 

@@ -5,7 +5,7 @@
 
 namespace clusterd::procedures {
 
-// The actions of wire/actions/applications.hpp.
+// The actions of wire/actions/applications.hpp, and ReleaseJobs.
 void offer_equipment_actions(Performer& performer);
 
 }  // namespace clusterd::procedures

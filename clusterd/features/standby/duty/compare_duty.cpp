@@ -12,7 +12,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <list>
 #include <map>
 #include <utility>
 
@@ -109,10 +108,8 @@ private:
     void forward_to_job(DutyRequest const& request, DutyReply const& reply) {
         std::string line = request.verb + " " + request.body;
         std::ranges::replace(line, '\n', ' ');
-        auto const place = other_jobs_.emplace(other_jobs_.end());
-        *place = context_.jobs.run("compare", line, survey_timeout, [this, place, reply](Result<std::string> const& result) {
+        other_jobs_.run("compare", line, survey_timeout, [reply](Result<std::string> const& result) {
             reply(!result || result->starts_with('{') ? result : Error{*result});
-            other_jobs_.erase(place);
         });
     }
 
@@ -255,7 +252,7 @@ private:
     std::string surveyed_;                // The configuration of the latest survey.
     std::string survey_error_;
     std::unique_ptr<Job> survey_job_;
-    std::list<std::unique_ptr<Job>> other_jobs_;
+    JobSet other_jobs_{context_.jobs};
     ScheduledTask surveying_{context_.scheduler, {.interval = survey_interval, .is_heavy = true}, [this] { survey(); }};
     MachineChanges::Subscription changes_{context_.standby.changes(), {}, [this] { survey_if_connected(); }};
     Loop::HandlePtr judge_timer_;

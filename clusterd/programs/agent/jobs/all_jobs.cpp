@@ -10,7 +10,6 @@
 #include "clusterd/features/databases/job/adoption_job.hpp"
 #include "clusterd/features/databases/job/audit_job.hpp"
 #include "clusterd/features/databases/job/reload_job.hpp"
-#include "clusterd/features/protect/job/data_job.hpp"
 #include "clusterd/features/standby/job/clients/clients_job.hpp"
 #include "clusterd/features/standby/job/compare_job.hpp"
 #include "clusterd/features/standby/job/nfs_grace_job.hpp"
@@ -19,8 +18,8 @@
 #include "clusterd/features/standby/job/trial/trial_job.hpp"
 #include "clusterd/features/update/job/operation_job.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
+#include "clusterd/programs/agent/jobs/action_jobs.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
-#include "clusterd/programs/agent/jobs/procedure_job.hpp"
 
 namespace clusterd {
 
@@ -36,11 +35,11 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"mirror-position", mirrors::run_position_job});
-    all.push_back({"procedure", procedures::run_procedure_job});
+    all.push_back({"procedure", procedures::run_action_job<procedures::perform_procedure_action>});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});
     all.push_back({"audit", run_audit_job});
-    all.push_back({"data", run_data_job});
+    all.push_back({"data", procedures::run_action_job<procedures::perform_data_action>});
     all.push_back({"unit", run_unit_job});
     all.push_back({"reload", run_reload_job});
     all.push_back({"close-connections", run_close_connections_job});

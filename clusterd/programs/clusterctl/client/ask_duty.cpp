@@ -3,6 +3,8 @@
 
 #include "clusterd/wire/api.hpp"
 
+#include <thread>
+
 namespace clusterd::tool {
 
 Reply try_duty(Daemon& daemon, std::string const& request, std::string const& body, std::string const& node) {
@@ -16,8 +18,13 @@ Reply try_duty(Daemon& daemon, std::string const& request, std::string const& bo
     return reply;
 }
 
-std::string ask_duty(Daemon& daemon, std::string const& request, std::string const& body, std::string const& node) {
+std::string ask_duty(Daemon& daemon, std::string const& request, std::string const& body, std::string const& node,
+                     std::function<bool()> const& retries) {
     Reply reply = try_duty(daemon, request, body, node);
+    while (reply.status == 409 && retries && retries()) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        reply = try_duty(daemon, request, body, node);
+    }
     if (reply.status == 404)
         throw Stop{exit_failed,
                    "the running clusterd is too old for this command. Upgrade it, and run 'systemctl reload clusterd'"};

@@ -8,11 +8,15 @@
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/data/command/files_verb.hpp"
+#include "clusterd/features/data/command/mirrors/mirror_actions.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
-#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
-#include "clusterd/programs/clusterctl/procedures/duty_actions.hpp"
+#include "clusterd/features/databases/command/database_actions.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
+#include "clusterd/wire/actions/data.hpp"
+#include "clusterd/wire/actions/units.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/parse.hpp"
 
@@ -23,49 +27,48 @@ namespace {
 using namespace procedures;
 
 template <class Action>
-typename Action::Reply ask_procedure_duty(std::string const& socket, std::string const& node, Action const& action) {
-    Daemon daemon(socket);
-    auto const answer = unpack<ActionAnswer>(ask_duty(daemon, "procedure/perform", pack(packed(action)), node));
-    if (!answer.error.empty()) throw Stop{exit_failed, "on " + node + ", " + answer.error};
-    return unpack<typename Action::Reply>(answer.reply);
+typename Action::Reply ask_procedure_duty(NodeDuties const& duties, Action const& action) {
+    return unpack<typename Action::Reply>(duties.perform(packed(action)));
+}
+
+void offer_node_actions(Performer& performer, NodeDuties const& duties) {
+    performer.delegate<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem, ExamineSharedDisk, ExamineMountPoint,
+                       SetMountPoint, SetFstabLine, SetMounted, FormatDisk, UnformatDisk, WriteDiskToken, HasDiskToken, SetDiskKey,
+                       HasDiskKey, RequireQuotas>([duties](PackedAction const& action) { return duties.perform(action); });
+    performer.delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
+                       MeasureData, InspectDataTarget, PrepareData, CopyDataBack, DiscardCopyBack, UncoverData, ReleaseJobs,
+                       PreviewEquipment, Equip, ReloadUnitFiles, ChangeUnits>(
+        [duties](PackedAction const& action) { return duties.perform_long(action, false); });
+    performer.delegate<RetireData, StartReleasedUnit, ReleaseContainers>(
+        [duties](PackedAction const& action) { return duties.perform_long(action, true); });
+    offer_database_actions(performer, duties);
+    offer_mirror_actions(performer, duties);
 }
 
 // The journal's rules run here, so that an action can be a request to any of the node's duties.
 class DaemonMachine final : public procedures::Machine {
 public:
     DaemonMachine(Options const& options, std::string const& node, bool durable)
-        : socket_(options.socket),
-          performer_({[this, durable](std::string const&) { return durable ? ask(LoadJournal{}) : text_; },
+        : duties_{options.socket, node},
+          performer_({[this, durable](std::string const&) { return durable ? ask_procedure_duty(duties_, LoadJournal{}) : text_; },
                       [this, durable](std::string const&, std::string const& text) {
-                          if (durable) ask(StoreJournal{text});
+                          if (durable) ask_procedure_duty(duties_, StoreJournal{text});
                           text_ = text;
                       }}) {
         name = node;
         journal = cluster_journal;
         offer_cluster_actions(performer_, options);
-        offer_duty_actions(performer_, socket_, node);
-        pass_to_daemon<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem>();
-        pass_to_daemon<ExamineSharedDisk, ExamineMountPoint, SetMountPoint, SetFstabLine, SetMounted, FormatDisk, UnformatDisk,
-                       WriteDiskToken, HasDiskToken, SetDiskKey, HasDiskKey, RequireQuotas>();
+        offer_node_actions(performer_, duties_);
     }
 
 private:
-    template <class... Actions>
-    void pass_to_daemon() {
-        (performer_.offer<Actions>([this](Actions const& action) { return ask(action); }), ...);
-    }
-
-    template <class Action>
-    typename Action::Reply ask(Action const& action) const {
-        return ask_procedure_duty(socket_, name, action);
-    }
-
     std::string exchange(ActionCall const& call) override {
         throw_if_interrupted();
         return performer_.perform(call);
     }
 
-    std::string socket_, text_;
+    NodeDuties duties_;
+    std::string text_;
     Performer performer_;
 };
 
@@ -78,7 +81,7 @@ DaemonPair::DaemonPair(Options const& given, bool yes) : TerminalPair(given, yes
     if (::geteuid() == 0 && ::access(options.socket.c_str(), F_OK) == 0) lock_ = take_procedure_lock(cluster_lock(options.socket));
     for (std::size_t index = 0; index < 2 && lock_; ++index) {
         Texts running;
-        if (attempt([&] { running = ask_procedure_duty(options.socket, names[index], FindProcedures{}).running; })) lock_.reset();
+        if (attempt([&] { running = ask_procedure_duty({options.socket, names[index]}, FindProcedures{}).running; })) lock_.reset();
         if (index == 1 && std::ranges::count(running, cluster_journal) > 0)
             throw Stop{exit_refused, "a command on " + names[1] + " is changing the pair. Try again when it has ended"};
     }

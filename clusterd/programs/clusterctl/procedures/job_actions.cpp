@@ -33,16 +33,6 @@ std::string answer_of_job(char const* name, std::string const& line) {
     return std::move(*answer);
 }
 
-template <class... Actions>
-void offer_data_job(procedures::Performer& performer) {
-    auto const perform = [](auto const& action) {
-        auto const answer = procedures::unpack<procedures::ActionAnswer>(answer_of_job("data", pack(packed(action))));
-        if (!answer.error.empty()) throw Stop{exit_failed, answer.error};
-        return procedures::unpack<typename std::remove_cvref_t<decltype(action)>::Reply>(answer.reply);
-    };
-    (performer.offer<Actions>(perform), ...);
-}
-
 MirrorReply ask_mirror_job(MirrorRequest const& request) {
     MirrorReply reply = procedures::value_or_stop(parse_mirror_reply(answer_of_job("mirror", mirror_json(request))));
     if (!reply.error.empty()) throw Stop{exit_failed, reply.error};
@@ -53,7 +43,8 @@ MirrorReply ask_mirror_job(MirrorRequest const& request) {
 
 void offer_job_actions(procedures::Performer& performer) {
     using namespace procedures;
-    offer_data_job<LookAtData, MeasureData, InspectDataTarget, PreviewEquipment, PreviewContainers>(performer);
+    performer.delegate<LookAtData, MeasureData, InspectDataTarget, PreviewEquipment, PreviewContainers>(
+        [](PackedAction const& action) { return reply_or_stop(answer_of_job("data", pack(action))); });
     performer.offer<ReadMirror>([](auto const& given) { return ask_mirror_job({MirrorStep::look, {.name = given.mirror}}); });
     performer.offer<InspectMirrorRoom>([](auto const& given) { ask_mirror_job({MirrorStep::inspect_room, given.record}); });
     performer.offer<InspectDatabases>([](auto const& given) {

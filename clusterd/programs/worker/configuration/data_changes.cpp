@@ -1,6 +1,6 @@
 #include "clusterd/programs/worker/configuration/data_changes.hpp"
 
-#include "clusterd/features/data/duty/data_duty.hpp"
+#include "clusterd/features/data/duty/data_requests.hpp"
 #include "clusterd/programs/worker/duties/duties.hpp"
 #include "config/resource_types/data.hpp"
 

@@ -3,12 +3,10 @@
 #include "clusterd/features/data/duty/access_duty.hpp"
 #include "clusterd/features/data/duty/accounts_duty.hpp"
 #include "clusterd/features/data/duty/copies/copies_duty.hpp"
-#include "clusterd/features/data/duty/data_duty.hpp"
 #include "clusterd/features/data/duty/files/files_duty.hpp"
 #include "clusterd/features/data/duty/mirror_duty.hpp"
 #include "clusterd/features/data/duty/space_duty.hpp"
 #include "clusterd/features/data/duty/storage_duty.hpp"
-#include "clusterd/features/databases/duty/adoption_duty.hpp"
 #include "clusterd/features/databases/duty/audit_duty.hpp"
 #include "clusterd/features/databases/duty/hand_back_duty.hpp"
 #include "clusterd/features/databases/duty/server_duties.hpp"
@@ -48,10 +46,8 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"moves", ops::make_checked_commands_duty});
     all.push_back({"failbacks", ops::make_failbacks_duty});
     all.push_back({"warm-starts", ops::make_warm_starts_duty});
-    all.push_back({"adoption", make_adoption_duty});
     all.push_back({"audit", make_audit_duty});
     all.push_back({"hand-back", make_hand_back_duty});
-    all.push_back({"data", make_data_duty});
     all.push_back({"servers", make_servers_duty});
     all.push_back({"role-ports", make_role_ports_duty});
     all.push_back({"comparisons", make_comparisons_duty});

@@ -54,7 +54,8 @@ void Duties::add(std::string name, Maker const& make) {
 }
 
 Duties::Post* Duties::find(std::string_view name) const {
-    auto const found = std::ranges::find_if(posts_, [name](auto const& post) { return post->name == name; });
+    auto const found =
+        std::ranges::find_if(posts_, [name](auto const& post) { return post->name == name || post->duty->answers_for(name); });
     return found == posts_.end() ? nullptr : found->get();
 }
 

@@ -1,0 +1,39 @@
+#include "clusterd/programs/clusterctl/procedures/node_duties.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
+#include "clusterd/wire/actions/data.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <thread>
+
+namespace clusterd::tool {
+
+std::string NodeDuties::send(std::string const& route, std::string const& body, bool follows_removal) const {
+    Daemon daemon(socket);
+    int round = 0;
+    return ask_duty(daemon, route, body, node, [&] { return follows_removal && round++ < 150; });
+}
+
+std::string NodeDuties::perform(procedures::PackedAction const& action) const {
+    return procedures::reply_or_stop(send("procedure/perform", pack(action), false), node);
+}
+
+std::string NodeDuties::perform_long(procedures::PackedAction const& action, bool follows_removal) const {
+    Instant const began = boot_now();
+    std::string const request = pack(procedures::DataRequest{fmt::format("{}-{}", ::getpid(), began.ns), action});
+    for (Daemon daemon(socket);; throw_if_interrupted()) {
+        Reply const answer = try_duty(daemon, "data/perform", request, node);
+        if (answer.status == 409 && follows_removal && boot_now() < began + std::chrono::seconds(30)) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(200));
+            continue;
+        }
+        if (!answer.ok()) throw failure_of(answer);
+        if (std::string reply = procedures::reply_or_stop(answer.body, node); !reply.empty()) return reply;
+    }
+}
+
+}  // namespace clusterd::tool
