@@ -24,7 +24,6 @@
 #include "clusterd/programs/clusterctl/cli/usage.hpp"
 #include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
 #include "clusterd/revision.hpp"
-#include "clusterd/wire/api.hpp"
 #include "config/text/spelling.hpp"
 #include "config/text/values.hpp"
 
@@ -150,7 +149,7 @@ void add_help_and_version(CLI::App& app, Options const& options, Chosen& chosen)
     help.callback([&app, &chosen, words, all] { chosen = [&app, words, all] { return print_help(app, *words, *all); }; });
     Syntax(app).add_subcommand("version", "Print the version and the revision of clusterctl").callback([&options, &chosen] {
         chosen = [&options] {
-            if (options.json) std::printf("{\"version\":\"" CLUSTERD_VERSION "\",\"revision\":%s}\n", json_text(clusterd_revision).c_str());
+            if (options.json) print_json({{"version", CLUSTERD_VERSION}, {"revision", clusterd_revision}});
             else std::puts(version_line().c_str());
             return int{exit_done};
         };

@@ -1,9 +1,8 @@
 // See failure.hpp.
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 
-#include "clusterd/wire/api.hpp"
-
-#include <fmt/format.h>
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <cstdio>
 
@@ -27,21 +26,14 @@ std::string_view name_of_exit_code(int code) {
     }
 }
 
-// The members of a JSON object followed by a comma, or nothing if it has none.
-std::string leading_members(std::string const& object) {
-    std::size_t const end = object.rfind('}');
-    return !object.starts_with('{') || end == std::string::npos || end == 1 ? "" : object.substr(1, end - 1) + ",";
-}
-
 }  // namespace
 
 int report_failure(Stop const& stop, bool json) {
     if (json) {
-        std::string const reason = stop.reason_code.empty() ? "" : R"("reason_code":)" + json_text(stop.reason_code) + ",";
-        std::string const object =
-            fmt::format(R"({{{}"error":{},"code":"{}","exit_code":{},"problems":{}}})", leading_members(stop.result) + reason,
-                        json_text(stop.message), name_of_exit_code(stop.code), stop.code, stop.problems);
-        std::printf("%s\n", object.c_str());
+        JsonObject object = JsonObject::encoded(stop.result);
+        if (!stop.reason_code.empty()) object.add("reason_code", stop.reason_code);
+        object.add("error", stop.message).add("code", name_of_exit_code(stop.code)).add("exit_code", stop.code);
+        print_json(object.add("problems", JsonValue::encoded(stop.problems)));
     }
     std::fflush(stdout);
     std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
@@ -49,12 +41,12 @@ int report_failure(Stop const& stop, bool json) {
 }
 
 std::string problems_json(std::vector<Problem> const& problems, std::string const& file) {
-    std::string list;
+    JsonArray list;
     for (Problem const& problem : problems) {
-        list += fmt::format(R"({}{{"file":{},"line":{},"severity":"{}","message":{}}})", list.empty() ? "" : ",", json_text(file),
-                            problem.line, problem.warning ? "warning" : "error", json_text(problem.message));
+        char const* const severity = problem.warning ? "warning" : "error";
+        list.push_back(JsonObject{{"file", file}, {"line", problem.line}, {"severity", severity}, {"message", problem.message}});
     }
-    return "[" + list + "]";
+    return JsonValue(list).text();
 }
 
 }  // namespace clusterd::tool

@@ -3,8 +3,10 @@
 
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/alert_deliveries.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -39,16 +41,16 @@ int test_alerts(Options const& options) {
     Daemon daemon(options.socket);
     auto const status = parse_status(daemon.get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error()};
-    std::string list;
+    JsonArray nodes;
     bool delivered = true;
     for (NodeStatus const& node : status->nodes) {
         AlertTest const test = test_alerts_of(daemon, node.name);
         if (!options.json) print_alert_test(test);
-        list += (list.empty() ? "" : ",") + alert_test_json(test);
+        nodes.push_back(JsonValue::encoded(alert_test_json(test)));
         delivered = delivered && test.error.empty() &&
                     std::ranges::all_of(test.deliveries, [](AlertDelivery const& delivery) { return delivery.error.empty(); });
     }
-    if (options.json) fmt::print("{{\"delivered\":{},\"nodes\":[{}]}}\n", delivered, list);
+    if (options.json) print_json({{"delivered", delivered}, {"nodes", nodes}});
     return delivered ? exit_done : exit_failed;
 }
 

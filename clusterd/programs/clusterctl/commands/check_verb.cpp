@@ -6,7 +6,8 @@
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/platform/os/run_child.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/advice/advice.hpp"
 #include "config/resource_types/ocf_metadata.hpp"
 #include "config/parse.hpp"
@@ -143,7 +144,7 @@ CheckedFile checked_with_verdict(std::string const& path) {
     try {
         return checked_file(path);
     } catch (Stop& stop) {
-        stop.result = fmt::format(R"({{"valid":false,"path":{},"message":{}}})", json_text(path), json_text(stop.message));
+        stop.result = JsonObject{{"valid", false}, {"path", path}, {"message", stop.message}}.text();
         throw;
     }
 }
@@ -154,8 +155,8 @@ int check(std::string const& path, bool json) {
     for (auto const& g : file.spec.groups) resources += g.resources.size();
     ThirdVote const vote = third_vote_of(file.spec);
     if (json) {
-        std::printf("{\"valid\":true,\"path\":%s,\"cluster\":%s,\"groups\":%zu,\"resources\":%zu,\"warnings\":%zu,\"problems\":%s,\"third_vote\":%s,\"promise\":%s}\n", json_text(path).c_str(), json_text(file.spec.cluster).c_str(), file.spec.groups.size(),
-                    resources, file.warnings, file.problems.c_str(), json_text(std::string(third_vote_word(vote))).c_str(), json_text(std::string(promise_of(vote))).c_str());
+        print_json({{"valid", true}, {"path", path}, {"cluster", file.spec.cluster}, {"groups", file.spec.groups.size()}, {"resources", resources}, {"warnings", file.warnings},
+                    {"problems", JsonValue::encoded(file.problems)}, {"third_vote", third_vote_word(vote)}, {"promise", promise_of(vote)}});
         return exit_done;
     }
     std::printf("%s is valid: cluster %s, %s, %s%s\n", input_name(path).c_str(), file.spec.cluster.c_str(), many(file.spec.groups.size(), "group").c_str(),

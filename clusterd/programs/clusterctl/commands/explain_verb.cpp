@@ -3,7 +3,9 @@
 #include "clusterd/diagnosis/glossary.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/history.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -30,20 +32,18 @@ std::string journal_id_of(GlossaryEntry const& kind) {
     return message_id(find_kind(kind.name).value_or(EventKindInfo{}).kind);
 }
 
-std::string explanation_members(GlossaryEntry const& entry) {
-    std::string const texts = fmt::format(R"("title":{},"cause":{},"next":{})", json_text(entry.title),
-                                          json_text(entry.explanation), json_text(entry.next_step));
-    if (is_event_kind(entry))
-        return fmt::format(R"("kind":{},{},"message_id":"{}")", json_text(entry.name), texts, journal_id_of(entry));
+JsonObject explanation_members(GlossaryEntry const& entry) {
+    JsonObject const texts{{"title", entry.title}, {"cause", entry.explanation}, {"next", entry.next_step}};
+    if (is_event_kind(entry)) return JsonObject{{"kind", entry.name}}.add_all(texts).add("message_id", journal_id_of(entry));
     char const* const key = entry.table == GlossaryEntry::Table::diagnosis ? "diagnosis" : "reason";
-    return fmt::format(R"("{}":{{"code":{},{}}})", key, json_text(entry.name), texts);
+    return {{key, JsonObject{{"code", entry.name}}.add_all(texts)}};
 }
 
 // One object: the members of the event kind, and the objects "diagnosis" and "reason", as far as there are such entries.
-std::string explanation_json(Glossary const& entries) {
-    std::string members;
-    for (GlossaryEntry const& entry : entries) members += (members.empty() ? "" : ",") + explanation_members(entry);
-    return "{" + members + "}";
+JsonObject explanation_json(Glossary const& entries) {
+    JsonObject object;
+    for (GlossaryEntry const& entry : entries) object.add_all(explanation_members(entry));
+    return object;
 }
 
 std::string labelled_line(std::string_view label, std::string_view text, Paint const& paint) {
@@ -67,7 +67,7 @@ int list_glossary(Options const& options, bool all) {
     Table table({all ? 48 : 26, 0});
     for (GlossaryEntry const& entry : glossary()) {
         if (!all && !is_event_kind(entry)) continue;
-        if (options.json) std::puts(explanation_json({entry}).c_str());
+        if (options.json) print_json(explanation_members(entry));
         Table::Row row{{entry.name, Tone::strong}, {entry.title}};
         if (all) row.insert(row.begin() + 1, {std::string(label_of_table(entry))});
         table.add(std::move(row));
@@ -98,10 +98,9 @@ int explain_event(Options const& options, EventRecord const& event) {
     Glossary const kind = entries_in_table(event.kind, GlossaryEntry::Table::event_kind);
     Glossary const reason = entries_in_table(event.code, GlossaryEntry::Table::reason);
     if (options.json) {
-        std::printf(R"({"event":%s,"kind":%s,%s})"
-                    "\n",
-                    event_json(event).c_str(), kind.empty() ? "null" : explanation_json(kind).c_str(),
-                    reason.empty() ? R"("reason":null)" : explanation_members(reason.front()).c_str());
+        JsonObject object{{"event", JsonValue::encoded(event_json(event))}};
+        object.add("kind", kind.empty() ? JsonValue() : explanation_json(kind));
+        print_json(reason.empty() ? object.add("reason", JsonValue()) : object.add_all(explanation_members(reason.front())));
         return exit_done;
     }
     Paint const paint = stdout_paint();
@@ -125,7 +124,8 @@ int explain_event(Options const& options, EventRecord const& event) {
 int explain_name(Options const& options, std::string const& name) {
     Glossary const entries = glossary_entries_named(name);
     if (entries.empty()) return explain_event(options, recent_event(options, name));
-    std::fputs((options.json ? explanation_json(entries) + "\n" : explanation_text(entries, stdout_paint())).c_str(), stdout);
+    std::fputs((options.json ? explanation_json(entries).text() + "\n" : explanation_text(entries, stdout_paint())).c_str(),
+               stdout);
     return exit_done;
 }
 

@@ -4,7 +4,8 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/export/pacemaker_export.hpp"
 #include "config/parse.hpp"
 
@@ -47,16 +48,12 @@ void write_export(std::filesystem::path const& directory, exporting::ExportResul
 }
 
 void print_export_json(std::filesystem::path const& directory, exporting::ExportResult const& result) {
-    std::vector<std::string> files;
-    std::vector<std::string> notes;
-    std::vector<std::string> stopped;
-    for (auto const& [name, content] : result.files) files.push_back(json_text((directory / name).string()));
+    JsonArray files;
+    JsonArray notes;
+    for (auto const& [name, content] : result.files) files.emplace_back((directory / name).string());
     for (auto const& note : result.notes)
-        notes.push_back(
-            fmt::format(R"({{"line":{},"subject":{},"text":{}}})", note.line, json_text(note.subject), json_text(note.text)));
-    for (std::string const& group : result.stopped_groups) stopped.push_back(json_text(group));
-    fmt::print("{{\"files\":[{}],\"notes\":[{}],\"stopped_groups\":[{}]}}\n", fmt::join(files, ","), fmt::join(notes, ","),
-               fmt::join(stopped, ","));
+        notes.push_back(JsonObject{{"line", note.line}, {"subject", note.subject}, {"text", note.text}});
+    print_json({{"files", files}, {"notes", notes}, {"stopped_groups", result.stopped_groups}});
 }
 
 void print_export(std::filesystem::path const& directory, exporting::ExportResult const& result) {

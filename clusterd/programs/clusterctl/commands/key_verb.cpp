@@ -1,12 +1,11 @@
 // `clusterctl key new|rotate`: the secret that both nodes share, and another one in its place while everything runs.
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key_news.hpp"
 
 #include <fmt/format.h>
-
 
 #include <chrono>
 #include <cstdio>
@@ -68,7 +67,7 @@ void add_key(Syntax const& app, Options const& options, Chosen& chosen) {
             bool const there = std::filesystem::exists(std::filesystem::symlink_status(*path));
             auto const written = write_key(*path);
             if (!written) throw Stop{there ? exit_refused : exit_failed, written.error()};
-            if (options.json) return std::printf("{\"path\":%s}\n", json_text(*path).c_str()), static_cast<int>(exit_done);
+            if (options.json) return print_json({{"path", *path}}), static_cast<int>(exit_done);
             std::printf("Wrote %s, which only the file's owner can read. When clusterd runs here, 'clusterctl replace-node' gives the key to the other node.\nIf the other node already runs the cluster, delete this file, and run that command there instead.\n",
                         path->c_str());
             return static_cast<int>(exit_done);

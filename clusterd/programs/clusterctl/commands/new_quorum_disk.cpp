@@ -3,6 +3,7 @@
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/disk.hpp"
@@ -192,7 +193,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     std::string why;
     try {
         if (comes_to_count(daemon, made->header.disk)) {
-            if (options.json) std::printf("{\"disk\":%s,\"before\":%s}\n", json_text(request.path).c_str(), json_text(before.quorum.disk).c_str());
+            if (options.json) print_json({{"disk", request.path}, {"before", before.quorum.disk}});
             else std::printf("%s is now the %s%s.\n", request.path.c_str(), is_witness(request.path) ? "witness" : "quorum disk", elsewhere ? fmt::format("; {} is no longer needed", before.quorum.disk).c_str() : "");
             return exit_done;
         }

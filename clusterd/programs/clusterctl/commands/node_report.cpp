@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/json_fields.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
@@ -205,19 +206,20 @@ NodeReport collect_node_report(Options const& options) {
 }
 
 std::string node_report_json(NodeReport const& report) {
-    std::string files, missing;
-    auto const note_missing = [&missing](std::string const& line) {
-        missing += fmt::format(R"({}{{"message":{}}})", missing.empty() ? "" : ",", json_text(line));
-    };
-    for (std::string const& line : report.missing) note_missing(line);
+    JsonArray files;
+    std::vector<std::string> missing = report.missing;
+    std::size_t bytes = 0;
     for (auto const& [name, text] : report.files) {
-        std::string const file = fmt::format(R"({{"name":{},"text":{}}})", json_text(name), json_text(text));
-        if (files.size() + file.size() < json_fields::largest - most_report_part_bytes)
-            files += (files.empty() ? "" : ",") + file;
-        else
-            note_missing(name + ": the file is too large to be sent; run 'clusterctl report --local' on that node");
+        JsonValue file = JsonObject{{"name", name}, {"text", text}};
+        if (bytes + file.text().size() >= json_fields::largest - most_report_part_bytes) {
+            missing.push_back(name + ": the file is too large to be sent; run 'clusterctl report --local' on that node");
+            continue;
+        }
+        bytes += file.text().size() + (files.empty() ? 0 : 1);
+        files.push_back(std::move(file));
     }
-    return fmt::format(R"({{"node":{},"files":[{}],"missing":[{}]}})", json_text(report.node), files, missing);
+    auto const as_message = [](std::string const& line) { return JsonObject{{"message", line}}; };
+    return JsonObject{{"node", report.node}, {"files", files}, {"missing", json_array(missing, as_message)}}.text();
 }
 
 Result<NodeReport> parse_node_report(std::string_view json) {

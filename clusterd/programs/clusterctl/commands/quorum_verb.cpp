@@ -8,6 +8,7 @@
 #include "clusterd/wire/api.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -23,10 +24,8 @@ int init(Options const& options, InitRequest const& request) {
     if (!made) throw Stop{was_refused(made.failure()) ? exit_refused : exit_failed, made.error()};
     if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
     if (options.json) {
-        std::printf("{\"path\":%s,\"cluster\":%s,\"uuid\":\"%s\",\"bytes\":%llu,\"created\":%s,\"overwritten\":%s}\n",
-                    json_text(request.path).c_str(), json_text(request.cluster).c_str(), hex_text(made->header.uuid).c_str(),
-                    static_cast<unsigned long long>(made->bytes), made->created ? "true" : "false",
-                    json_text(made->overwritten).c_str());
+        print_json({{"path", request.path}, {"cluster", request.cluster}, {"uuid", hex_text(made->header.uuid)}, {"bytes", made->bytes},
+                    {"created", made->created}, {"overwritten", made->overwritten}});
         return exit_done;
     }
     if (!made->overwritten.empty()) std::printf("overwritten: %s\n", printable(made->overwritten).c_str());
@@ -36,26 +35,25 @@ int init(Options const& options, InitRequest const& request) {
     return exit_done;
 }
 
-std::string slot_json(SlotView const& v) {
+JsonObject slot_json(SlotView const& v) {
     switch (v.state) {
         case SlotView::State::never_written:
-            return R"({"state":"never-written"})";
+            return {{"state", "never-written"}};
         case SlotView::State::bad:
-            return fmt::format(R"({{"state":"bad","error":{}}})", json_text(v.error));
+            return {{"state", "bad"}, {"error", v.error}};
         case SlotView::State::ok:
         case SlotView::State::unchecked:
             break;
     }
-    return fmt::format(
-        R"({{"state":"{}","incarnation":"{:016x}","beat":{},"role":"{}","alone_term":{},"stopped_term":{},"newest_term":{},"newest_index":{},"written":"{}"}})",
-        v.state == SlotView::State::ok ? "ok" : "unchecked", v.slot.incarnation, v.slot.beat, spell(v.slot.state),
-        v.slot.alone_term, v.slot.stopped_term, v.slot.newest.term, v.slot.newest.index, rfc3339(v.slot.wall_ms));
+    return {{"state", v.state == SlotView::State::ok ? "ok" : "unchecked"}, {"incarnation", fmt::format("{:016x}", v.slot.incarnation)},
+            {"beat", v.slot.beat}, {"role", spell(v.slot.state)}, {"alone_term", v.slot.alone_term}, {"stopped_term", v.slot.stopped_term},
+            {"newest_term", v.slot.newest.term}, {"newest_index", v.slot.newest.index}, {"written", rfc3339(v.slot.wall_ms)}};
 }
 
-std::string decision_json(DecisionView const& v) {
+JsonObject decision_json(DecisionView const& v) {
     constexpr std::array names{"none", "ok", "unchecked", "bad"};
-    return fmt::format(R"({{"state":"{}","term":{},"index":{},"config_found":{},"error":{}}})",
-                       names.at(static_cast<std::size_t>(v.state)), v.id.term, v.id.index, v.config_found, json_text(v.error));
+    return {{"state", names.at(static_cast<std::size_t>(v.state))}, {"term", v.id.term}, {"index", v.id.index},
+            {"config_found", v.config_found}, {"error", v.error}};
 }
 
 int show(Options const& options, std::string const& path, std::string const& key_path, bool key_given, WitnessSpec const& access) {
@@ -76,12 +74,8 @@ int show(Options const& options, std::string const& path, std::string const& key
         std::fputs(escape_controls(to_text(*view), Escaping::lines).c_str(), stdout);
         return exit_done;
     }
-    std::printf(R"({"path":%s,"bytes":%llu,"cluster":%s,"uuid":"%s","slots":[%s,%s],"decisions":[%s,%s]})"
-                "\n",
-                json_text(view->path).c_str(), static_cast<unsigned long long>(view->bytes),
-                json_text(view->header.cluster).c_str(), hex_text(view->header.uuid).c_str(), slot_json(view->slots[0]).c_str(),
-                slot_json(view->slots[1]).c_str(), decision_json(view->decisions[0]).c_str(),
-                decision_json(view->decisions[1]).c_str());
+    print_json({{"path", view->path}, {"bytes", view->bytes}, {"cluster", view->header.cluster}, {"uuid", hex_text(view->header.uuid)},
+                {"slots", json_array(view->slots, slot_json)}, {"decisions", json_array(view->decisions, decision_json)}});
     return exit_done;
 }
 

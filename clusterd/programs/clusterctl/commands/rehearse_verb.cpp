@@ -3,9 +3,10 @@
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/simulation/rehearsal.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -101,15 +102,15 @@ std::string finding_text(sim::Finding const& f, Spec const& spec, Paint const& p
     return text + "  > " + wrapped(f.because, paint.width - 4, 4) + "\n";
 }
 
-std::string json(Rehearsed const& r, Spec const& spec) {
-    std::string findings;
+JsonObject json(Rehearsed const& r, Spec const& spec) {
+    JsonArray findings;
     for (auto const& [group, f] : r.findings) {
-        std::string schedule;
-        for (auto const& t : f.schedule) schedule += fmt::format("{}{{\"after_ms\":{},\"what\":{}}}", schedule.empty() ? "" : ",", t.after / sim::ms, json_text(sim::describe(t, spec)));
-        findings += fmt::format("{}{{\"group\":{},\"healthy\":{},\"schedule\":[{}],\"because\":{}}}", findings.empty() ? "" : ",", json_text(group), json_text(spec.nodes[at(f.healthy)].name), schedule, json_text(f.because));
+        JsonArray schedule;
+        for (auto const& t : f.schedule) schedule.push_back(JsonObject{{"after_ms", t.after / sim::ms}, {"what", sim::describe(t, spec)}});
+        findings.push_back(JsonObject{{"group", group}, {"healthy", spec.nodes[at(f.healthy)].name}, {"schedule", schedule}, {"because", f.because}});
     }
-    return fmt::format("{{\"schedules\":{},\"simulated_hours\":{:.1f},\"findings\":[{}],\"third_vote\":{},\"promise\":{}}}\n", r.schedules, r.hours, findings,
-                       json_text(std::string(third_vote_word(third_vote_of(spec)))), json_text(std::string(promise_of(third_vote_of(spec)))));
+    return {{"schedules", r.schedules}, {"simulated_hours", JsonValue::encoded(fmt::format("{:.1f}", r.hours))}, {"findings", findings},
+            {"third_vote", third_vote_word(third_vote_of(spec))}, {"promise", promise_of(third_vote_of(spec))}};
 }
 
 int rehearse(Options const& options, Asked const& asked) {
@@ -139,7 +140,7 @@ int rehearse(Options const& options, Asked const& asked) {
                                             steps_text(r.broken_by, spec), asked.path, asked.seed)};
     }
     if (options.json) {
-        std::fputs(json(r, spec).c_str(), stdout);
+        print_json(json(r, spec));
     } else {
         ThirdVote const vote = third_vote_of(spec);
         fmt::print("{}\n", wrapped(fmt::format("Third vote: {}. {}", third_vote_name(vote), promise_of(vote)), paint.width, 0));

@@ -6,7 +6,7 @@
 #include "clusterd/programs/clusterctl/commands/tar_archive.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -93,11 +93,6 @@ void write_report_file(std::string const& path, std::string_view archive) {
                fmt::format("cannot write {}: {}; name another file with 'clusterctl report FILE'", path, std::strerror(error))};
 }
 
-std::string json_list_of(std::vector<std::string> texts) {
-    for (std::string& text : texts) text = json_text(text);
-    return fmt::format("[{}]", fmt::join(texts, ","));
-}
-
 int write_report(Options const& options, ReportRequest const& request) {
     if (request.path == "-" && (options.json || isatty(STDOUT_FILENO) == 1))
         throw Stop{exit_usage, "the archive cannot be written to a terminal or together with --json; name a file"};
@@ -128,8 +123,7 @@ int write_report(Options const& options, ReportRequest const& request) {
         return exit_done;
     }
     write_report_file(path, archive.out);
-    std::string const json = fmt::format(R"({{"path":{},"nodes":{},"missing":{}}})", json_text(path), json_list_of(contents.nodes),
-                                         json_list_of(contents.missing));
+    std::string const json = JsonObject{{"path", path}, {"nodes", contents.nodes}, {"missing", contents.missing}}.text();
     std::fputs((options.json ? json + "\n" : fmt::format("Wrote {}\n{}", printable(path), summary)).c_str(), stdout);
     return exit_done;
 }

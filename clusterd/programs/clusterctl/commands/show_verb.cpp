@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/show.hpp"
 #include "config/text/values.hpp"
 #include "config/with_defaults.hpp"
@@ -18,31 +19,26 @@ namespace {
 
 // ---- the table --------------------------------------------------------------------------------------------------------------
 
-std::string type_json(TypeInfo const& type, std::string_view kind) {
-    std::string attributes;
+JsonObject type_json(TypeInfo const& type, std::string_view kind) {
+    JsonArray attributes;
     for (auto const& a : type.attributes) {
-        attributes += fmt::format(R"({}{{"name":{},"allowed":{},"required":{},"default":{},"description":{}}})",
-                                  attributes.empty() ? "" : ",", json_text(a.name), json_text(allowed_text(a)), a.required,
-                                  a.default_value.empty() ? "null" : json_text(a.default_value), json_text(a.description));
+        attributes.push_back(JsonObject{{"name", a.name}, {"allowed", allowed_text(a)}, {"required", a.required},
+                                        {"default", json_or_null(a.default_value)}, {"description", a.description}});
     }
-    return fmt::format(R"({{"name":{},"kind":"{}","description":{},"needs_root":{},"attributes":[{}]}})", json_text(type.name),
-                       kind, json_text(type.description), type.needs_root, attributes);
+    return {{"name", type.name}, {"kind", kind}, {"description", type.description}, {"needs_root", type.needs_root}, {"attributes", attributes}};
 }
 
 std::string list_json(std::vector<TypeInfo> const& types, std::string_view kind) {
-    std::string out;
-    for (auto const& t : types) out += (out.empty() ? "" : ",") + type_json(t, kind);
-    return "[" + out + "]\n";
+    return json_array(types, [kind](TypeInfo const& type) { return type_json(type, kind); }).text() + "\n";
 }
 
 std::string defaults_json() {
-    std::string out;
+    JsonArray rows;
     for (auto const& row : defaults()) {
-        out += fmt::format(R"({}{{"element":{},"attribute":{},"allowed":{},"required":{},"default":{}}})", out.empty() ? "" : ",",
-                           json_text(row.element), json_text(row.attribute), json_text(row.allowed), row.required,
-                           row.default_value.empty() ? "null" : json_text(row.default_value));
+        rows.push_back(JsonObject{{"element", row.element}, {"attribute", row.attribute}, {"allowed", row.allowed}, {"required", row.required},
+                                  {"default", json_or_null(row.default_value)}});
     }
-    return "[" + out + "]\n";
+    return JsonValue(rows).text() + "\n";
 }
 
 int print(std::string const& text) {
@@ -54,10 +50,10 @@ int one_type(Options const& options, std::string const& name) {
     auto const text = show_type(name);
     if (!text) throw Stop{exit_failed, unknown_type(name)};
     if (!options.json) return print(*text);
-    std::string found;
-    if (auto const* const type = find_type(name)) found = type_json(*type, "resource");
-    if (auto const* const agent = find_agent(name)) found += (found.empty() ? "" : ",") + type_json(*agent, "agent");
-    return print("[" + found + "]\n");
+    JsonArray found;
+    if (auto const* const type = find_type(name)) found.push_back(type_json(*type, "resource"));
+    if (auto const* const agent = find_agent(name)) found.push_back(type_json(*agent, "agent"));
+    return print(JsonValue(found).text() + "\n");
 }
 
 // ---- the daemon's -----------------------------------------------------------------------------------------------------------

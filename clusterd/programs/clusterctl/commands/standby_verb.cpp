@@ -4,11 +4,12 @@
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/features/standby/command/trial_run.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "clusterd/wire/trial.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -124,10 +125,9 @@ int check(Options const& options, bool with_trials) {
     NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
     bool ready = false;
     if (options.json) {
-        std::string json = readinesses_json(both);
-        if (with_trials || !trials.empty()) json.insert(json.rfind('}'), ",\"trials\":" + trials_json(trials));
-        json.insert(json.rfind('}'), ",\"evidence\":" + evidence_by_group_json(status));
-        std::printf("%s\n", json.c_str());
+        JsonObject json = JsonObject::encoded(readinesses_json(both));
+        if (with_trials || !trials.empty()) json.add("trials", JsonValue::encoded(trials_json(trials)));
+        print_json(json.add("evidence", JsonValue::encoded(evidence_by_group_json(status))));
         ready = is_member(own) && is_member(peer) && both.own && both.own->lacks.empty() && both.peer && both.peer->lacks.empty();
     } else {
         Paint const paint = stdout_paint();

@@ -5,12 +5,11 @@
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/text/change_text.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/advice/advice.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
 #include "config/text/standard_text.hpp"
-
-#include <fmt/format.h>
 
 #include <cstdio>
 
@@ -20,11 +19,12 @@ namespace {
 constexpr char const* edited_text_name = "the configuration";
 
 // JSON's null if one of the texts cannot be read.
-std::string plan_between(std::string const& active, std::string const& proposed) {
+JsonValue plan_between(std::string const& active, std::string const& proposed) {
     auto before = parse_config(active, "", Standing::counts);
     auto after = parse_config(proposed, "", Standing::counts);
-    if (!before.spec || !after.spec) return "null";
-    return change_json({std::move(*before.spec), std::move(before.telling)}, {std::move(*after.spec), std::move(after.telling)});
+    if (!before.spec || !after.spec) return {};
+    return JsonValue::encoded(
+        change_json({std::move(*before.spec), std::move(before.telling)}, {std::move(*after.spec), std::move(after.telling)}));
 }
 
 }  // namespace
@@ -45,11 +45,12 @@ int check_console_input(Options const& options) {
     // A read-only user gets the active configuration without its secrets, so the proposed one is compared without them too.
     bool const redacted = active.find(redaction_mark) != std::string::npos;
     if (redacted && checked.spec) xml = Redactor().configuration(xml);
-    std::string const result =
-        fmt::format(R"({{"valid":{},"problems":{},"revision":{},"unchanged":{},"redacted":{},"plan":{}}})",
-                    checked.spec.has_value(), problems_json(checked.problems, edited_text_name), status->origin.revision,
-                    xml == active, redacted, checked.spec ? plan_between(active, xml) : "null");
-    std::puts(result.c_str());
+    print_json({{"valid", checked.spec.has_value()},
+                {"problems", JsonValue::encoded(problems_json(checked.problems, edited_text_name))},
+                {"revision", status->origin.revision},
+                {"unchanged", xml == active},
+                {"redacted", redacted},
+                {"plan", checked.spec ? plan_between(active, xml) : JsonValue()}});
     return exit_done;
 }
 

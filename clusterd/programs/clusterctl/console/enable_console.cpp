@@ -6,7 +6,7 @@
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "clusterd/programs/clusterctl/text/dialog.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 
 #include <fmt/format.h>
@@ -42,13 +42,6 @@ void print_console_reply(std::string const& node, std::vector<std::string> const
     for (std::string const& url : urls) fmt::print("  {}\n", printable(url));
     if (!reply.fingerprint.empty()) fmt::print("  SHA-256: {}\n", printable(reply.fingerprint));
     for (std::string const& note : reply.notes) fmt::print("  {}\n", wrapped(note, paint.width, 2));
-}
-
-std::string console_reply_json(std::string const& node, std::vector<std::string> urls, ConsoleReply reply) {
-    for (auto* const list : {&urls, &reply.notes})
-        for (std::string& text : *list) text = json_text(text);
-    return fmt::format(R"({{"node":{},"urls":[{}],"fingerprint":{},"notes":[{}]}})", json_text(node), fmt::join(urls, ","),
-                       json_text(reply.fingerprint), fmt::join(reply.notes, ","));
 }
 
 struct SwitchedNodes {
@@ -124,13 +117,14 @@ std::optional<std::vector<std::string>> ask_for_administrator(setup::Dialog cons
 }
 
 int report_switch(Options const& options, bool on, ConsoleSetup const& wanted, SwitchedNodes const& switched) {
-    std::vector<std::string> results;
+    JsonArray results;
     for (std::size_t index = 0; index < switched.replies.size(); ++index) {
         auto const& [node, reply] = switched.replies[index];
-        results.push_back(console_reply_json(node, switched.urls[index], reply));
+        results.push_back(
+            JsonObject{{"node", node}, {"urls", switched.urls[index]}, {"fingerprint", reply.fingerprint}, {"notes", reply.notes}});
         if (!options.json) print_console_reply(node, switched.urls[index], reply);
     }
-    std::string const result = fmt::format(R"({{"nodes":[{}]}})", fmt::join(results, ","));
+    std::string const result = JsonObject{{"nodes", results}}.text();
     if (!switched.failures.empty())
         throw Stop{.message = fmt::format("{}\nFix the cause, and repeat the command.", fmt::join(switched.failures, "\n")),
                    .result = result};

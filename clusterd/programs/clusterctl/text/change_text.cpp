@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/text/live_change_text.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -210,22 +210,19 @@ std::string change_text(Configuration const& before, Configuration const& after,
 std::string change_json(Configuration const& before, Configuration const& after) {
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
-    auto const list = [](auto const& names) {
-        std::string out;
-        for (auto const& n : names) out += (out.empty() ? "" : ",") + json_text(n);
-        return "[" + out + "]";
-    };
     std::vector<Row> all;
     if (change.fixed.empty()) {
         all = rows_of(change, was, is);
         add_telling(all, before.telling, after.telling);
     }
-    std::string rows;
-    for (auto const& r : all)
-        rows += fmt::format(R"({}{{"kind":"{}","name":{},"what":{}}})", rows.empty() ? "" : ",",
-                            r.sign == '+' ? "added" : r.sign == '-' ? "dropped" : r.sign == '*' ? "replaced" : "in-place", json_text(r.name), json_text(r.what));
-    return fmt::format(R"({{"not_possible":{},"changes":[{}],"goes_offline_for_good":{},"goes_offline_and_comes_back":{},"interrupted_with_it":{}}})", list(change.fixed), rows,
-                       list(change.dropped), list(change.replaced), list(interrupted_by(change, was)));
+    JsonArray rows;
+    for (auto const& r : all) {
+        char const* const kind = r.sign == '+' ? "added" : r.sign == '-' ? "dropped" : r.sign == '*' ? "replaced" : "in-place";
+        rows.push_back(JsonObject{{"kind", kind}, {"name", r.name}, {"what", r.what}});
+    }
+    auto const list = [](auto const& names) { return JsonArray(names.begin(), names.end()); };
+    return JsonObject{{"not_possible", list(change.fixed)}, {"changes", rows}, {"goes_offline_for_good", list(change.dropped)},
+                      {"goes_offline_and_comes_back", list(change.replaced)}, {"interrupted_with_it", list(interrupted_by(change, was))}}.text();
 }
 
 }  // namespace clusterd::tool

@@ -110,6 +110,10 @@ void print_exactly(std::string_view bytes) {
     stdout_filter.write_unchanged(isatty(STDOUT_FILENO) == 1 ? escape_controls(bytes, Escaping::lines) : std::string(bytes));
 }
 
+void print_json(JsonObject const& object) {
+    std::puts(object.text().c_str());
+}
+
 int finish_output() {
     std::fflush(stdout);
     stdout_filter.write_unchanged(escape_controls(stdout_filter.unfinished, stdout_filter.escaping));

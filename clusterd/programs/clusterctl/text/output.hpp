@@ -2,6 +2,8 @@
 // noticed. Commands keep using printf and stdout.
 #pragma once
 
+#include "clusterd/wire/json_builder.hpp"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -23,6 +25,8 @@ void filter_output();
 void expect_json_on_stdout();
 // Prints a configuration or an archive. Unless stdout is a terminal, the bytes are written unchanged.
 void print_exactly(std::string_view bytes);
+// Prints the object as one line.
+void print_json(JsonObject const& object);
 // Flushes stdout, and returns the errno of the first write that failed, or 0.
 int finish_output();
 

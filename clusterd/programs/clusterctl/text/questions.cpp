@@ -3,9 +3,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/wire/api.hpp"
-
-#include <fmt/format.h>
+#include "clusterd/wire/json_builder.hpp"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -43,8 +41,8 @@ void show_question(UserQuestion const& question, std::FILE* out) {
         std::fflush(out);
         return;
     }
-    std::string const line = fmt::format("{{\"text\":{},\"kind\":\"{}\",\"proposal\":{}}}\n", json_text(question.text),
-                                         kinds.at(static_cast<std::size_t>(question.kind)), json_text(question.proposal));
+    auto const kind = kinds.at(static_cast<std::size_t>(question.kind));
+    std::string const line = JsonObject{{"text", question.text}, {"kind", kind}, {"proposal", question.proposal}}.text() + "\n";
     ::send(STDIN_FILENO, line.data(), line.size(), MSG_NOSIGNAL);
 }
 

@@ -2,6 +2,7 @@
 
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/programs/clusterctl/text/why_record.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 #include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 #include "clusterd/core/model/causes.hpp"
@@ -226,18 +227,14 @@ std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
 
 std::string why_json(Why const& why) {
     constexpr std::array words{"cluster", "node", "group", "resource"};
-    auto const list = [](std::vector<EventRecord> const& events) {
-        std::string all;
-        for (auto const& e : events) all += (all.empty() ? "" : ",") + event_json(e);
-        return "[" + all + "]";
-    };
-    std::string concerns, answer;
-    for (auto const& line : why.answer_in_utc) answer += (answer.empty() ? "" : ",") + json_text(line);
-    for (auto const& c : why.concerns) concerns += fmt::format("{}{{\"code\":\"{}\",\"what\":{},\"todo\":{}}}", concerns.empty() ? "" : ",", cause_info(c.finding.cause).code, json_text(c.finding.message), json_text(c.finding.next));
-    return fmt::format("{{\"subject\":\"{}\",\"name\":{},\"now\":{},\"chain\":{},\"decided\":{},\"failover\":{},\"since\":{},\"concerns\":[{}],\"cause\":{},\"change\":{},\"answer\":[{}]}}\n",
-                       words[static_cast<std::size_t>(why.subject)], json_text(why.name), json_text(why.now), list(why.chain),
-                       why.decided ? json_text(why.chain[*why.decided].id) : "null", why.took ? failover_json(*why.took) : "null", list(why.since), concerns,
-                       why.cause.empty() ? "null" : json_text(why.cause), why.change ? event_json(*why.change) : "null", answer);
+    auto const event = [](EventRecord const& e) { return JsonValue::encoded(event_json(e)); };
+    JsonArray concerns;
+    for (auto const& c : why.concerns) concerns.push_back(JsonObject{{"code", cause_info(c.finding.cause).code}, {"what", c.finding.message}, {"todo", c.finding.next}});
+    return JsonObject{{"subject", words[static_cast<std::size_t>(why.subject)]}, {"name", why.name}, {"now", why.now}, {"chain", json_array(why.chain, event)},
+                      {"decided", why.decided ? why.chain[*why.decided].id : JsonValue()},
+                      {"failover", why.took ? JsonValue::encoded(failover_json(*why.took)) : JsonValue()}, {"since", json_array(why.since, event)},
+                      {"concerns", concerns}, {"cause", json_or_null(why.cause)}, {"change", why.change ? event(*why.change) : JsonValue()},
+                      {"answer", why.answer_in_utc}}.text() + "\n";
 }
 
 }  // namespace clusterd::tool
