@@ -2,7 +2,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/protect/command/protect_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 
 #include <fmt/format.h>
 
@@ -26,7 +26,7 @@ int test_ownership(Options const& options, std::string const& name) {
     bool const runs = group->state == GroupState::online || group->state == GroupState::partial_online;
     bool const is_owner = group->owner == status.self && status.permit != PermitSource::none && !group->draining_to && runs &&
                           has_storage_online(*group);
-    if (options.json) fmt::print("{{\"group\":{},\"is_owner\":{}}}\n", json_text(name), is_owner);
+    if (options.json) print_json({{"group", name}, {"is_owner", is_owner}});
     return is_owner ? exit_done : exit_failed;
 }
 

@@ -18,7 +18,8 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -55,32 +56,31 @@ void print_plan(Session& session) {
     if (!session.plan.warnings.empty() && session.answers.protect.empty()) dialog.print("\n");
 }
 
-std::string first_copy_json(machine::FirstCopy const& copy) {
-    auto const list = [](std::vector<std::string> const& paths) {
-        std::string text;
-        for (std::string const& path : paths) text += (text.empty() ? "" : ",") + json_text(path);
-        return text;
-    };
-    return fmt::format(R"({{"replaced":[{}],"removed":[{}],"added":[{}]}})", list(copy.replaced), list(copy.removed),
-                       list(copy.added));
-}
-
 std::string result_json(Session const& session, Procedure const& procedure) {
     Plan const& plan = session.plan;
-    std::string warnings;
-    for (Warnings const* const list : {&plan.warnings, &session.order.warnings})
-        for (std::string const& warning : *list) warnings += (warnings.empty() ? "" : ",") + json_text(warning);
-    auto const time = [](std::int64_t ms) { return ms < 0 ? "null" : std::to_string(ms); };
-    std::string test = "null";
+    Warnings warnings = plan.warnings;
+    warnings.insert(warnings.end(), session.order.warnings.begin(), session.order.warnings.end());
+    auto const time = [](std::int64_t ms) { return ms < 0 ? JsonValue() : ms; };
+    JsonValue test;
     if (session.group.measured)
-        test = fmt::format(R"({{"kind":"{}","client_ms":{},"timeline_ms":{}}})", tests_a_takeover(plan) ? "failover" : "move",
-                           time(session.group.measured->client_ms), time(session.group.measured->timeline_ms));
-    return fmt::format(R"({{"changed":{},"dry_run":{},"cluster":{},"nodes":[{},{}],"group":{},"third_vote":"{}","promise":{},)"
-                       R"("permit_ms":{},"test":{},"warnings":[{}],"first_copy":{},"configuration":{},"steps":{}}})",
-                       !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
-                       json_text(plan.nodes[1]), json_text(plan.group), third_vote_word(plan.vote), json_text(promise_of(plan)),
-                       plan.timing.permit / std::chrono::milliseconds(1), test, warnings, first_copy_json(plan.copy),
-                       json_text(final_configuration(session)), steps_json(procedure));
+        test = JsonObject{{"kind", tests_a_takeover(plan) ? "failover" : "move"},
+                          {"client_ms", time(session.group.measured->client_ms)},
+                          {"timeline_ms", time(session.group.measured->timeline_ms)}};
+    JsonObject const first_copy{{"replaced", plan.copy.replaced}, {"removed", plan.copy.removed}, {"added", plan.copy.added}};
+    return JsonObject{{"changed", !session.answers.dry_run},
+                      {"dry_run", session.answers.dry_run},
+                      {"cluster", plan.cluster},
+                      {"nodes", JsonArray{plan.nodes[0], plan.nodes[1]}},
+                      {"group", plan.group},
+                      {"third_vote", third_vote_word(plan.vote)},
+                      {"promise", promise_of(plan)},
+                      {"permit_ms", plan.timing.permit / std::chrono::milliseconds(1)},
+                      {"test", test},
+                      {"warnings", warnings},
+                      {"first_copy", first_copy},
+                      {"configuration", final_configuration(session)},
+                      {"steps", JsonValue::encoded(steps_json(procedure))}}
+        .text();
 }
 
 std::string test_summary(DrillOutput const& test, bool takeover) {
@@ -208,8 +208,8 @@ std::optional<std::string> make_plan(Session& session, std::optional<protect::Pr
     return std::nullopt;
 }
 
-std::string with_application(std::string json, std::optional<protect::Outcome> const& application) {
-    return application ? json.insert(json.rfind('}'), ",\"protect\":" + application->json) : json;
+std::string with_application(std::string const& json, std::optional<protect::Outcome> const& application) {
+    return application ? JsonObject::encoded(json).add("protect", JsonValue::encoded(application->json)).text() : json;
 }
 
 int complete_existing_cluster(Options const& options, Session const& session, std::string const& cluster) {
@@ -218,7 +218,7 @@ int complete_existing_cluster(Options const& options, Session const& session, st
         protect::Outcome const application = protect_in_pair(options, session, nullptr);
         session.dialog.say(application.message, "", Tone::good);
         bool const changed = application.changed || !session.completed.empty();
-        std::string const json = fmt::format(R"({{"changed":{},"cluster":{}}})", changed, json_text(cluster));
+        std::string const json = JsonObject{{"changed", changed}, {"cluster", cluster}}.text();
         if (options.json) std::puts(with_application(json, application).c_str());
         return exit_done;
     }
@@ -226,7 +226,7 @@ int complete_existing_cluster(Options const& options, Session const& session, st
     bool const changed = adopted || !session.completed.empty();
     char const* const state = changed ? " is now set up." : " is already set up. Nothing was changed.";
     session.dialog.say("The cluster " + cluster + (adopted ? " now runs the database." : state));
-    if (options.json) fmt::print("{{\"changed\":{},\"cluster\":{}}}\n", changed, json_text(cluster));
+    if (options.json) print_json({{"changed", changed}, {"cluster", cluster}});
     return exit_done;
 }
 
@@ -264,8 +264,7 @@ int run_witness_connect(Options const& options, Answers answers) {
                     "  clusterctl quorum init {0} --cluster {3} --header-file {1} --ca-file {2}\n",
                     plan.vote_target, plan.access.header_file, plan.access.ca_file, plan.cluster));
     if (options.json)
-        fmt::print("{{\"url\":{},\"header_file\":{},\"ca_file\":{}}}\n", json_text(plan.vote_target),
-                   json_text(plan.access.header_file), json_text(plan.access.ca_file));
+        print_json({{"url", plan.vote_target}, {"header_file", plan.access.header_file}, {"ca_file", plan.access.ca_file}});
     return exit_done;
 }
 

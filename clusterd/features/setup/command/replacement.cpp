@@ -2,7 +2,8 @@
 #include "clusterd/features/setup/command/replacement.hpp"
 
 #include "clusterd/features/setup/command/port_offer.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,11 +15,6 @@ namespace {
 
 constexpr char const* danger_of_old_key =
     "The old machine still has the cluster's key. If it is started again, it can run the groups a second time.";
-
-std::string json_array_of_texts(std::vector<std::string> texts) {
-    for (std::string& text : texts) text = json_text(text);
-    return fmt::format("[{}]", fmt::join(texts, ","));
-}
 
 void print_replacement_outcome(Session& session) {
     NodeReplacement const& done = session.replacement;
@@ -74,13 +70,16 @@ int report_replacement(Session& session) {
     NodeReplacement& done = session.replacement;
     ReplacementChoices const& choices = done.stored.replacement;
     done.warnings.insert(done.warnings.begin(), session.plan.warnings.begin(), session.plan.warnings.end());
-    fmt::print(R"({{"changed":{},"dry_run":{},"cluster":{},"replaced":{},"key_rotated":{},"ready":{},)"
-               R"("missing_packages":{},"missing_files":{},"warnings":{},"steps":{}}})"
-               "\n",
-               !dry_run, dry_run, json_text(done.stored.cluster), json_text(done.stored.nodes.at(1)),
-               !dry_run && choices.rotates_key, done.ready, json_array_of_texts(choices.missing_packages),
-               json_array_of_texts(choices.missing_programs), json_array_of_texts(done.warnings),
-               steps_json(replacement_procedure(done)));
+    print_json({{"changed", !dry_run},
+                {"dry_run", dry_run},
+                {"cluster", done.stored.cluster},
+                {"replaced", done.stored.nodes.at(1)},
+                {"key_rotated", !dry_run && choices.rotates_key},
+                {"ready", done.ready},
+                {"missing_packages", choices.missing_packages},
+                {"missing_files", choices.missing_programs},
+                {"warnings", done.warnings},
+                {"steps", JsonValue::encoded(steps_json(replacement_procedure(done)))}});
     return exit_done;
 }
 

@@ -3,10 +3,9 @@
 #include "clusterd/features/databases/model/database_findings.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace clusterd::tool {
 
@@ -29,17 +28,18 @@ void print_audit(std::vector<AuditFinding> const& findings) {
 }
 
 std::string audit_results_json(std::vector<AuditFinding> const& findings) {
-    std::vector<std::string> entries;
-    for (AuditFinding const& finding : findings) {
-        std::vector<std::string> objects;
-        for (std::string const& object : finding.objects) objects.push_back(json_text(object));
-        entries.push_back(fmt::format(
-            R"({{"id":{},"resource":{},"kind":{},"at_risk":{},"acknowledged":{},"message":{},"objects":[{}],"count":{},"next":{}}})",
-            json_text(audit_name(finding)), json_text(finding.resource), json_text(finding.kind),
-            finding.weight != AuditWeight::note, finding.acknowledged, json_text(finding.statement), fmt::join(objects, ","),
-            finding.count, json_text(finding.remedy)));
-    }
-    return fmt::format("[{}]", fmt::join(entries, ","));
+    JsonArray entries;
+    for (AuditFinding const& finding : findings)
+        entries.push_back(JsonObject{{"id", audit_name(finding)},
+                                     {"resource", finding.resource},
+                                     {"kind", finding.kind},
+                                     {"at_risk", finding.weight != AuditWeight::note},
+                                     {"acknowledged", finding.acknowledged},
+                                     {"message", finding.statement},
+                                     {"objects", finding.objects},
+                                     {"count", finding.count},
+                                     {"next", finding.remedy}});
+    return JsonValue(entries).text();
 }
 
 }  // namespace clusterd::tool

@@ -7,7 +7,9 @@
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/edit/xml_text.hpp"
 
 #include <fmt/format.h>
@@ -124,8 +126,7 @@ int show_comparison(Options const& options) {
     bool const matters = std::ranges::any_of(comparison.differences, machine::needs_attention);
     std::vector<AuditFinding> const audit = fresh_audit(daemon);
     if (options.json) {
-        std::string json = to_json(comparison);
-        fmt::print("{}\n", json.insert(json.rfind('}'), ",\"audit\":" + audit_results_json(audit)));
+        print_json(JsonObject::encoded(to_json(comparison)).add("audit", JsonValue::encoded(audit_results_json(audit))));
     } else {
         print_comparison(comparison, matters);
         print_audit(audit);

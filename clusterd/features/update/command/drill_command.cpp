@@ -5,9 +5,11 @@
 #include "clusterd/features/update/model/plans.hpp"
 #include "clusterd/features/update/model/proof.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -49,10 +51,12 @@ void print_leg(Daemon& daemon, ops::Move const& leg) {
     }
 }
 
-std::string leg_json(Daemon& daemon, ops::Move const& leg) {
+JsonObject leg_json(Daemon& daemon, ops::Move const& leg) {
     auto const record = timeline_of(daemon, leg);
-    return fmt::format(R"({{"from":{},"to":{},"client_ms":{},"failover":{}}})", json_text(leg.from), json_text(leg.to),
-                       leg.client_ms < 0 ? "null" : std::to_string(leg.client_ms), record ? failover_json(*record) : "null");
+    return {{"from", leg.from},
+            {"to", leg.to},
+            {"client_ms", leg.client_ms < 0 ? JsonValue() : leg.client_ms},
+            {"failover", record ? JsonValue::encoded(failover_json(*record)) : JsonValue()}};
 }
 
 void confirm_drill(Options const& options, DrillRequest const& asked, ops::View const& view) {
@@ -113,8 +117,9 @@ int run_drill(Options const& options, DrillRequest const& asked) {
         for (ops::Move const& leg : drill.moves) print_leg(daemon, leg);
     if (drill.state != ops::State::done) throw failure_of(drill);
     if (options.json)
-        std::printf("{\"group\":%s,\"hard\":%s,\"legs\":[%s,%s]}\n", json_text(asked.group).c_str(), asked.hard ? "true" : "false",
-                    leg_json(daemon, drill.moves.at(0)).c_str(), leg_json(daemon, drill.moves.at(1)).c_str());
+        print_json({{"group", asked.group},
+                    {"hard", asked.hard},
+                    {"legs", JsonArray{leg_json(daemon, drill.moves.at(0)), leg_json(daemon, drill.moves.at(1))}}});
     return exit_done;
 }
 

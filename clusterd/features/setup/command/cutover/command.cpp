@@ -1,13 +1,13 @@
 // The phases of `setup --from` and `setup --undo`, and what they print. See command.hpp.
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/cutover/command.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/replacement.hpp"
 #include "clusterd/operations/procedures/machine_steps.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -125,15 +125,17 @@ bool undo_cutover(CutoverSession& cutover) {
 void print_cutover_json(CutoverSession const& cutover, bool changed) {
     Session const& session = cutover.session;
     std::vector<std::string> differences;
-    std::vector<std::string> warnings;
+    Warnings warnings = session.plan.warnings;
+    warnings.insert(warnings.end(), session.order.warnings.begin(), session.order.warnings.end());
     for (importing::Finding const& finding : cutover.imported.findings)
-        if (finding.level == importing::Level::differs) differences.push_back(json_text(finding.message));
-    for (Warnings const* const list : {&session.plan.warnings, &session.order.warnings})
-        for (std::string const& warning : *list) warnings.push_back(json_text(warning));
-    fmt::print(
-        "{{\"changed\":{},\"dry_run\":{},\"from\":{},\"differences\":[{}],\"warnings\":[{}],\"configuration\":{},\"steps\":{}}}\n",
-        changed, session.answers.dry_run, json_text(cutover.record.manager), fmt::join(differences, ","), fmt::join(warnings, ","),
-        json_text(cutover.record.configuration), cutover.steps);
+        if (finding.level == importing::Level::differs) differences.push_back(finding.message);
+    print_json({{"changed", changed},
+                {"dry_run", session.answers.dry_run},
+                {"from", cutover.record.manager},
+                {"differences", differences},
+                {"warnings", warnings},
+                {"configuration", cutover.record.configuration},
+                {"steps", JsonValue::encoded(cutover.steps)}});
 }
 
 }  // namespace

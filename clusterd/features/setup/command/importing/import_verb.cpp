@@ -6,7 +6,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/import/formats.hpp"
 #include "config/import/statement.hpp"
 #include "config/text/values.hpp"
@@ -108,16 +108,17 @@ std::vector<std::string> write_secret_files(importing::Imported const& imported,
 }
 
 void print_import_json(importing::Imported const& imported, std::vector<std::string> const& secret_files) {
-    std::string findings;
-    for (importing::Finding const& finding : imported.findings) {
-        findings +=
-            fmt::format(R"({}{{"file":{},"line":{},"level":"{}","message":{}}})", findings.empty() ? "" : ",",
-                        json_text(finding.place.file), finding.place.line, level_name(finding.level), json_text(finding.message));
-    }
-    std::string files;
-    for (std::string const& path : secret_files) files += (files.empty() ? "" : ",") + json_text(path);
-    fmt::print("{{\"valid\":{},\"equivalent\":{},\"configuration\":{},\"findings\":[{}],\"secret_files\":[{}]}}\n",
-               imported.worst() < Level::error, imported.worst() < Level::differs, json_text(imported.xml), findings, files);
+    JsonArray findings;
+    for (auto const& finding : imported.findings)
+        findings.push_back(JsonObject{{"file", finding.place.file},
+                                      {"line", finding.place.line},
+                                      {"level", level_name(finding.level)},
+                                      {"message", finding.message}});
+    print_json({{"valid", imported.worst() < Level::error},
+                {"equivalent", imported.worst() < Level::differs},
+                {"configuration", imported.xml},
+                {"findings", findings},
+                {"secret_files", secret_files}});
 }
 
 // The most important findings come last, so that they are still on the screen.

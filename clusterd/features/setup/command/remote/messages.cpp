@@ -2,9 +2,8 @@
 #include "clusterd/features/setup/command/remote/messages.hpp"
 
 #include "clusterd/operations/procedures/performer.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/json_struct.hpp"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -12,14 +11,14 @@ namespace clusterd::tool::setup {
 
 std::string request_line(HelperRequest const& request) {
     if (request.call) return pack(request);
-    return fmt::format(R"({{"action":"identify","target":"","source":"","list":[],"users":[],"content":"","number":0,)"
-                       R"("flag":false,"id":{}}})",
-                       request.id);
+    constexpr char const* identify =
+        R"({"action":"identify","target":"","source":"","list":[],"users":[],"content":"","number":0,"flag":false})";
+    return JsonObject::encoded(identify).add("id", request.id).text();
 }
 
 std::string response_line(HelperResponse const& response) {
     // An older setup needs these members to read the version.
-    return R"({"list":[],"numbers":[],)" + pack(response).substr(1);
+    return JsonObject{{"list", JsonArray()}, {"numbers", JsonArray()}}.add_all(JsonObject::encoded(pack(response))).text();
 }
 
 Result<HelperRequest> parse_request_line(std::string_view line) {
