@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/features/protect/machine/plan.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/edit/edits.hpp"
 
 namespace clusterd::tool::protect {
@@ -37,7 +38,6 @@ std::map<std::string, std::string> checks_of(Spec const& spec, Plan const& plan)
 
 // Each row has a label, which may be empty, and a text.
 std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Facts const& facts, Surroundings const& surroundings);
-// The members of a JSON object.
-std::string plan_members(Plan const& plan, Surroundings const& surroundings);
+JsonObject plan_members(Plan const& plan, Surroundings const& surroundings);
 
 }  // namespace clusterd::tool::protect

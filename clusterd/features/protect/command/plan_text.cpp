@@ -3,7 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/command/plan_output.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/reach.hpp"
 #include "config/text/sizes.hpp"
@@ -153,22 +153,28 @@ std::vector<std::pair<std::string, std::string>> plan_rows(Plan const& plan, Fac
     return rows;
 }
 
-std::string plan_members(Plan const& plan, Surroundings const& surroundings) {
-    using procedures::pack;
-    Texts left;
-    for (LeftBehind const& each : plan.left)
-        left.push_back(fmt::format(R"({{"name":{},"reason":{}}})", json_text(each.name), json_text(each.reason)));
+JsonObject plan_members(Plan const& plan, Surroundings const& surroundings) {
+    JsonArray left;
+    for (LeftBehind const& each : plan.left) left.push_back(JsonObject{{"name", each.name}, {"reason", each.reason}});
     Texts settings = each_of(plan.settings, &ServerSetting::name);
     if (!plan.synced.empty()) settings.emplace_back(sync_setting);
-    Texts checks;
-    for (auto const& [unit, words] : surroundings.checks) checks.push_back(json_text(unit) + ":" + json_text(words));
-    return fmt::format(
-        R"("group":{},"services":{},"databases":{},"data":{},"files":{},"jobs":{},"stays":{},"at_risk":[{}],"notes":{},)"
-        R"("peer":{},"replaced":{},"checks":{{{}}},"containers":{},"settings":{},"adds_accounts":{})",
-        json_text(plan.group), pack(each_of(plan.services, &UnitFacts::name)), pack(plan.databases), pack(plan.data),
-        pack(each_of(plan.files, &FilesSpec::path)), pack(jobs_of(plan)), pack(plan.local), fmt::join(left, ","), pack(plan.notes),
-        pack(surroundings.equipment), pack(surroundings.replaced), fmt::join(checks, ","), pack(containers_of(plan)),
-        pack(settings), plan.adds_accounts);
+    JsonObject checks;
+    for (auto const& [unit, words] : surroundings.checks) checks.add(unit, words);
+    return {{"group", plan.group},
+            {"services", each_of(plan.services, &UnitFacts::name)},
+            {"databases", plan.databases},
+            {"data", plan.data},
+            {"files", each_of(plan.files, &FilesSpec::path)},
+            {"jobs", jobs_of(plan)},
+            {"stays", plan.local},
+            {"at_risk", left},
+            {"notes", plan.notes},
+            {"peer", JsonValue::encoded(procedures::pack(surroundings.equipment))},
+            {"replaced", surroundings.replaced},
+            {"checks", checks},
+            {"containers", containers_of(plan)},
+            {"settings", settings},
+            {"adds_accounts", plan.adds_accounts}};
 }
 
 }  // namespace clusterd::tool::protect

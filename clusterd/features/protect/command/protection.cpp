@@ -10,6 +10,7 @@
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
 
@@ -17,9 +18,9 @@ namespace clusterd::tool::protect {
 namespace {
 
 Outcome outcome_of(Protection const& protection, Outcome outcome) {
-    outcome.json = outcome_json("", "done", outcome.message);
-    outcome.json.insert(outcome.json.rfind('}'), fmt::format(R"(,"changed":{},"tested":{},{})", outcome.changed, outcome.tested,
-                                                             plan_members(protection.plan, protection.surroundings)));
+    JsonObject json = JsonObject::encoded(outcome_json("", "done", outcome.message));
+    json.add("changed", outcome.changed).add("tested", outcome.tested);
+    outcome.json = json.add_all(plan_members(protection.plan, protection.surroundings)).text();
     outcome.group = protection.plan.group;
     return outcome;
 }
