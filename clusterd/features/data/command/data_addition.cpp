@@ -7,7 +7,6 @@
 #include "clusterd/features/data/command/surrounding_rights.hpp"
 #include "clusterd/features/data/model/data_steps.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
-#include "clusterd/wire/api.hpp"
 #include "config/builder/problems.hpp"
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
@@ -337,9 +336,7 @@ private:
             for (auto const* const steps : {&volume_->procedure.final_steps, &volume_->procedure.steps})
                 shown.steps.insert(shown.steps.begin(), steps->begin(), steps->end());
         show_plan(shown);
-        if (wishes_.dry_run)
-            return pair_.finish_dry_run(shown,
-                                        fmt::format(R"({{"xml":{},"storage":{}}})", json_text(edit_.xml), json_text(storage_)));
+        if (wishes_.dry_run) return pair_.finish_dry_run(shown, {{"xml", edit_.xml}, {"storage", storage_}});
         pair_.confirm();
         match_standby(procedures::AccessStep::adopt);
         if (volume_) run_procedure(pair_, volume_->procedure);

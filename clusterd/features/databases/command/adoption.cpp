@@ -16,7 +16,7 @@
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
-#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>
@@ -185,8 +185,8 @@ private:
         procedures::Procedure const procedure = adoption_procedure(adoption, means);
         if (!order_.is_confirmed) present(edit, copy, plan, procedure);
         if (!order_.dry_run) return perform(adoption, procedure);
-        return pair_.finish_dry_run(procedure, fmt::format("{{\"xml\":{},{}", json_text(proposed.xml),
-                                                           with_preflight(change_json(active, proposed), {}).substr(1)));
+        JsonObject const changes = with_preflight(change_json(active, proposed), {});
+        return pair_.finish_dry_run(procedure, JsonObject{{"xml", proposed.xml}}.add_all(changes));
     }
 
     void present(editing::Edit const& edit, machine::FirstCopy const& copy, AdoptionPlan const& plan,

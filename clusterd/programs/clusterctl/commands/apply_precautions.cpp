@@ -164,9 +164,8 @@ bool show_preflight(Options const& options, Preflight const& preflight) {
     return any;
 }
 
-std::string with_preflight(std::string object, Preflight const& preflight) {
-    object.insert(object.rfind('}'), ",\"preflight\":" + start_check_json(preflight));
-    return object;
+JsonObject with_preflight(std::string_view object, Preflight const& preflight) {
+    return JsonObject::encoded(object).add("preflight", JsonValue::encoded(start_check_json(preflight)));
 }
 
 }  // namespace clusterd::tool

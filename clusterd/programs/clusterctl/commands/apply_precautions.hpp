@@ -4,6 +4,7 @@
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 namespace clusterd::tool {
 
@@ -21,7 +22,7 @@ Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, Co
 // Problems go to standard error. Returns true if there is one.
 bool show_preflight(Options const& options, Preflight const& preflight);
 
-// Adds the member "preflight" to a JSON object that has other members.
-std::string with_preflight(std::string object, Preflight const& preflight);
+// Adds the member "preflight" to an encoded object.
+JsonObject with_preflight(std::string_view object, Preflight const& preflight);
 
 }  // namespace clusterd::tool

@@ -197,7 +197,7 @@ int plan_apply(Options const& options, std::string const& path) {
         std::fputs("clusterctl: warning: secrets are hidden from read-only users, so a changed secret is not shown\n", stderr);
     }
     Preflight const preflight = preview_on_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec});
-    std::printf("%s\n", options.json ? with_preflight(change_json(counts, file), preflight).c_str()
+    std::printf("%s\n", options.json ? with_preflight(change_json(counts, file), preflight).text().c_str()
                                      : fmt::format("Changes that {} would make to cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
     if (!options.json) show_preflight(options, preflight);

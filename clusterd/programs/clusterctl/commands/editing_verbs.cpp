@@ -19,7 +19,9 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
 
@@ -97,11 +99,10 @@ void print_edit(editing::Edit const& edit) {
 }
 
 int show_dry_run(Options const& options, std::string const& original, Configuration const& active, CheckedFile const& file,
-                 std::string const& json_members) {
+                 JsonObject json) {
     Preflight const preflight = ask_both_nodes(options, {original, active.spec}, {file.xml, file.spec, file.disables_units});
     if (options.json) {
-        std::string const changes = with_preflight(change_json(active, file), preflight);
-        std::printf("{\"xml\":%s,%s%s\n", json_text(file.xml).c_str(), json_members.c_str(), changes.substr(1).c_str());
+        print_json(json.add_all(with_preflight(change_json(active, file), preflight)));
     } else {
         std::printf("Changes that this command would make to cluster %s:\n\n%s", active.spec.cluster.c_str(),
                     change_text(active, file, stdout_paint()).c_str());
@@ -134,8 +135,9 @@ int edit_configuration(Options const& options, EditRequest const& request, EditF
         checked_text(edit->xml, "the new configuration", disables_unit ? MachineChecks::skipped : MachineChecks::included);
     file.disables_units = disables_unit;
     if (request.dry_run) {
-        std::string const steps = adding != nullptr ? "\"steps\":" + steps_json(adding->procedure(file.spec)) + "," : "";
-        return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file, steps);
+        JsonObject json{{"xml", file.xml}};
+        if (adding != nullptr) json.add("steps", JsonValue::encoded(steps_json(adding->procedure(file.spec))));
+        return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file, std::move(json));
     }
     if (adding != nullptr) return adding->apply(original, std::move(file));
     return apply_edit(options, original, std::move(file), request.choices);

@@ -13,6 +13,7 @@
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
 #include "clusterd/features/databases/command/database_actions.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/actions/data.hpp"
@@ -103,11 +104,11 @@ int DaemonPair::finish(std::string const& message) const {
     return exit_done;
 }
 
-int DaemonPair::finish_dry_run(procedures::Procedure const& procedure, std::string json) const {
+int DaemonPair::finish_dry_run(procedures::Procedure const& procedure, JsonObject json) const {
     std::string const message = "This was a dry run. Nothing was changed.";
     if (!options.json) return finish(message);
-    if (json.empty()) json = outcome_json("", "done", message);
-    fmt::print("{}\n", json.insert(json.rfind('}'), ",\"steps\":" + steps_json(procedure)));
+    if (json.empty()) json = JsonObject::encoded(outcome_json("", "done", message));
+    print_json(json.add("steps", JsonValue::encoded(steps_json(procedure))));
     return exit_done;
 }
 

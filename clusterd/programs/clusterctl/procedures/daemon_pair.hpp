@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/procedures/terminal_pair.hpp"
+#include "clusterd/wire/json_builder.hpp"
 
 namespace clusterd::tool {
 
@@ -19,9 +20,9 @@ public:
     void unlock() { lock_.reset(); }
 
     void require_revision(std::optional<std::uint64_t> revision) const;
-    // Both print the command's result, and return its exit code. `json` is an object, which gets the member "steps".
+    // Both print the command's result, and return its exit code. `json` gets the member "steps".
     int finish(std::string const& message) const;
-    int finish_dry_run(procedures::Procedure const& procedure, std::string json = {}) const;
+    int finish_dry_run(procedures::Procedure const& procedure, JsonObject json = {}) const;
 
 private:
     UniqueFd lock_;

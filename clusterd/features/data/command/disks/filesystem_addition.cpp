@@ -4,7 +4,6 @@
 #include "clusterd/features/data/command/mirrors/creation.hpp"
 #include "clusterd/features/data/model/filesystem_steps.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
-#include "clusterd/wire/api.hpp"
 
 #include <fmt/format.h>
 
@@ -62,8 +61,7 @@ public:
         show(procedure);
         if (wishes_.dry_run)
             return pair_.finish_dry_run(procedure,
-                                        fmt::format(R"({{"device":{},"protection":{},"xml":{}}})", json_text(filesystem_.device),
-                                                    json_text(protection_), json_text(edit_.xml)));
+                                        {{"device", filesystem_.device}, {"protection", protection_}, {"xml", edit_.xml}});
         obtain_consent();
         run_procedure(pair_, procedure);
         // The procedure has waited, but it also keeps a filesystem that is not mounted in time.

@@ -3,7 +3,6 @@
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/features/data/command/mirrors/creation.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
-#include "clusterd/wire/api.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>
@@ -88,7 +87,7 @@ int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on)
     if (is_on) require_quotas(pair, attributes.text("type"));
     pair.say(fmt::format("{} will be mounted again {} quotas. This restarts {}.", mount, is_on ? "with" : "without",
                          listed(with_dependents(*found.group, name))));
-    if (wishes.dry_run) return pair.finish_dry_run({}, fmt::format("{{\"xml\":{}}}", json_text(file.xml)));
+    if (wishes.dry_run) return pair.finish_dry_run({}, {{"xml", file.xml}});
     pair.confirm();
     pair.apply(file.xml, survey.active.xml);
     if (!is_on) return pair.finish(fmt::format("The quotas on {} are off. The limits stay on the disk.", mount));

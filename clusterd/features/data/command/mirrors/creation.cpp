@@ -8,7 +8,6 @@
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
-#include "clusterd/wire/api.hpp"
 #include "config/edit/storage_addition.hpp"
 #include "config/parse.hpp"
 
@@ -290,7 +289,7 @@ int create_mirror(Options const& options, MirrorWishes const& wishes) {
         return pair.finish(plain_mount_point(wishes.mount) + " is already on this mirror. Nothing to do.");
     MirrorPlan plan = plan_mirror(pair, survey, wishes);
     show_mirror_plan(pair, plan);
-    if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, fmt::format("{{\"xml\":{}}}", json_text(plan.edit.xml)));
+    if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, {{"xml", plan.edit.xml}});
     pair.confirm();
     run_procedure(pair, plan.procedure);
     // The procedure has waited, but it also keeps a mirror that is not mounted in time.
