@@ -1,11 +1,12 @@
 #include "clusterd/features/databases/job/adoption_job.hpp"
 
-#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/features/databases/machine/server_units.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/adopted_server.hpp"
 
@@ -46,10 +47,10 @@ void start_released_unit(std::string const& unit) {
     UnitRequest const request{UnitStep::start, {.unit = unit}, {unit}};
     UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
     if (!reply.error.empty()) throw std::runtime_error(reply.error);
-    for (std::string const& whole : machine::words_between(procedures::unit_properties(unit, "PartOf")["PartOf"], " "))
-        if (auto wrapper = procedures::unit_properties(whole, "Type,UnitFileState");
+    for (std::string const& whole : machine::words_between(procedures::value_or_stop(systemctl::property(unit, "PartOf")), " "))
+        if (auto wrapper = procedures::value_or_stop(systemctl::properties(whole, "Type,UnitFileState"));
             wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
-            procedures::run_systemctl({"enable", "--now", "--", whole});
+            procedures::value_or_stop(systemctl::order({"enable", "--now", "--", whole}));
 }
 
 void offer_hand_back_actions(procedures::Performer& performer) {

@@ -7,6 +7,8 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
+#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/wire/actions/applications.hpp"
 
@@ -41,20 +43,17 @@ void create_account(NeededAccount const& account) {
         command =
             followed_by(command, {"--no-create-home", "--home-dir=" + account.home, "--shell=" + account.shell,
                                   "--gid=" + account.groups.at(0), fmt::format("--groups={}", fmt::join(account.groups, ","))});
-    output_or_stop(followed_by(command, {"--", account.name}));
+    value_or_stop(os::output_of(followed_by(command, {"--", account.name}), installation_tool));
 }
 
 // The further groups of an existing user that it is not in here.
 Texts missing_memberships(NeededAccount const& account) {
     if (account.is_group || account.groups.size() < 2 || !account_exists(account)) return {};
-    Texts const present = machine::words_between(output_or_stop({"id", "-Gn", "--", account.name}), " \n");
+    Texts const present =
+        machine::words_between(value_or_stop(os::output_of({"id", "-Gn", "--", account.name}, installation_tool)), " \n");
     Texts missing(account.groups.begin() + 1, account.groups.end());
     std::erase_if(missing, [&present](std::string const& group) { return std::ranges::count(present, group) > 0; });
     return missing;
-}
-
-std::string unit_property(std::string const& unit, std::string const& property) {
-    return std::string(trim(output_or_stop({"systemctl", "show", "--value", "-p", property, "--", unit})));
 }
 
 PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
@@ -69,7 +68,7 @@ PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
     for (NeededAccount const& account : action.equipment.accounts)
         for (std::string const& group : missing_memberships(account)) preview.memberships.push_back(account.name + " to " + group);
     for (std::string const& unit : action.equipment.units)
-        if (unit_property(unit, "ActiveState") == "active") preview.running.push_back(unit);
+        if (value_or_stop(systemctl::property(unit, "ActiveState")) == "active") preview.running.push_back(unit);
     return preview;
 }
 
@@ -83,17 +82,19 @@ void equip_node(Equip const& action) {
     install_packages(equipment);
     for (NeededAccount const& account : equipment.accounts)
         for (std::string const& group : missing_memberships(account))
-            output_or_stop({"usermod", "--append", "--groups=" + group, "--", account.name});
+            value_or_stop(os::output_of({"usermod", "--append", "--groups=" + group, "--", account.name}, installation_tool));
     for (NeededPlace const& place : equipment.places) create_place(place);
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (std::string const& unit : equipment.units) {
         unit_files::keep_aliases(unit);
-        bool const has_init_script = layouts::is_init_script(unit_property(unit, "SourcePath"));
-        if (has_init_script || unit_property(unit, "UnitFileState") == "enabled")
-            output_or_stop({"systemctl", "disable", "--no-reload", "--", unit});
-        if (unit_property(unit, "ActiveState") != "inactive") output_or_stop({"systemctl", "stop", "--", unit});
+        bool const has_init_script = layouts::is_init_script(value_or_stop(systemctl::property(unit, "SourcePath")));
+        if (has_init_script || value_or_stop(systemctl::property(unit, "UnitFileState")) == "enabled")
+            value_or_stop(systemctl::order({"disable", "--no-reload", "--", unit}, installation_tool.timeout));
+        if (value_or_stop(systemctl::property(unit, "ActiveState")) != "inactive")
+            value_or_stop(systemctl::order({"stop", "--", unit}, installation_tool.timeout));
     }
-    for (std::string const& unit : equipment.helpers) output_or_stop({"systemctl", "enable", "--now", "--", unit});
+    for (std::string const& unit : equipment.helpers)
+        value_or_stop(systemctl::order({"enable", "--now", "--", unit}, installation_tool.timeout));
 }
 
 }  // namespace
@@ -102,7 +103,8 @@ void offer_equipment_actions(Performer& performer) {
     performer.offer<PreviewEquipment>(preview_equipment);
     performer.offer<Equip>(equip_node);
     performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
-    performer.offer<ReloadUnitFiles>([](ReloadUnitFiles const&) { output_or_stop({"systemctl", "daemon-reload"}); });
+    performer.offer<ReloadUnitFiles>(
+        [](ReloadUnitFiles const&) { value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout)); });
 }
 
 }  // namespace clusterd::procedures

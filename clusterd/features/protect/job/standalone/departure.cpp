@@ -1,6 +1,5 @@
 #include "clusterd/features/protect/job/standalone/departure.hpp"
 
-#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/databases/job/adoption_job.hpp"
@@ -10,7 +9,9 @@
 #include "clusterd/features/protect/job/standalone/local_storage.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/operations/adoption_ledger.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/containers.hpp"
 #include "config/attributes.hpp"
@@ -103,7 +104,7 @@ void unblock_units(GroupSpec const& group) {
     for (ResourceSpec const& resource : group.resources) {
         for (auto const& file : drop_ins_of(resource)) {
             std::string const unit = file.parent_path().stem();
-            if (resource.traits.replicated) (void)mirrors::try_tool({"systemctl", "stop", "--", unit});
+            if (resource.traits.replicated) systemctl::run({"stop", "--", unit}, mirrors::tool_timeout);
             for (auto const& directory : unit_files::unit_directories())
                 for (auto const& each : unit_files::entries_of_directory(directory / (unit + ".d")))
                     if (each.filename().string().starts_with("zzz-clusterd")) unit_files::remove_drop_in(each);
@@ -112,7 +113,7 @@ void unblock_units(GroupSpec const& group) {
             unit_files::remove_drop_in(unit_files::unit_directories().front() / (resource.attributes.at("unit") + ".d") /
                                        unit_files::removal_drop_in);
     }
-    procedures::run_systemctl({"daemon-reload"});
+    procedures::value_or_stop(systemctl::order({"daemon-reload"}));
 }
 
 void start_released(LoneNode const& node, ResourceSpec const& resource) {
@@ -147,7 +148,7 @@ bool release_group(LoneNode const& node, GroupSpec const& group) {
 }
 
 int depart(LoneNode node) {
-    procedures::run_systemctl({"disable", "--now", "clusterd.service", "clusterd-update.timer"});
+    procedures::value_or_stop(systemctl::order({"disable", "--now", "clusterd.service", "clusterd-update.timer"}));
     if (!is_alone(node)) return exit_refused;
     block_rejoining();
     open_gate();
