@@ -8,8 +8,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <thread>
-
 namespace clusterd::tool {
 
 std::string NodeDuties::send(std::string const& route, std::string const& body, bool follows_removal) const {
@@ -25,15 +23,15 @@ std::string NodeDuties::perform(procedures::PackedAction const& action) const {
 std::string NodeDuties::perform_long(procedures::PackedAction const& action, bool follows_removal) const {
     Instant const began = boot_now();
     std::string const request = pack(procedures::DataRequest{fmt::format("{}-{}", ::getpid(), began.ns), action});
-    for (Daemon daemon(socket);; throw_if_interrupted()) {
-        Reply const answer = try_duty(daemon, "data/perform", request, node);
-        if (answer.status == 409 && follows_removal && boot_now() < began + std::chrono::seconds(30)) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(200));
-            continue;
-        }
-        if (!answer.ok()) throw failure_of(answer);
-        if (std::string reply = procedures::reply_or_stop(answer.body, node); !reply.empty()) return reply;
-    }
+    auto const retries = [&] {
+        if (!follows_removal || boot_now() >= began + std::chrono::seconds(30)) return false;
+        throw_if_interrupted();
+        return true;
+    };
+    for (Daemon daemon(socket);; throw_if_interrupted())
+        if (std::string reply = procedures::reply_or_stop(ask_duty(daemon, "data/perform", request, node, retries), node);
+            !reply.empty())
+            return reply;
 }
 
 }  // namespace clusterd::tool
