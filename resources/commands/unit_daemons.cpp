@@ -1,6 +1,7 @@
 // See unit_daemons.hpp.
 #include "resources/commands/unit_daemons.hpp"
 
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 
@@ -9,7 +10,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
-#include <iterator>
 #include <sstream>
 #include <utility>
 
@@ -19,15 +19,6 @@ namespace {
 // A script may leave a task in the background, which is allowed to end. A server shows itself sooner, by its sockets.
 constexpr Duration server_stays_for = std::chrono::seconds(2), any_daemon_stays_for = std::chrono::minutes(5);
 constexpr Duration time_to_replace_a_daemon = std::chrono::seconds(3);
-
-std::set<std::string> process_ids_in(std::string const& cgroup) {
-    for (char const* const root : {"/sys/fs/cgroup", "/sys/fs/cgroup/systemd"})
-        if (auto const text = os::read_file(root + cgroup + "/cgroup.procs", 1U << 20U); text && !cgroup.empty()) {
-            std::istringstream lines(*text);
-            return {std::istream_iterator<std::string>(lines), {}};
-        }
-    return {};
-}
 
 // The standard streams may be sockets of the journal.
 bool holds_a_socket(std::string const& process) {
@@ -51,7 +42,8 @@ void wake_for(UniqueFd const& events, int fd) {
 // Returns the names of the present candidates, and learns which of them are daemons.
 std::set<std::string> UnitDaemons::look_at_processes(std::string const& cgroup, Instant now) {
     std::set<std::string> names;
-    auto const processes = process_ids_in(cgroup);
+    auto const listed = machine::processes_in_cgroup(cgroup);
+    std::set<std::string> const processes(listed.begin(), listed.end());
     for (std::string const& process : processes) {
         auto const stat = os::read_file("/proc/" + process + "/stat", 4096);
         if (!stat || stat->find(')') == std::string::npos) continue;

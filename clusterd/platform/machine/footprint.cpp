@@ -4,9 +4,9 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
-#include "clusterd/platform/machine/unit_command.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 #include "config/text/words.hpp"
@@ -41,11 +41,13 @@ bool runs_shell_code(std::string const& program) {
     return names.contains(std::filesystem::path(program).filename());
 }
 
-// The test has to read the same files as `command`.
-void add_profile(Footprint& found, Profile const& profile, Words const& command) {
+// The test has to read the same files as the service's command.
+void add_profile(Footprint& found, ServiceDescription const& service) {
+    Profile const& profile = service.profile;
+    Words const& command = service.command;
     found.is_known = found.is_known || !profile.configuration.empty();
     found.profiles.insert(profile.sources.begin(), profile.sources.end());
-    for (std::string& path : expand_paths(profile.configuration)) found.configuration.insert(std::move(path));
+    found.configuration.insert(service.configuration.begin(), service.configuration.end());
     for (std::string& path : expand_paths(profile.local)) found.local.insert(std::move(path));
     ProfileTest const known = installed_test(profile);
     auto parsed = split_words(known.command);
@@ -62,27 +64,27 @@ void add_profile(Footprint& found, Profile const& profile, Words const& command)
     found.validation_needs_root = known.needs_root;
 }
 
+void add_profile_of_program(Footprint& found, std::string const& program, Words const& command = {}) {
+    add_profile(found, describe_service({.program = program, .command = command}, {.configuration = true}));
+}
+
 void add_unit(Footprint& found, std::string const& unit) {
-    auto shown = show_unit(unit, "FragmentPath,DropInPaths,User,DynamicUser,CanReload");
-    if (!shown) {
+    ServiceDescription const service = describe_service({.unit = unit}, {.command = true, .configuration = true});
+    if (!service.is_complete) {
         found.is_complete = false;
         return;
     }
-    std::map<std::string, std::string>& properties = shown->properties;
     found.units.insert(unit);
+    found.unit_files.insert(service.unit_files.begin(), service.unit_files.end());
     // A drop-in that systemd has not loaded yet takes effect with the next reload.
-    Words files = paths_matching("/etc/systemd/system/" + unit + ".d/*.conf");
-    for (std::string& file : words_between(properties["FragmentPath"] + " " + properties["DropInPaths"], " "))
-        files.push_back(std::move(file));
-    for (std::string const& file : files)
+    for (std::string const& file : paths_matching("/etc/systemd/system/" + unit + ".d/*.conf"))
         if (file.find("/zzz-clusterd") == std::string::npos) found.unit_files.insert(file);
-    if (properties["DynamicUser"] != "yes") found.users.insert(properties["User"]);
-    found.reloads = properties["CanReload"] == "yes";
-    found.named.insert(shown->environment_files.begin(), shown->environment_files.end());
-    Words const& command = shown->command;
-    if (!command.empty()) add_program(found, command[0]);
-    add_arguments(found, command);
-    add_profile(found, unit_profile(unit), command);
+    if (service.property("DynamicUser") != "yes") found.users.insert(service.property("User"));
+    found.reloads = service.property("CanReload") == "yes";
+    found.named.insert(service.environment_files.begin(), service.environment_files.end());
+    if (!service.command.empty()) add_program(found, service.command[0]);
+    add_arguments(found, service.command);
+    add_profile(found, service);
 }
 
 // A program such as pgbackrest has a configuration of its own, which the next primary needs too.
@@ -135,7 +137,7 @@ void add_postgres(Footprint& found, Attributes const& attributes) {
 void add_share(Footprint& found, Attributes const& attributes) {
     if (attributes.text("protocol") == "smb") {
         add_program(found, "smbd");
-        add_profile(found, program_profile("smbd"), {});
+        add_profile_of_program(found, "smbd");
         if (!lies_within(samba_configuration(), "/etc/samba")) found.configuration = {samba_configuration()};
         return;
     }
@@ -150,7 +152,7 @@ void add_commands(Footprint& found, Attributes const& attributes) {
         if (!words || words->empty()) continue;
         add_program(found, words->front());
         add_arguments(found, *words);
-        if (found.named.empty()) add_profile(found, program_profile(words->front()), *words);
+        if (found.named.empty()) add_profile_of_program(found, words->front(), *words);
     }
 }
 
@@ -160,7 +162,7 @@ void add_default_configuration(Footprint& found, std::string const& type, Attrib
         found.local = {layouts::mariadb_maintenance_login};
         found.extensions = "mariadb-plugin-";
     }
-    if (type == "print-queue") add_profile(found, program_profile("cupsd"), {});
+    if (type == "print-queue") add_profile_of_program(found, "cupsd");
     if (type != "redis") return;
     for (RedisConfiguration const& each : installed_redis_configurations())
         if (found.named.empty() && each.value("dir") == attributes.text("data")) found.named.insert(each.path);

@@ -2,9 +2,9 @@
 #include "clusterd/features/databases/machine/programs.hpp"
 #include "clusterd/features/databases/machine/servers.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
-#include "clusterd/platform/machine/unit_command.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -93,8 +93,8 @@ DatabaseReply find_mysql_server() {
     std::string const program = program_path("mysqld");
     if (program.empty() || run_database_tool({{program, "--version"}}).find("MariaDB") != std::string::npos) return {};
     for (std::string const unit : layouts::mysql_units) {
-        auto shown = show_unit(unit, "Id");
-        if (!shown || shown->command.empty() || shown->properties["Id"] != unit) continue;
+        ServiceDescription const service = describe_service({.unit = unit}, {.command = true});
+        if (service.command.empty() || service.property("Id") != unit) continue;
         PackagedDatabase const server{.type = "mysql",
                                       .unit = unit,
                                       .series = series_of_program(program),

@@ -2,7 +2,6 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
-#include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
@@ -76,18 +75,19 @@ bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
 }
 
 void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, NamedPaths& named) {
-    auto timer = properties_of(unit);
-    auto service = properties_of(timer["Unit"]);
-    JobFacts job{.name = unit, .service = timer["Unit"], .package = package_of(timer["FragmentPath"])};
+    ServiceDescription const timer = described_unit(unit);
+    ServiceDescription const service = described_unit(timer.property("Unit"));
+    JobFacts job{.name = unit, .service = timer.property("Unit"), .package = package_of(timer.property("FragmentPath"))};
     NamedPaths paths = with_paths_of_scripts(paths_of_commands(service), "");
-    if (!is_marked_whole(marks, job) && !marks.users.contains(service["User"]) &&
+    if (!is_marked_whole(marks, job) && !marks.users.contains(service.property("User")) &&
         !(job.package.empty() && names_marked_path(marks, paths)))
         return;
-    if (timer["Transient"] == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
+    if (timer.property("Transient") == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
     if (!job.package.empty()) job.plugins = plugins_of_package(job.package);
     job.files = own_unit_files(timer);
     std::ranges::copy(own_unit_files(service), std::back_inserter(job.files));
-    for (std::string const& name : machine::words_between(service["StateDirectory"], " ")) paths.emplace("/var/lib/" + name, "");
+    for (std::string const& name : machine::words_between(service.property("StateDirectory"), " "))
+        paths.emplace("/var/lib/" + name, "");
     if (job.package.empty()) named.merge(paths);
     jobs.push_back(std::move(job));
 }
@@ -127,18 +127,17 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
 
 }  // namespace
 
-Texts own_unit_files(std::map<std::string, std::string>& properties) {
-    Texts files = machine::words_between(properties["FragmentPath"] + " " + properties["DropInPaths"], " ");
+Texts own_unit_files(ServiceDescription const& service) {
+    Texts files = service.unit_files;
     std::erase_if(files, [](std::string const& path) {
-        return path.starts_with("/run/") || path.find("/zzz-clusterd") != std::string::npos ||
-               path.find("/service.d/") != std::string::npos || !package_of(path).empty();
+        return path.starts_with("/run/") || path.find("/service.d/") != std::string::npos || !package_of(path).empty();
     });
     return files;
 }
 
-Names paths_of_commands(std::map<std::string, std::string> const& properties) {
+Names paths_of_commands(ServiceDescription const& service) {
     Names paths;
-    for (auto const& [name, value] : properties)
+    for (auto const& [name, value] : service.properties)
         if (name.starts_with("Exec") || name.starts_with("Environment") || name == "WorkingDirectory" || name == "ReadWritePaths")
             paths.merge(paths_in(value));
     return paths;

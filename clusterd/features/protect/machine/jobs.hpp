@@ -1,7 +1,7 @@
 // Finds an application's timers and cron jobs. All functions block.
 #pragma once
 
-#include "clusterd/features/protect/machine/facts.hpp"
+#include "clusterd/features/protect/machine/processes.hpp"
 
 namespace clusterd::applications {
 
@@ -33,9 +33,9 @@ void guard_cron_files(Texts const& paths, std::string const& group, bool starts_
 void release_cron_jobs(std::string const& unit);
 
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.
-Texts own_unit_files(std::map<std::string, std::string>& properties);
+Texts own_unit_files(ServiceDescription const& service);
 
 // The paths in a unit's commands and environment.
-Names paths_of_commands(std::map<std::string, std::string> const& properties);
+Names paths_of_commands(ServiceDescription const& service);
 
 }  // namespace clusterd::applications

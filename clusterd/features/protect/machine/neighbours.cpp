@@ -4,7 +4,6 @@
 #include "clusterd/features/protect/machine/plan.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
-#include "clusterd/platform/machine/listeners.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/file_sets.hpp"
@@ -43,16 +42,17 @@ std::string data_in_settings_of(Profile const& profile, Facts const& facts) {
 
 }  // namespace
 
-Neighbours::Neighbours(Scene const& scene, Spec const& spec, Names const& units, Activity const& own, FoundPaths const& paths)
+Neighbours::Neighbours(Scene const& scene, Spec const& spec, Names const& units, ServiceDescription const& own,
+                       FoundPaths const& paths)
     : scene_(scene),
       spec_(spec),
       units_(units),
       own_(own),
-      used_(scene.sockets.servers_of(scene.activities, own, paths.mentioned(), paths.mentioned_ports())) {}
+      used_(scene.sockets.servers_of(scene.services, own, paths.mentioned(), paths.mentioned_ports())) {}
 
 bool Neighbours::is_other(std::string const& unit) const {
     return unit.ends_with(".service") && !units_.contains(unit) && !is_shared_server(unit) &&
-           !scene_.activities.at(unit).processes.empty();
+           !scene_.services.at(unit).processes.empty();
 }
 
 bool Neighbours::has_client_of(std::string const& server) const {
@@ -64,21 +64,21 @@ bool Neighbours::has_client_of(std::string const& server) const {
 }
 
 bool Neighbours::has_other_client(std::string const& server) const {
-    return std::ranges::any_of(scene_.activities, [&](auto const& other) {
+    return std::ranges::any_of(scene_.services, [&](auto const& other) {
         return other.first != server && is_other(other.first) &&
-               scene_.sockets.servers_of(scene_.activities, other.second, {}, {}).contains(server);
+               scene_.sockets.servers_of(scene_.services, other.second, {}, {}).contains(server);
     });
 }
 
 std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
     std::vector<ServerFacts> servers;
-    for (auto const& [unit, activity] : scene_.activities) {
+    for (auto const& [unit, service] : scene_.services) {
         if (!is_other(unit)) continue;
         ServerFacts server{.unit = unit, .database = database_type_of(unit)};
         server.is_used = named.contains(unit) || uses(unit) || has_client_of(unit);
         if (server.database.empty() && (!server.is_used || serves_the_machine(unit))) continue;
         if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
-        Names files = activity.programs, packages;
+        Names files = service.programs, packages;
         files.insert(properties_of(unit)["FragmentPath"]);
         for (auto const& [path, package] : machine::package_manager().owners(files).value_or(std::map<std::string, std::string>()))
             packages.insert(package);
@@ -95,11 +95,11 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
 
 // Another instance of a template is another application, unless the two share their data.
 std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const {
-    Activity const& activity = scene_.activities.at(unit);
+    ServiceDescription const& service = scene_.services.at(unit);
     if (uses(unit) && !serves_the_machine(unit) && !has_other_client(unit)) return "the application uses it";
     for (auto const& [path, found] : facts.paths)
         if (found.clue >= Clue::used && treatment_of(path, found) == Treatment::data && !path.starts_with("/var/lib/misc") &&
-            !file_written_in(activity, path).empty())
+            !file_written_in(service, path).empty())
             return "it writes in " + path;
     if (std::string const path = data_in_settings_of(profile_of_unit(scene_.profiles, unit), facts); !path.empty())
         return "its configuration names " + path;
@@ -108,7 +108,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
     if (properties["UnitFileState"] == "disabled") return {};
     std::string const package = package_of(properties[properties["SourcePath"].empty() ? "FragmentPath" : "SourcePath"]);
     if (packages.contains(package)) return "it comes from the package " + package;
-    bool const has_own_account = std::ranges::all_of(activity.users, [&facts](std::uint32_t user) {
+    bool const has_own_account = std::ranges::all_of(service.users, [&facts](std::uint32_t user) {
         return facts.users.contains(user) && user != machine::system_names().web_server_id && user != nobody_user_id &&
                (user < 1000 || user > 60000);
     });
@@ -117,7 +117,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
 
 std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Names const& packages) const {
     std::map<std::string, std::string> found;
-    for (auto const& [unit, activity] : scene_.activities) {
+    for (auto const& [unit, service] : scene_.services) {
         if (!is_other(unit) || !database_type_of(unit).empty() || group_of_unit(spec_, unit) != nullptr) continue;
         std::string reason = kinship_of(unit, facts, packages);
         if (reason.empty()) continue;
@@ -131,19 +131,19 @@ std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Na
 }
 
 std::string Neighbours::writer_in(std::string const& directory) const {
-    for (auto const& [unit, activity] : scene_.activities)
-        if (is_other(unit) && !file_written_in(activity, directory).empty() &&
+    for (auto const& [unit, service] : scene_.services)
+        if (is_other(unit) && !file_written_in(service, directory).empty() &&
             properties_of(unit)["TriggeredBy"].find(".timer") == std::string::npos)
             return unit;
     return {};
 }
 
 bool Neighbours::shares_account(std::uint32_t user) const {
-    return user == nobody_user_id || std::ranges::any_of(scene_.activities, [&](auto const& other) {
-               auto const& [unit, activity] = other;
-               return !units_.contains(unit) && unit != machine::system_names().cron_unit && activity.users.contains(user) &&
+    return user == nobody_user_id || std::ranges::any_of(scene_.services, [&](auto const& other) {
+               auto const& [unit, service] = other;
+               return !units_.contains(unit) && unit != machine::system_names().cron_unit && service.users.contains(user) &&
                       (unit.starts_with("user@") || (unit.empty() && user >= 1000) || group_of_unit(spec_, unit) != nullptr ||
-                       (!unit.empty() && !machine::listeners_of(activity.processes).empty()));
+                       (!unit.empty() && !machine::listeners_of(service.processes).empty()));
            });
 }
 

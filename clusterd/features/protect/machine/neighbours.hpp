@@ -8,8 +8,8 @@ namespace clusterd::applications {
 
 class Neighbours {
 public:
-    // `own` is the activity of all the application's units.
-    Neighbours(Scene const& scene, Spec const& spec, Names const& units, Activity const& own, FoundPaths const& paths);
+    // `own` has the programs and sockets of all the application's units.
+    Neighbours(Scene const& scene, Spec const& spec, Names const& units, ServiceDescription const& own, FoundPaths const& paths);
 
     // The servers that it uses, and the databases. `named` are the databases that the user has named.
     std::vector<ServerFacts> servers(Names const& named) const;
@@ -31,7 +31,7 @@ private:
     Scene const& scene_;
     Spec const& spec_;
     Names const& units_;
-    Activity const& own_;
+    ServiceDescription const& own_;
     Names used_;
 };
 

@@ -14,7 +14,6 @@
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
-#include "clusterd/platform/machine/listeners.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/survey.hpp"
@@ -39,11 +38,13 @@ using machine::words_between;
 using procedures::Stop;
 using Properties = std::map<std::string, std::string>;
 
-std::int64_t start_time_of(Properties& properties) {
+std::int64_t start_time_of(ServiceDescription const& service) {
     using namespace std::chrono;
     auto const age = steady_clock::now().time_since_epoch() -
-                     microseconds(std::strtoll(properties["ActiveEnterTimestampMonotonic"].c_str(), nullptr, 10));
-    return properties["ActiveState"] == "active" ? duration_cast<seconds>(system_clock::now().time_since_epoch() - age).count() : 0;
+                     microseconds(std::strtoll(service.property("ActiveEnterTimestampMonotonic").c_str(), nullptr, 10));
+    return service.property("ActiveState") == "active"
+               ? duration_cast<seconds>(system_clock::now().time_since_epoch() - age).count()
+               : 0;
 }
 
 class Observer {
@@ -179,37 +180,39 @@ private:
         std::ranges::copy(preparation.settings, std::back_inserter(facts_.settings));
     }
 
-    void observe_declared_accounts(Properties& properties, std::set<std::uint32_t>& users) {
-        passwd const* const user = ::getpwnam(properties["User"].c_str());
+    void observe_declared_accounts(ServiceDescription const& service, std::set<std::uint32_t>& users) {
+        passwd const* const user = ::getpwnam(service.property("User").c_str());
         if (user != nullptr || users.empty()) users.insert(user != nullptr ? user->pw_uid : 0);
-        for (std::string const& name : words_between(properties["Group"] + " " + properties["SupplementaryGroups"], " "))
+        for (std::string const& name :
+             words_between(service.property("Group") + " " + service.property("SupplementaryGroups"), " "))
             if (group const* const named = ::getgrnam(name.c_str())) facts_.groups.insert(named->gr_gid);
     }
 
     void observe_declarations(UnitFacts& unit, std::set<std::uint32_t>& users) {
-        auto properties = properties_of(unit.name);
-        if (properties["Transient"] == "yes")
+        ServiceDescription const service = described_unit(unit.name);
+        if (service.property("Transient") == "yes")
             throw Stop{procedures::exit_refused, "refused: " + unit.name + " has no unit file. Give it one"};
-        facts_.started = std::max(facts_.started, start_time_of(properties));
-        observe_declared_accounts(properties, users);
-        for (std::string const& path : own_unit_files(properties)) paths_.add_exactly(path, Clue::configured);
-        for (std::string const& path : {properties["FragmentPath"], properties["SourcePath"]}) {
+        facts_.started = std::max(facts_.started, start_time_of(service));
+        observe_declared_accounts(service, users);
+        for (std::string const& path : own_unit_files(service)) paths_.add_exactly(path, Clue::configured);
+        for (std::string const& path : {service.property("FragmentPath"), service.property("SourcePath")}) {
             std::string const package = path.empty() ? "" : package_of(path);
             packages_.add_own(package);
             if (package.empty() && layouts::is_init_script(path)) paths_.add_exactly(path, Clue::configured);
         }
-        for (std::string const& path : paths_of_commands(properties)) add_command_path(path);
-        paths_.add_mentions(properties["Environment"] + " " + properties["ExecStart"]);
-        for (std::string const& each : words_between(properties["StateDirectory"], " "))
+        for (std::string const& path : paths_of_commands(service)) add_command_path(path);
+        paths_.add_mentions(service.property("Environment") + " " + service.property("ExecStart"));
+        for (std::string const& each : words_between(service.property("StateDirectory"), " "))
             if (PathFacts* const found = paths_.add("/var/lib/" + each.substr(0, each.find(':')), Clue::written))
                 found->is_declared = true;
-        for (std::string const& each : words_between(properties["ConfigurationDirectory"], " "))
+        for (std::string const& each : words_between(service.property("ConfigurationDirectory"), " "))
             paths_.add("/etc/" + each, Clue::configured);
-        for (std::string const& trigger : words_between(properties["TriggeredBy"], " ")) {
-            auto socket = properties_of(trigger);
-            if (!trigger.ends_with(".socket") || socket["ActiveState"] != "active") continue;
+        for (std::string const& trigger : words_between(service.property("TriggeredBy"), " ")) {
+            ServiceDescription const socket = described_unit(trigger);
+            if (!trigger.ends_with(".socket") || socket.property("ActiveState") != "active") continue;
             unit.sockets.push_back(trigger);
-            if (socket["PartOf"] == unit.name && std::ranges::count(words_between(properties["Requires"], " "), trigger) > 0)
+            if (socket.property("PartOf") == unit.name &&
+                std::ranges::count(words_between(service.property("Requires"), " "), trigger) > 0)
                 unit.bound_sockets.insert(trigger);
             for (std::string const& path : own_unit_files(socket)) paths_.add_exactly(path, Clue::configured);
         }
@@ -230,33 +233,35 @@ private:
         }
     }
 
-    void observe_activity(Activity const& activity) {
-        for (std::string const& path : activity.written) paths_.add_written(path);
+    void observe_processes(ServiceDescription const& service) {
+        for (std::string const& path : service.written) paths_.add_written(path);
         // A process can choose its own arguments.
-        for (std::string const& path : activity.arguments)
-            if (is_on_network_filesystem(path) || std::ranges::any_of(activity.users, [&](std::uint32_t user) {
+        for (std::string const& path : paths_in_arguments(service))
+            if (is_on_network_filesystem(path) || std::ranges::any_of(service.users, [&](std::uint32_t user) {
                     return user == 0 || ServiceAccount{user, facts_.groups}.can_read(path);
                 }))
                 add_command_path(path);
-        for (std::string const& path : activity.read) paths_.add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
+        for (std::string const& path : service.read) paths_.add(path, zone_of(path) == Zone::state ? Clue::used : Clue::mentioned);
+        Names directories;
+        for (machine::ProcessDescription const& process : service.looks) directories.insert({process.directory, process.root});
         // A server that works in a directory of /var/cache keeps more than a cache there.
-        for (std::string const& path : activity.directories)
+        for (std::string const& path : directories)
             zone_of(path) == Zone::cache && !application_root(path).empty() ? paths_.add_exactly(path, Clue::written)
                                                                             : paths_.add(path, Clue::used);
-        own_.programs.insert(activity.programs.begin(), activity.programs.end());
-        std::ranges::copy_if(activity.read, std::inserter(own_.read, own_.read.end()),
+        own_.programs.insert(service.programs.begin(), service.programs.end());
+        std::ranges::copy_if(service.read, std::inserter(own_.read, own_.read.end()),
                              [](std::string const& path) { return zone_of(path) == Zone::software; });
-        own_.sockets.insert(activity.sockets.begin(), activity.sockets.end());
+        own_.sockets.insert(service.sockets.begin(), service.sockets.end());
     }
 
     void observe_unit(UnitFacts unit) {
-        Activity activity = scene_.activities.contains(unit.name) ? scene_.activities.at(unit.name) : Activity();
-        unit.has_processes = !activity.processes.empty();
-        std::ranges::copy(scene_.sockets.udp_ports_of(activity), std::back_inserter(unit.udp_ports));
-        for (UnitListener const& each : machine::listeners_of(activity.processes))
+        ServiceDescription service = scene_.services.contains(unit.name) ? scene_.services.at(unit.name) : ServiceDescription();
+        unit.has_processes = !service.processes.empty();
+        std::ranges::copy(scene_.sockets.udp_ports_of(service), std::back_inserter(unit.udp_ports));
+        for (UnitListener const& each : machine::listeners_of(service.processes))
             unit.listeners.emplace_back(each.address, each.port);
-        if (unit.name.ends_with(".service")) observe_declarations(unit, activity.users);
-        observe_activity(activity);
+        if (unit.name.ends_with(".service")) observe_declarations(unit, service.users);
+        observe_processes(service);
         bool is_stateless = false;
         for (Profile const& profile : scene_.profiles) {
             if (!matches_any(profile.units, unit.name)) continue;
@@ -264,9 +269,9 @@ private:
             is_stateless = is_stateless || profile.is_stateless;
         }
         facts_.is_stateless = facts_.is_stateless && is_stateless;
-        ownership_.has_root_unit = ownership_.has_root_unit || (activity.users == std::set<std::uint32_t>{0} && !is_stateless);
+        ownership_.has_root_unit = ownership_.has_root_unit || (service.users == std::set<std::uint32_t>{0} && !is_stateless);
         ownership_.groups = facts_.groups;
-        ownership_.users.merge(activity.users);
+        ownership_.users.merge(service.users);
         facts_.units.push_back(std::move(unit));
     }
 
@@ -418,7 +423,7 @@ private:
 
     // The servers that were added because the application uses them start first.
     void order_units() {
-        Names const used = scene_.sockets.servers_of(scene_.activities, own_, paths_.mentioned(), paths_.mentioned_ports());
+        Names const used = scene_.sockets.servers_of(scene_.services, own_, paths_.mentioned(), paths_.mentioned_ports());
         auto const is_server = [&used](UnitFacts const& unit) { return !unit.reason.empty() && used.contains(unit.name); };
         std::stable_partition(facts_.units.begin(), facts_.units.end(), is_server);
         for (UnitFacts& unit : facts_.units)
@@ -433,7 +438,7 @@ private:
     FoundPaths paths_;
     FoundPackages packages_;
     Ownership ownership_;
-    Activity own_;  // Of all the application's units.
+    ServiceDescription own_;  // The programs, read software and sockets of all the application's units.
     std::set<std::uint32_t> own_users_;
     Names units_, named_databases_, unused_pam_;
     Names preparers_, in_kernel_;
@@ -504,11 +509,11 @@ Facts observe_state(Scene const& scene, Texts const& units, Wishes const& wishes
 }
 
 std::string other_writer_in(Texts const& directories, Names const& units) {
-    Activities activities;
-    look_at_processes(activities);
-    for (auto const& [unit, activity] : activities)
+    machine::ServiceDescriptions services;
+    machine::describe_running_services(services, {.open_files = true, .mapped_files = true});
+    for (auto const& [unit, service] : services)
         for (std::string const& directory : directories)
-            if (std::string const file = file_written_in(activity, directory); !file.empty() && !units.contains(unit))
+            if (std::string const file = file_written_in(service, directory); !file.empty() && !units.contains(unit))
                 return fmt::format("{} is writing to {}", unit.empty() ? "a program" : unit, file);
     return {};
 }

@@ -8,10 +8,13 @@
 namespace clusterd::applications {
 
 Scene look_at_machine(int looks) {
-    Scene scene{.packages = machine::package_manager().installed(), .profiles = machine::load_profiles().profiles};
+    Scene scene{.sockets = machine::read_socket_tables(),
+                .packages = machine::package_manager().installed(),
+                .profiles = machine::load_profiles().profiles};
     for (int look = 0; look < looks; ++look) {
         if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(250));
-        look_at_processes(scene.activities);
+        machine::describe_running_services(
+            scene.services, {.status = true, .invocation = true, .open_files = true, .sockets = true, .mapped_files = true});
     }
     return scene;
 }

@@ -3,14 +3,15 @@
 
 #include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "config/profiles/profile.hpp"
 
 namespace clusterd::applications {
 
 struct Scene {
-    Activities activities = {};
-    SocketTables sockets = {};
+    machine::ServiceDescriptions services = {};
+    machine::SocketTables sockets = {};
     std::map<std::string, machine::Package> packages = {};
     std::vector<Profile> profiles = {};
 };

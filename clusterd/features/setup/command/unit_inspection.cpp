@@ -2,7 +2,8 @@
 #include "clusterd/features/setup/command/unit_inspection.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/service/connections.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "config/text/values.hpp"
 

@@ -1,8 +1,8 @@
 #include "clusterd/platform/machine/databases/postgres_units.hpp"
 
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
-#include "clusterd/platform/machine/unit_command.hpp"
 #include "config/file_sets.hpp"
 
 #include <algorithm>
@@ -23,21 +23,21 @@ std::set<std::string> units_named_postgres() {
 }
 
 std::optional<PostgresUnit> postgres_unit_called(std::string const& name) {
-    auto shown = show_unit(name, "Id,User");
-    if (!shown || shown->properties["Id"] != name || shown->command.empty()) return std::nullopt;
-    std::vector<std::string> const& command = shown->command;
+    ServiceDescription service = describe_service({.unit = name}, {.command = true});
+    if (service.property("Id") != name || service.command.empty()) return std::nullopt;
+    std::vector<std::string> const& command = service.command;
     std::filesystem::path const program = command.front();
     bool const is_server = program.filename() == "postgres" || program.filename() == "postmaster";
     if (!program.is_absolute() || (!is_server && program.filename() != "pg_ctl")) return std::nullopt;
     auto const option = std::ranges::find(command, "-D");
     bool const names_data = option != command.end() && option + 1 != command.end();
-    std::string const data = names_data ? option[1] : shown->variables["PGDATA"];
-    if (!data.starts_with('/') || shown->properties["User"].empty()) return std::nullopt;
+    std::string const data = names_data ? option[1] : service.variables["PGDATA"];
+    if (!data.starts_with('/') || service.property("User").empty()) return std::nullopt;
     return PostgresUnit{.name = name,
                         .data = plain_path(data),
                         .programs = program.parent_path(),
-                        .user = shown->properties["User"],
-                        .port = shown->variables["PGPORT"],
+                        .user = service.property("User"),
+                        .port = service.variables["PGPORT"],
                         .has_options = is_server ? command.size() > (names_data ? 3U : 1U) : std::ranges::count(command, "-o") > 0};
 }
 

@@ -1,7 +1,7 @@
 // The services that run on this node, from which the console's wizard lets the user choose.
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/edit/edits.hpp"
 
@@ -27,14 +27,15 @@ std::string_view description_in_row(std::string_view row) {
 std::vector<RunningService> running_services(Spec const& spec) {
     std::string const rows =
         required(output_of({"systemctl", "list-units", "--type=service", "--state=running", "--plain", "--no-legend", "--full"}));
-    applications::Activities activities;
-    applications::look_at_processes(activities);
-    applications::SocketTables const sockets;
+    machine::ServiceDescriptions running;
+    machine::describe_running_services(running, {.sockets = true});
+    machine::SocketTables const sockets{.tcp = net::sockets_seen_by("self")};
     std::vector<RunningService> services;
     for (std::string_view const row : split_lines(rows)) {
         std::string const unit(row.substr(0, row.find(' ')));
         if (!unit.ends_with(".service") || unit.starts_with("clusterd")) continue;
-        auto const ports = sockets.tcp_ports_of(activities[unit]);
+        std::set<int> ports;
+        for (UnitListener const& listener : sockets.tcp_listeners_of(running[unit])) ports.insert(listener.port);
         services.push_back({unit,
                             std::string(description_in_row(row)),
                             {ports.begin(), ports.end()},

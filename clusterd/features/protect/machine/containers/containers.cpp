@@ -6,7 +6,8 @@
 #include "clusterd/features/protect/machine/containers/inspection.hpp"
 #include "clusterd/features/protect/machine/containers/surroundings.hpp"
 #include "clusterd/platform/machine/container_engine.hpp"
-#include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/service/connections.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/container_cgroups.hpp"
 #include "config/attributes.hpp"
@@ -18,7 +19,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 namespace clusterd::applications {
 namespace {
@@ -86,10 +86,8 @@ Texts processes_of_container(Container const& container) {
     auto const cgroups = os::container_cgroups();
     Texts processes{std::to_string(container.process)};
     if (auto const own = cgroups.find(container.id); own != cgroups.end())
-        for (char const* const file : {"/cgroup.procs", "/container/cgroup.procs"}) {
-            std::ifstream list(own->second + file);
-            for (std::string process; list >> process;) processes.push_back(process);
-        }
+        for (char const* const below : {"", "/container"})
+            std::ranges::copy(machine::processes_in_cgroup_directory(own->second + below), std::back_inserter(processes));
     return processes;
 }
 

@@ -1,7 +1,7 @@
 #include "clusterd/features/protect/machine/containers/starters.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/machine/listeners.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/file_sets.hpp"
@@ -22,13 +22,7 @@ std::string last_part_of(std::string const& path) {
 }
 
 Texts command_line_of(std::string const& process) {
-    return machine::words_between(machine::text_of_file("/proc/" + process + "/cmdline"), std::string_view("\0", 1));
-}
-
-std::string cgroup_line_of(std::string const& process) {
-    std::string const text = "\n" + machine::text_of_file("/proc/" + process + "/cgroup");
-    std::size_t const line = text.find("\n0::");
-    return line == std::string::npos ? "" : std::string(trim(text.substr(line + 4, text.find('\n', line + 1) - line - 4)));
+    return machine::describe_service({.processes = {process}}, {.invocation = true}).looks.front().arguments;
 }
 
 bool has_word(Starter const& starter, Texts const& wanted) {
@@ -52,9 +46,9 @@ void add_starter_words(Starter& starter, std::string_view text) {
 }
 
 void add_starter_processes(Starter& starter) {
-    for (std::string const& process : starter.cgroup.empty() ? Texts() : machine::processes_in_cgroup(starter.cgroup)) {
+    for (std::string const& process : machine::processes_in_cgroup(starter.cgroup)) {
         std::string const program(trim(machine::text_of_file("/proc/" + process + "/comm")));
-        if (program.empty() || cgroup_line_of(process).find("/libpod-") != std::string::npos) continue;
+        if (program.empty() || machine::cgroup_of_process(process).find("/libpod-") != std::string::npos) continue;
         if (!matches_any(
                 {"docker*", "podman*",   "conmon",    "exe",     "*sh",          "sleep",   "tail",           "tee",
                  "cat",     "logger",    "runc",      "crun",    "aardvark-dns", "dnsmasq", "fuse-overlayfs", "slirp4netns",
@@ -154,7 +148,7 @@ bool starts(Starter const& starter, Container const& container, std::vector<Cont
     if (!has_word(starter, {container.engine(), "docker-compose", "podman-compose", "docker"})) return false;
     if (container.label("PODMAN_SYSTEMD_UNIT") == starter.unit) return true;
     if (container.monitor != 0 && !starter.cgroup.empty() &&
-        lies_within(cgroup_line_of(std::to_string(container.monitor)), starter.cgroup))
+        lies_within(machine::cgroup_of_process(std::to_string(container.monitor)), starter.cgroup))
         return true;
     if (runs_compose(starter)) return !container.project().empty() && starts_project(starter, container);
     if (starts_by_name(starter, container)) return true;
@@ -172,7 +166,7 @@ std::string rootless_owner_of(std::string const& name) {
         Texts const words = command_line_of(process);
         auto const option = std::ranges::find(words, "-n");
         std::string const container = words.end() - option > 1 ? option[1] : "";
-        Texts const cgroups = machine::words_between(cgroup_line_of(process), "/");
+        Texts const cgroups = machine::words_between(machine::cgroup_of_process(process), "/");
         if (container == name || container.starts_with(name + "_") || std::ranges::count(cgroups, name + ".service") > 0 ||
             std::ranges::count(cgroups, name) > 0)
             return account;

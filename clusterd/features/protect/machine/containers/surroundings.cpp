@@ -8,15 +8,14 @@
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <fmt/format.h>
 
-#include <arpa/inet.h>
 #include <sys/stat.h>
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 
 namespace clusterd::applications {
@@ -128,14 +127,14 @@ void add_files_of_project(Container const& container, Facts& facts) {
 
 // A Quadlet's unit requires those of its networks and volumes.
 void add_files_of_starter(Starter const& starter, Facts& facts) {
-    auto properties = properties_of(starter.unit);
-    for (std::string const& path : own_unit_files(properties)) add_container_file(path, facts);
-    for (std::string const& unit : machine::words_between(starter.unit + " " + properties["Requires"], " "))
+    ServiceDescription const service = described_unit(starter.unit);
+    for (std::string const& path : own_unit_files(service)) add_container_file(path, facts);
+    for (std::string const& unit : machine::words_between(starter.unit + " " + service.property("Requires"), " "))
         if (std::string const source = unit.ends_with(".service") ? properties_of(unit)["SourcePath"] : "";
             source.find("/containers/systemd/") != std::string::npos)
             add_container_file(source, facts);
-    for (std::string const& path : paths_of_commands(properties)) add_container_file(path, facts);
-    if (std::string const package = package_of(properties["FragmentPath"]); !package.empty()) facts.packages.insert(package);
+    for (std::string const& path : paths_of_commands(service)) add_container_file(path, facts);
+    if (std::string const package = package_of(service.property("FragmentPath")); !package.empty()) facts.packages.insert(package);
 }
 
 void add_engine_of(Container const& container, Facts& facts) {
@@ -160,24 +159,14 @@ void add_engine_of(Container const& container, Facts& facts) {
         for (std::string const& path : machine::paths_matching(pattern)) add_container_path(real_mount_source(path), facts);
 }
 
-// A line of /proc/PID/net/tcp has the form "NUMBER: LOCAL:PORT REMOTE:PORT STATE ...", in hexadecimal.
 std::string local_server_of(Container const& container) {
-    constexpr unsigned first_client_port = 32768;
+    constexpr int first_client_port = 32768;
     if (container.uses_host_network) return {};
     Texts const own = machine::own_addresses();
-    for (std::string const& line :
-         machine::words_between(machine::text_of_file(fmt::format("/proc/{}/net/tcp", container.process)), "\n")) {
-        Texts const words = machine::words_between(line, " :");
-        if (words.size() < 6 || words[5] != "01") continue;
-        in_addr remote{};
-        unsigned port = 0;
-        std::from_chars(words[3].data(), words[3].data() + words[3].size(), remote.s_addr, 16);
-        std::from_chars(words[4].data(), words[4].data() + words[4].size(), port, 16);
-        std::array<char, INET_ADDRSTRLEN> address{};
-        ::inet_ntop(AF_INET, &remote, address.data(), address.size());
-        if (port < first_client_port && std::ranges::count(own, address.data()) > 0)
-            return fmt::format("{}:{}", address.data(), port);
-    }
+    for (net::SocketEntry const& each : net::sockets_seen_by(std::to_string(container.process)))
+        if (each.state == TCP_ESTABLISHED && !each.peer.v6 && each.peer_port < first_client_port &&
+            std::ranges::count(own, format_address(each.peer)) > 0)
+            return fmt::format("{}:{}", format_address(each.peer), each.peer_port);
     return {};
 }
 

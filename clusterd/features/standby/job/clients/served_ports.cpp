@@ -6,9 +6,8 @@
 #include "clusterd/features/standby/job/clients/mentions.hpp"
 #include "clusterd/features/standby/job/clients/service_condition.hpp"
 #include "clusterd/features/standby/job/clients/service_reading.hpp"
-#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 
-#include <fcntl.h>
 #include <glob.h>
 #include <sys/stat.h>
 #include <algorithm>
@@ -20,20 +19,13 @@ namespace {
 
 constexpr int first_ephemeral_port = 32768, dns_port = 53;
 
-std::string own_cgroup_path() {
-    if (auto const text = os::read_file("/proc/self/cgroup", 1U << 16U))
-        for (std::string_view const line : split_lines(*text))
-            if (line.starts_with("0::")) return std::string(line.substr(3));
-    return {};
-}
-
 using Cgroups = std::map<std::uint64_t, std::string>;  // The paths by their inodes.
 
 // A unit may be in any slice, and a template's instance is one level deeper. The guard makes the cgroups of other resources.
 Cgroups cgroups_of(Server const& server) {
-    std::string const pattern =
-        "/sys/fs/cgroup{,/unified}" + (server.unit.empty() ? own_cgroup_path() + "/{..,clusterd-*}/res-" + server.resource
-                                                           : "/*.slice{,/*.slice}/" + server.unit);
+    std::string const pattern = "/sys/fs/cgroup{,/unified}" + (server.unit.empty() ? machine::cgroup_of_process("self") +
+                                                                                         "/{..,clusterd-*}/res-" + server.resource
+                                                                                   : "/*.slice{,/*.slice}/" + server.unit);
     Cgroups inodes;
     glob_t found{};
     if (::glob(pattern.c_str(), GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT, nullptr, &found) == 0)
@@ -65,10 +57,8 @@ void note_listeners(Port& port, std::vector<net::SocketEntry> const& sockets) {
 }
 
 std::string first_process_in(Cgroups const& cgroups) {
-    for (auto const& [inode, path] : cgroups) {
-        UniqueFd const file(::open((path + "/cgroup.procs").c_str(), O_RDONLY | O_CLOEXEC));
-        if (auto const text = os::read_up_to(file.get(), 16); text && !text->empty()) return text->substr(0, text->find('\n'));
-    }
+    for (auto const& [inode, path] : cgroups)
+        if (auto const processes = machine::processes_in_cgroup_directory(path, 1); !processes.empty()) return processes.front();
     return {};
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -24,29 +25,23 @@ std::uint32_t stamp_of_reading(Reading const& reading, std::string const& proces
     return stamp;
 }
 
-std::vector<std::string> words_of_process(std::string const& process, char const* file) {
-    if (process.empty()) return {};
-    auto const text = os::read_file("/proc/" + process + "/" + file, machine::longest_text);
-    return machine::words_between(text ? *text : "", std::string_view("\0", 1));
-}
-
 // If the server is told which file to read, its neighbours in the directory may be unused.
-machine::Footprint files_of_service(Service const& service, Profile const& profile, std::string const& process) {
+machine::Footprint files_of_service(Service const& service, machine::ServiceDescription const& described,
+                                    machine::ProcessDescription const& process) {
     machine::Footprint found;
     std::error_code error;
-    auto const directory = std::filesystem::read_symlink("/proc/" + process + "/cwd", error);
-    auto const arguments = words_of_process(process, "cmdline");
+    std::filesystem::path const directory = process.directory;
+    std::vector<std::string> const& arguments = process.arguments;
     bool is_told = false;
     for (std::size_t index = 1; index < arguments.size(); ++index) {
         std::string const path = directory / arguments[index].substr(arguments[index].find('=') + 1);
-        bool const is_its_file = std::ranges::count(profile.tests, arguments[index - 1], &ProfileTest::file_option) > 0;
+        bool const is_its_file = std::ranges::count(described.profile.tests, arguments[index - 1], &ProfileTest::file_option) > 0;
         if (is_its_file || (std::filesystem::is_regular_file(path, error) && !machine::comes_from_a_package(path)))
             found.named.insert(path);
         is_told = is_told || is_its_file;
     }
     if (is_told) return found;
-    std::vector<std::string> paths = machine::expand_paths(profile.configuration);
-    if (paths.empty()) paths = service.paths;
+    std::vector<std::string> const& paths = described.configuration.empty() ? service.paths : described.configuration;
     found.configuration.insert(paths.begin(), paths.end());
     return found;
 }
@@ -91,17 +86,21 @@ void add_named_logs(Service const& service, Reading& reading) {
 
 void refresh_reading(Service& service, std::string const& process) {
     if (!service.reading.files.empty() && service.reading.stamp == stamp_of_reading(service.reading, process)) return;
-    Profile const profile = service.unit.empty() ? machine::program_profile(service.program) : machine::unit_profile(service.unit);
+    auto const described = machine::describe_service(
+        {.unit = service.unit, .program = service.program, .processes = std::vector(process.empty() ? 0U : 1U, process)},
+        {.configuration = true, .invocation = true, .environment = true});
+    auto const first = described.looks.empty() ? machine::ProcessDescription() : described.looks.front();
+    Profile const& profile = described.profile;
     Reading reading{.files = profile.sources, .logs = profile.logs};
     reading.files.emplace_back(machine::profile_directory);
     for (ProfileQuestion const& question : profile.questions) reading.hints.push_back({question.port, question.dialect});
     reading.stamp = stamp_of_reading(reading, process);
-    for (char const* const file : {"cmdline", "environ"}) {
+    for (auto const* const words : {&first.arguments, &first.environment}) {
         std::string text;
-        for (std::string const& word : words_of_process(process, file)) text += word + "\n";
+        for (std::string const& word : *words) text += word + "\n";
         read_configuration(text, {}, reading);
     }
-    machine::Footprint const footprint = files_of_service(service, profile, process);
+    machine::Footprint const footprint = files_of_service(service, described, first);
     machine::ConfigurationWalk walk = machine::walk_configuration(footprint, {});
     add_generated_configuration(footprint, walk);
     for (auto const& [path, file] : walk.files) {

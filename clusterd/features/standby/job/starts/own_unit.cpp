@@ -1,6 +1,7 @@
 // Checks that systemd would start clusterd at the next boot, and as the same node.
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
 #include "clusterd/features/standby/job/starts/unit_settings.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "config/node_name.hpp"
@@ -78,7 +79,7 @@ std::string why_setting_stops_clusterd(UnitSetting const& setting, SystemdManage
 }
 
 void check_own_settings(SystemdManager& systemd, SelfCheckResult& result) {
-    std::vector<std::string> files = drop_ins_of_unit(own_unit_name);
+    std::vector<std::string> files = machine::describe_service({.unit = own_unit_name}, {.drop_ins = true}).drop_ins;
     std::string const replacement = "/etc/systemd/system/clusterd.service";
     std::error_code error;
     files.insert(files.begin(), std::filesystem::exists(replacement, error) ? replacement : "/lib/systemd/system/clusterd.service");

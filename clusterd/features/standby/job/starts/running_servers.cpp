@@ -1,5 +1,6 @@
 // Examines the processes of the resources that run on this node: their programs, and the TCP ports on which they listen.
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/net/sockets.hpp"
 #include "resources/common/inspection_tools.hpp"
 
@@ -18,19 +19,18 @@ namespace {
 
 // A server opens its listeners first, and may have thousands of processes and connections.
 constexpr std::size_t most_server_processes = 32;
-constexpr int most_server_descriptors = 64;
+constexpr std::size_t most_server_descriptors = 64;
 constexpr int first_ephemeral_port = 32768;
 
-using ServerProcesses = std::set<int>;
+using ServerProcesses = std::set<std::string>;
 
-void add_listed_processes(std::string const& path, ServerProcesses& found) {
-    std::ifstream file(path);
-    for (int pid = 0; found.size() < most_server_processes && file >> pid;) found.insert(pid);
+void add_server_processes(std::vector<std::string> const& listed, ServerProcesses& found) {
+    for (std::string const& process : listed)
+        if (found.size() < most_server_processes) found.insert(process);
 }
 
 void add_unit_processes(std::string const& cgroup, ServerProcesses& found) {
-    for (char const* const mount : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"})
-        add_listed_processes(mount + cgroup + "/cgroup.procs", found);
+    add_server_processes(machine::processes_in_cgroup(cgroup, most_server_processes), found);
 }
 
 // From the guard's records (programs/guard/owned.hpp) and its cgroups.
@@ -39,12 +39,15 @@ ServerProcesses processes_of_server(WatchedServer const& server, std::string con
     std::ifstream record(run_dir + "/owned/res-" + server.resource);
     for (std::string kind, rest; record >> kind && std::getline(record >> std::ws, rest);) {
         if (kind == "cgroup") add_unit_processes(rest, found);
-        if (int pid = 0; kind == "process" && std::istringstream(rest) >> pid) found.insert(pid);
+        if (int pid = 0; kind == "process" && std::istringstream(rest) >> pid) found.insert(std::to_string(pid));
     }
     if (auto const base = read_inspected_file(run_dir + "/guard.cgroup"))
         for (char const* const kind : {"res", "server"})
-            add_listed_processes(fmt::format("{}/{}-{}/cgroup.procs", *base, kind, server.resource), found);
-    add_listed_processes(server.pid_file, found);
+            add_server_processes(machine::processes_in_cgroup_directory(fmt::format("{}/{}-{}", *base, kind, server.resource),
+                                                                        most_server_processes),
+                                 found);
+    std::ifstream pid_file(server.pid_file);
+    for (int pid = 0; found.size() < most_server_processes && pid_file >> pid;) found.insert(std::to_string(pid));
     return found;
 }
 
@@ -53,7 +56,8 @@ std::string deleted_program_among(ServerProcesses const& processes, SelfCheckRes
     constexpr std::string_view deleted = " (deleted)";
     std::set<std::string> programs;
     std::error_code error;
-    for (int const pid : processes) programs.insert(std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error));
+    for (std::string const& pid : processes)
+        programs.insert(std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error));
     for (std::string const& link : programs) {
         watch_for_self_check(link, result);
         if (!link.ends_with(deleted) || link.starts_with("/memfd:")) continue;
@@ -82,25 +86,24 @@ std::string address_in_hexadecimal_words(IpAddress const& address) {
     return words;
 }
 
-// By the socket's name in /proc/PID/fd.
-std::map<std::string, ServerPort> tcp_listeners() {
-    std::map<std::string, ServerPort> listeners;
+// By the socket's inode.
+std::map<std::uint32_t, ServerPort> tcp_listeners() {
+    std::map<std::uint32_t, ServerPort> listeners;
     for (net::SocketEntry const& each : net::listening_sockets())
         if (each.port < first_ephemeral_port)
-            listeners[fmt::format("socket:[{}]", each.inode)] = {.address = address_in_hexadecimal_words(each.address),
-                                                                 .port = static_cast<std::uint16_t>(each.port)};
+            listeners[each.inode] = {.address = address_in_hexadecimal_words(each.address), .port = each.port};
     return listeners;
 }
 
-void claim_listeners(std::string const& resource, int pid, std::map<std::string, ServerPort>& listeners) {
-    std::error_code error;
-    std::filesystem::directory_iterator entry(fmt::format("/proc/{}/fd", pid), error);
-    for (int seen = 0; !error && entry != end(entry) && seen < most_server_descriptors; entry.increment(error), ++seen)
-        if (auto const found = listeners.find(std::filesystem::read_symlink(*entry, error)); found != listeners.end())
-            found->second.resource = resource;
+void claim_listeners(std::string const& resource, ServerProcesses const& processes,
+                     std::map<std::uint32_t, ServerPort>& listeners) {
+    auto const service = machine::describe_service({.processes = std::vector(processes.begin(), processes.end())},
+                                                   {.sockets = true, .most_descriptors = most_server_descriptors});
+    for (auto& [inode, port] : listeners)
+        if (service.sockets.contains(inode)) port.resource = resource;
 }
 
-bool has_rival_listener(ServerPort const& port, std::map<std::string, ServerPort> const& listeners) {
+bool has_rival_listener(ServerPort const& port, std::map<std::uint32_t, ServerPort> const& listeners) {
     auto const is_wildcard = [](ServerPort const& each) { return each.address.find_first_not_of('0') == std::string::npos; };
     // IPv6's wildcard, which is the longer text, normally takes the port for IPv4 too.
     auto const covers = [&](ServerPort const& one, ServerPort const& other) {
@@ -115,15 +118,14 @@ bool has_rival_listener(ServerPort const& port, std::map<std::string, ServerPort
 }  // namespace
 
 void check_running_servers(SelfCheckRequest const& request, SelfCheckResult& result) {
-    std::map<std::string, ServerPort> listeners;
+    std::map<std::uint32_t, ServerPort> listeners;
     if (!request.peer_ports.empty() || std::ranges::any_of(request.servers, &WatchedServer::moves)) listeners = tcp_listeners();
     std::map<std::string, std::string> users_of_units;
     for (WatchedServer const& server : request.servers) {
         ServerProcesses const processes = processes_of_server(server, request.run_dir);
         check_server_program({.resource = server.resource}, processes, result);
         for (std::string const& unit : server.units) users_of_units.emplace(unit, server.resource);
-        if (!server.moves) continue;
-        for (int const pid : processes) claim_listeners(server.resource, pid, listeners);
+        if (server.moves) claim_listeners(server.resource, processes, listeners);
     }
     for (auto const& [unit, resource] : users_of_units) {
         ServerProcesses processes;

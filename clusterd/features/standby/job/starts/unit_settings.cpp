@@ -3,7 +3,6 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/standby/job/starts/line_formats.hpp"
-#include "clusterd/platform/os/unit_files.hpp"
 #include "resources/common/inspection_tools.hpp"
 
 #include <grp.h>
@@ -11,16 +10,6 @@
 #include <algorithm>
 
 namespace clusterd {
-
-std::vector<std::string> drop_ins_of_unit(std::string const& unit) {
-    std::vector<std::string> files;
-    for (char const* const base :
-         {"/run/systemd/system.control/", "/run/systemd/system/", "/etc/systemd/system.control/", "/etc/systemd/system/"})
-        for (auto const& path : unit_files::entries_of_directory(base + unit + ".d"))
-            if (path.extension() == ".conf" && !path.filename().string().starts_with("zzz-clusterd")) files.push_back(path);
-    std::ranges::sort(files);
-    return files;
-}
 
 std::vector<UnitSetting> read_unit_settings(std::vector<std::string> const& files) {
     std::vector<UnitSetting> settings;

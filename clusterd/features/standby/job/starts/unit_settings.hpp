@@ -10,8 +10,6 @@ struct UnitSetting {
     std::string file = {}, key = {}, value = {};
 };
 
-// The administrator's drop-ins. Those that clusterd writes are left out.
-std::vector<std::string> drop_ins_of_unit(std::string const& unit);
 // An empty assignment removes the earlier ones of its key. Only the first MiB of each file is read.
 std::vector<UnitSetting> read_unit_settings(std::vector<std::string> const& files);
 // Empty unless the setting requires a file, program or group that is missing.

@@ -8,6 +8,7 @@
 #include "clusterd/features/protect/machine/separations.hpp"
 #include "clusterd/features/protect/machine/state.hpp"
 #include "clusterd/features/standby/job/state/state_jobs.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
@@ -36,7 +37,8 @@ public:
         for (ResourceSpec const& each : group.resources) {
             Attributes const given(each.attributes);
             if (given.text("runs") == "both" || (each.type != "service" && each.type != "process")) continue;
-            Texts const behind = each.type == "service" ? services_behind({given.text("unit")}) : Texts{process_unit(each.name)};
+            Texts const behind =
+                each.type == "service" ? services_behind({given.text("unit")}) : Texts{machine::process_unit(each.name)};
             units_.insert(units_.end(), behind.begin(), behind.end());
             if (!behind.empty() && (main_ == nullptr || (given.text("unit").ends_with(".service") && !is_protectable())))
                 main_ = &each;

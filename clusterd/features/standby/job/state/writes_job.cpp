@@ -1,20 +1,21 @@
 #include "clusterd/features/protect/machine/found_paths.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
-#include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/features/standby/job/state/closed_files.hpp"
 #include "clusterd/features/standby/job/state/state_jobs.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/file_sets.hpp"
 
 #include <malloc.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <filesystem>
 
 namespace clusterd {
 namespace {
@@ -99,7 +100,7 @@ private:
         std::string const directory = event.path.substr(0, event.path.rfind('/'));
         if (!may_be_state(directory + "/file")) return none_in_directory;
         std::string const process = std::to_string(event.process);
-        WatchedGroup const* const group = group_of(unit_of_process(process));
+        WatchedGroup const* const group = group_of(machine::unit_of_process(process));
         if (group == nullptr) {
             for (WatchedGroup const& each : order_.groups)
                 if (std::ranges::count(each.users, event.owner) > 0 && ::access(("/proc/" + process + "/exe").c_str(), F_OK) != 0)
@@ -156,13 +157,13 @@ private:
     void look() {
         Texts processes{std::to_string(::getpid())};
         std::map<std::string, std::size_t> counts;
-        for (auto const& folder : unit_files::entries_of_directory("/proc")) {
-            std::string const process = folder.filename();
-            std::string const unit = process.find_first_not_of("0123456789") == std::string::npos ? unit_of_process(process) : "";
+        for (std::string const& process : machine::all_processes()) {
+            std::string const unit = machine::unit_of_process(process);
             WatchedGroup const* const group = group_of(unit);
             if (group == nullptr || ++counts[unit] > most_examined_processes) continue;
             processes.push_back(process);
-            for (std::string const& path : files_written_by(process)) note_write(*group, path);
+            auto const service = machine::describe_service({.processes = {process}}, {.open_files = true});
+            for (std::string const& path : service.written) note_write(*group, path);
         }
         if (std::exchange(has_muted_, false)) closed_.forget();
         closed_.watch(processes, order_.mounts);

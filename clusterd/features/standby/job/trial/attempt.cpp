@@ -12,6 +12,7 @@
 #include "clusterd/features/standby/job/trial/sandbox_guard.hpp"
 #include "clusterd/features/standby/job/trial/sandbox_systemd.hpp"
 #include "clusterd/features/standby/job/trial/steps.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
 #include "clusterd/platform/os/service_logs.hpp"
 #include "config/attributes.hpp"
@@ -41,7 +42,8 @@ constexpr Duration excused_check_patience = std::chrono::seconds(2);
 // The values may be secret.
 std::string remark_on_drop_ins(std::string const& unit) {
     std::string remark;
-    for (std::string const& file : drop_ins_of_unit(unit)) {
+    auto const service = machine::describe_service({.unit = unit}, {.drop_ins = true});
+    for (std::string const& file : service.drop_ins) {
         std::set<std::string> keys;
         for (UnitSetting const& setting : read_unit_settings({file})) keys.insert(setting.key);
         if (!keys.empty()) remark += fmt::format("; the drop-in {} sets {}", file, listed(keys));

@@ -1,11 +1,10 @@
 // See inputs.hpp.
 #include "clusterd/features/standby/job/trial/inputs.hpp"
 
-#include "clusterd/features/standby/job/starts/unit_settings.hpp"
 #include "clusterd/features/standby/job/trial/input_stamp.hpp"
 #include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
-#include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/os/log_lines.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -110,12 +109,13 @@ void Inputs::add_paths_named_in(std::string const& tree) {
 }
 
 void Inputs::add_unit(std::string const& unit) {
+    auto const service = machine::describe_service({.unit = unit}, {.drop_ins = true, .configuration = true});
     std::string const stem = unit.substr(0, unit.find_first_of("@."));
     for (char const* const parent : {"/etc/", "/var/lib/", "/var/log/", "/var/spool/", "/usr/share/"})
         add_named_path(parent + stem);
     for (char const* const parent : {"/etc/systemd/system/", "/usr/lib/systemd/system/"}) add_paths_named_in(parent + unit);
-    for (std::string const& file : drop_ins_of_unit(unit)) add_paths_named_in(file);
-    for (std::string const& path : machine::expand_paths(machine::unit_profile(unit).configuration)) {
+    for (std::string const& file : service.drop_ins) add_paths_named_in(file);
+    for (std::string const& path : service.configuration) {
         add(path, TrialInputKind::tree);
         add_paths_named_in(path);
     }
