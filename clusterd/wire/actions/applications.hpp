@@ -1,4 +1,4 @@
-// The actions of `clusterctl protect`, and what the journals store about it. The duty "data" performs them.
+// The actions of `clusterctl protect`, and what the journals store about it. The job "data" performs them.
 #pragma once
 
 #include "clusterd/wire/actions/data.hpp"

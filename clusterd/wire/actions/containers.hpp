@@ -1,4 +1,4 @@
-// The actions by which `clusterctl protect` gives the cluster podman's and Docker's containers. The duty "data" performs them.
+// The actions by which `clusterctl protect` gives the cluster podman's and Docker's containers. The job "data" performs them.
 #pragma once
 
 #include "clusterd/wire/actions/call.hpp"

@@ -1,4 +1,4 @@
-// The actions on data directories, and what the journals store about their addition and hand-back. The duty "data" performs them.
+// The actions on data directories, and what the journals store about their addition and hand-back. The job "data" performs them.
 #pragma once
 
 #include "clusterd/wire/actions/containers.hpp"
