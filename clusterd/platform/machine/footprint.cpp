@@ -69,7 +69,7 @@ void add_profile_of_program(Footprint& found, std::string const& program, Words 
 }
 
 void add_unit(Footprint& found, std::string const& unit) {
-    ServiceDescription const service = describe_service({.unit = unit}, {.command = true, .configuration = true});
+    ServiceDescription const service = describe_service({.unit = unit}, {.command = true, .drop_ins = true, .configuration = true});
     if (!service.is_complete) {
         found.is_complete = false;
         return;
@@ -77,8 +77,7 @@ void add_unit(Footprint& found, std::string const& unit) {
     found.units.insert(unit);
     found.unit_files.insert(service.unit_files.begin(), service.unit_files.end());
     // A drop-in that systemd has not loaded yet takes effect with the next reload.
-    for (std::string const& file : paths_matching("/etc/systemd/system/" + unit + ".d/*.conf"))
-        if (file.find("/zzz-clusterd") == std::string::npos) found.unit_files.insert(file);
+    found.unit_files.insert(service.drop_ins.begin(), service.drop_ins.end());
     if (service.property("DynamicUser") != "yes") found.users.insert(service.property("User"));
     found.reloads = service.property("CanReload") == "yes";
     found.named.insert(service.environment_files.begin(), service.environment_files.end());

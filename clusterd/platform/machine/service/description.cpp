@@ -39,11 +39,13 @@ void read_command_part(ServiceDescription& service) {
     service.command = expanded_command(service.property("ExecStart"), service.variables);
 }
 
+// systemd ignores hidden files.
 void read_drop_ins_part(ServiceDescription& service) {
     for (char const* const base :
          {"/run/systemd/system.control/", "/run/systemd/system/", "/etc/systemd/system.control/", "/etc/systemd/system/"})
         for (auto const& path : unit_files::entries_of_directory(base + service.unit + ".d"))
-            if (path.extension() == ".conf" && !is_drop_in_of_clusterd(path)) service.drop_ins.push_back(path);
+            if (path.extension() == ".conf" && !path.filename().string().starts_with('.') && !is_drop_in_of_clusterd(path))
+                service.drop_ins.push_back(path);
     std::ranges::sort(service.drop_ins);
 }
 
