@@ -24,17 +24,6 @@ std::string cups_listen_host(std::string const& address) {
 
 }  // namespace
 
-std::vector<std::string> samba_included_files(std::string_view text) {
-    std::vector<std::string> files;
-    std::istringstream lines{std::string(text)};
-    for (std::string line; std::getline(lines, line);) {
-        std::size_t const equals = line.find('=');
-        if (equals != std::string::npos && smb_folded(without_outer(line.substr(0, equals), " \t")) == "include")
-            files.push_back(without_outer(line.substr(equals + 1), " \t\r\""));
-    }
-    return files;
-}
-
 GaneshaSettings read_ganesha_settings(std::string_view text) {
     GaneshaSettings settings;
     std::string code;  // the text without comments and directives

@@ -1,4 +1,4 @@
-// Reads the few settings of Samba, nfs-ganesha and CUPS that a takeover depends on, and the state list of the kernel's NFS server.
+// Reads the few settings of nfs-ganesha and CUPS that a takeover depends on, and the state list of the kernel's NFS server.
 // Pure. Callers pass at most 1 MiB of text.
 #pragma once
 
@@ -7,9 +7,6 @@
 #include <vector>
 
 namespace clusterd {
-
-// The files that the `include` lines of an smb.conf name.
-std::vector<std::string> samba_included_files(std::string_view text);
 
 struct GaneshaSettings {
     std::string server_scope;  // empty: not set in this file

@@ -1,16 +1,16 @@
 // Whether this node's Samba could serve a share as the owner's does.
+#include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "config/resource_types/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
-#include "resources/common/server_settings.hpp"
 #include "resources/shares/samba_words.hpp"
-#include "resources/storage/fstab.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <filesystem>
 #include <mutex>
 #include <set>
 #include <sstream>
@@ -18,7 +18,6 @@
 namespace clusterd {
 namespace {
 
-constexpr std::size_t most_samba_files = 50;
 constexpr std::size_t most_listed_samba_users = 20;
 
 struct SambaFacts {
@@ -66,18 +65,6 @@ SambaFacts current_samba_facts() {
     std::lock_guard const lock(mutex);
     if (newest.gathered < asked || newest.configuration != configuration) newest = gather_samba_facts(configuration);
     return newest;
-}
-
-// testparm prints only the last include line of a section, so the files are read.
-bool samba_includes(std::string const& configuration, std::string const& wanted) {
-    std::vector<std::string> files{configuration};
-    for (std::size_t i = 0; i < files.size() && i < most_samba_files; ++i)
-        for (std::string const& file : samba_included_files(read_inspected_file(files[i]).value_or(""))) {
-            std::error_code error;
-            if (plain_path(file) == wanted || std::filesystem::weakly_canonical(file, error) == wanted) return true;
-            files.push_back(file);
-        }
-    return false;
 }
 
 std::string summary_of_samba_users(std::set<std::string> const& users) {
@@ -152,7 +139,7 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
              fmt::format("systemctl enable --now {}", machine::system_names().samba_unit));
     std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
     if (!is_one_server && !comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
-        !samba_includes(facts.configuration, include))
+        !machine::samba_includes(facts.configuration, include))
         lack(facts.configuration + " does not include the cluster's shares",
              fmt::format("add the line \"include = {}\" to the section [global], then run: systemctl reload {}", include,
                          machine::system_names().samba_unit));

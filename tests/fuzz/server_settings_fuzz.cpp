@@ -16,7 +16,6 @@
 
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
     std::string_view const text(reinterpret_cast<char const*>(data), size);
-    if (clusterd::samba_included_files(text).size() > size) std::abort();
     if (clusterd::read_ganesha_settings(text).server_scope.size() > size) std::abort();
     if (clusterd::read_cups_settings(text).names.size() > size) std::abort();
     clusterd::nfsd_states_use_device(text, 8, 1);

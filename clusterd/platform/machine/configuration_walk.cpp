@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <filesystem>
 
 namespace clusterd::machine {
 namespace {
@@ -143,6 +144,18 @@ bool is_dormant(std::string const& path) {
 
 bool is_snakeoil(std::string const& path) {
     return path.find("/ssl-cert-snakeoil.") != std::string::npos;
+}
+
+bool samba_includes(std::string const& configuration, std::string const& wanted) {
+    constexpr std::size_t most_samba_files = 50;
+    std::vector<std::string> files{configuration};
+    for (std::size_t i = 0; i < files.size() && i < most_samba_files; ++i)
+        for (std::string const& file : included_paths(text_of_file(files[i]))) {
+            std::error_code error;
+            if (plain_path(file) == wanted || std::filesystem::weakly_canonical(file, error) == wanted) return true;
+            files.push_back(file);
+        }
+    return false;
 }
 
 bool comes_from_a_package(std::string const& path) {

@@ -29,6 +29,9 @@ struct ConfigurationWalk {
 // It leaves out everything that is below `mounts` or belongs to one machine.
 ConfigurationWalk walk_configuration(Footprint const& footprint, std::vector<std::string> const& mounts);
 
+// Whether the smb.conf includes the file, directly or not. testparm prints only the last include line of a section.
+bool samba_includes(std::string const& configuration, std::string const& wanted);
+
 // Whether the file is a disabled site or module, or is made from another file.
 bool is_dormant(std::string const& path);
 // Debian makes such a certificate for each machine.

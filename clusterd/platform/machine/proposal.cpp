@@ -27,13 +27,7 @@ bool is_database_type(std::string const& type) {
 }
 
 bool lacks_samba_include() {
-    Footprint samba;
-    samba.configuration = {samba_configuration()};
-    auto const files = walk_configuration(samba, {}).files;
-    for (auto const& entry : files)
-        for (std::string const& line : effective_lines("", text_of_file(entry.first)))
-            if (line.ends_with("/clusterd.conf")) return false;
-    return !files.empty() && ::access(samba_configuration().c_str(), F_OK) == 0;
+    return ::access(samba_configuration().c_str(), F_OK) == 0 && !samba_includes(samba_configuration(), "/run/samba/clusterd.conf");
 }
 
 std::set<std::string> paths_to_copy(ConfigurationWalk const& walk, std::vector<std::string>& notes) {

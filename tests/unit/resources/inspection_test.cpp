@@ -1,5 +1,6 @@
 // Defects that would make a takeover fail, planted one at a time. Those of Samba, nfs-ganesha and CUPS that need a running server
 // are in those drivers' tests.
+#include "clusterd/platform/machine/texts.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/disk.hpp"
 #include "resources/storage/filesystem.hpp"
@@ -205,7 +206,7 @@ TEST_F(Inspections, CupsThatClientsCouldNotUseIsALack) {
 }
 
 TEST(ServerSettings, CommentsAreNotSettings) {
-    EXPECT_THAT(samba_included_files("; include = /a\n# include = /b\n\tInclude=/c \r\n"), ElementsAre("/c"));
+    EXPECT_THAT(machine::included_paths("; include = /a\n# include = /b\n\tInclude=/c \r\n"), ElementsAre("/c"));
     EXPECT_EQ(read_ganesha_settings("NFSv4 {\n# Server_Scope = a;\n}").server_scope, "");
     EXPECT_EQ(read_ganesha_settings("NFSv4 { server_scope =\n \"files\"; }").server_scope, "files");
     EXPECT_THAT(read_cups_settings("#Port 631\nListen [::1]:631\nListen /run/cups.sock\n").listen_hosts, ElementsAre("::1"));
