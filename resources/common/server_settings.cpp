@@ -52,13 +52,14 @@ CupsSettings read_cups_settings(std::string_view text) {
     bool allows_somebody = false;
     std::istringstream lines(smb_folded(text));
     for (std::string line; std::getline(lines, line);) {
-        std::istringstream words(line.substr(0, line.find('#')));
+        line = without_outer(line.substr(0, line.find('#')), " \t\r");
+        std::istringstream words(line);
         std::string directive;
         std::string value;
         words >> directive >> value;
         if (directive == "<location" || directive == "</location>") in_root_location = value == "/>";
         if (in_root_location && directive == "order") denies_by_default = value.starts_with("allow");
-        if (in_root_location && directive == "allow") allows_somebody = true;
+        if (in_root_location && directive == "allow" && !line.ends_with("localhost")) allows_somebody = true;
         if (directive == "port" || directive == "sslport") settings.listen_hosts.emplace_back("*");
         if ((directive == "listen" || directive == "ssllisten") && !value.empty() && !value.starts_with('/'))
             settings.listen_hosts.push_back(cups_listen_host(value));

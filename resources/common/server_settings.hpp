@@ -17,7 +17,7 @@ GaneshaSettings read_ganesha_settings(std::string_view text);
 struct CupsSettings {
     std::vector<std::string> listen_hosts;  // of Listen and Port, without the port; "*" for every address. No Unix sockets.
     std::vector<std::string> names;         // of ServerName and ServerAlias, in lower case
-    bool denies_remote_clients = false;     // <Location /> denies by default, and allows nobody
+    bool denies_remote_clients = false;     // <Location /> denies by default, and allows no other machine
 };
 CupsSettings read_cups_settings(std::string_view text);
 

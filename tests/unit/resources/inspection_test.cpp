@@ -210,6 +210,7 @@ TEST(ServerSettings, CommentsAreNotSettings) {
     EXPECT_EQ(read_ganesha_settings("NFSv4 {\n# Server_Scope = a;\n}").server_scope, "");
     EXPECT_EQ(read_ganesha_settings("NFSv4 { server_scope =\n \"files\"; }").server_scope, "files");
     EXPECT_THAT(read_cups_settings("#Port 631\nListen [::1]:631\nListen /run/cups.sock\n").listen_hosts, ElementsAre("::1"));
+    EXPECT_TRUE(read_cups_settings("<Location />\nOrder allow,deny\nAllow localhost # all\n</Location>\n").denies_remote_clients);
 }
 
 // In the form that drbd-utils prints for the module of version 9.
