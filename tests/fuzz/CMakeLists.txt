@@ -20,7 +20,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/features/setup/command/answers clusterd/features/setup/command/remote/join_cipher clusterd/features/setup/command/remote/messages
       clusterd/platform/machine/cron_text clusterd/features/protect/machine/places clusterd/features/protect/machine/preparation_text
       clusterd/features/protect/machine/containers/inspection clusterd/features/protect/machine/containers/podman_command
-      clusterd/platform/os/child_process clusterd/platform/os/run_child
+      clusterd/platform/os/child_process clusterd/platform/os/run_child clusterd/platform/os/run_program
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer

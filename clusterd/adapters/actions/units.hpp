@@ -1,4 +1,4 @@
-// Performs the actions of wire/actions/units.hpp. All functions throw Stop if they fail.
+// Performs the actions of wire/actions/units.hpp. They throw Stop if they fail.
 #pragma once
 
 #include "clusterd/operations/procedures/performer.hpp"
@@ -6,9 +6,5 @@
 namespace clusterd::procedures {
 
 void offer_unit_actions(Performer& performer);
-
-std::string run_systemctl(Texts arguments);
-// `names` is a list with commas. A property that the unit does not have is empty.
-std::map<std::string, std::string> unit_properties(std::string const& unit, std::string const& names);
 
 }  // namespace clusterd::procedures

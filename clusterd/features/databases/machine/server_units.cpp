@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/units.hpp"
 #include "config/file_sets.hpp"
 
@@ -16,7 +17,7 @@ namespace clusterd::procedures {
 namespace {
 
 UnitReply perform_on_service(UnitRequest const& request) {
-    auto properties = unit_properties(request.server.unit, "Id,LoadState,TriggeredBy,ControlGroup");
+    auto properties = value_or_stop(systemctl::properties(request.server.unit, "Id,LoadState,TriggeredBy,ControlGroup"));
     std::string const unit = properties["Id"];
     Texts const triggers = machine::words_between(properties["TriggeredBy"], " ");
     Texts starters = triggers;

@@ -8,6 +8,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/file_sets.hpp"
 
 #include <sys/stat.h>
@@ -145,10 +146,9 @@ Names paths_of_commands(ServiceDescription const& service) {
 
 std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
     std::vector<JobFacts> jobs;
-    auto const timers = machine::output_of({"systemctl", "list-units", "--type=timer", "--state=active", "--plain", "--no-legend"});
+    auto const timers = systemctl::list({"list-units", "--type=timer", "--state=active"}, systemctl::query_timeout);
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
-    for (std::string const& line : machine::words_between(*timers, "\n"))
-        find_timer(marks, line.substr(0, line.find(' ')), jobs, named);
+    for (systemctl::ListedUnit const& timer : *timers) find_timer(marks, timer.name, jobs, named);
     for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
         for (std::string const& path : machine::paths_matching(pattern))
             if (!machine::program_path(machine::system_names().cron_program).empty()) find_cron_file(marks, path, jobs, named);
@@ -157,7 +157,7 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
 
 void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit) {
     using namespace procedures;
-    if (starts_unit && !machine::output_of({"systemctl", "enable", "--now", "--", cron_unit_of(group)}))
+    if (starts_unit && !systemctl::order({"enable", "--now", "--", cron_unit_of(group)}, systemctl::query_timeout))
         throw Stop{exit_failed, cron_unit_of(group) + " does not start. See 'systemctl status " + cron_unit_of(group) + "'"};
     for (std::string const& path : paths) {
         std::string const text = value_or_stop(os::read_file(path, machine::longest_text));

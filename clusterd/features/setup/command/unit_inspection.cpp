@@ -4,6 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "config/text/values.hpp"
 
@@ -18,9 +19,9 @@ namespace {
 // systemd prints each listener as in "Listen=[::]:8080 (Stream)".
 std::vector<ListeningPort> ports_of_socket(std::string const& socket, std::vector<std::string> const& triggers) {
     if (std::find(triggers.begin(), triggers.end(), socket) == triggers.end()) return {};
-    if (unit_properties(socket, "ActiveState")["ActiveState"] != "active") return {};
+    if (value_or_stop(systemctl::property(socket, "ActiveState")) != "active") return {};
     std::vector<ListeningPort> ports;
-    std::string const listeners = run_systemctl({"show", "--property=Listen", "--value", "--", socket});
+    std::string const listeners = value_or_stop(systemctl::property(socket, "Listen"));
     for (std::string_view const line : split_lines(listeners)) {
         std::size_t const colon = line.rfind(':');
         if (!line.ends_with(" (Stream)") || line.starts_with('/') || line.starts_with('@') || colon == std::string_view::npos)
@@ -47,7 +48,8 @@ std::vector<std::string> users_of(std::vector<std::string> const& processes, std
 }  // namespace
 
 UnitFacts inspect_unit(std::string const& unit) {
-    auto properties = unit_properties(unit, "Id,LoadState,ActiveState,TriggeredBy,ConsistsOf,Type,User,DynamicUser,ControlGroup");
+    auto properties = value_or_stop(
+        systemctl::properties(unit, "Id,LoadState,ActiveState,TriggeredBy,ConsistsOf,Type,User,DynamicUser,ControlGroup"));
     std::vector<std::string> const processes = machine::processes_in_cgroup(properties["ControlGroup"]);
     UnitFacts facts;
     facts.name = unit;

@@ -3,6 +3,7 @@
 #include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/file_sets.hpp"
 
 #include <algorithm>
@@ -15,9 +16,10 @@ namespace {
 std::set<std::string> units_named_postgres() {
     std::set<std::string> names;
     for (char const* const verb : {"list-unit-files", "list-units"}) {
-        auto const listing = output_of({"systemctl", verb, "--all", "--plain", "--no-legend", "postgres*.service"}, 1);
-        for (std::string const& line : words_between(listing.value_or(""), "\n"))
-            if (std::string name = line.substr(0, line.find(' ')); !name.ends_with("@.service")) names.insert(std::move(name));
+        auto const units = systemctl::list({verb, "--all", "postgres*.service"}, systemctl::query_timeout);
+        if (!units) continue;
+        for (systemctl::ListedUnit const& unit : *units)
+            if (!unit.name.ends_with("@.service")) names.insert(unit.name);
     }
     return names;
 }

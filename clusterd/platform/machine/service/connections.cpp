@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 
 #include <cstdlib>
 
@@ -16,7 +17,7 @@ bool stays_on_this_machine(net::SocketEntry const& socket) {
 std::vector<UnixSocket> read_unix_sockets() {
     auto const inode = [](std::string const& word) { return static_cast<std::uint32_t>(std::strtoul(word.c_str(), nullptr, 10)); };
     std::vector<UnixSocket> sockets;
-    for (std::string const& line : words_between(output_of({"ss", "-Hxan"}).value_or(""), "\n"))
+    for (std::string const& line : words_between(os::run_program({"ss", "-Hxan"}, os::system_query).output().value_or(""), "\n"))
         if (auto const row = words_between(line, " "); row.size() == 8 && row[4] != "*")
             sockets.push_back({row[4].starts_with("/var/run/") ? row[4].substr(4) : row[4], inode(row[5]), inode(row[7])});
     return sockets;

@@ -1,7 +1,7 @@
 // The services that run on this node, from which the console's wizard lets the user choose.
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/machine/scene.hpp"
 #include "clusterd/platform/machine/service/connections.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "config/edit/edits.hpp"
 
@@ -16,31 +16,20 @@ std::string group_with_unit(Spec const& spec, std::string const& unit) {
     return {};
 }
 
-// The columns of `systemctl list-units` are the unit, three states and the description.
-std::string_view description_in_row(std::string_view row) {
-    for (int column = 0; column < 4; ++column) row = trim(row.substr(std::min(row.find(' '), row.size())));
-    return row;
-}
-
 }  // namespace
 
 std::vector<RunningService> running_services(Spec const& spec) {
-    std::string const rows =
-        required(output_of({"systemctl", "list-units", "--type=service", "--state=running", "--plain", "--no-legend", "--full"}));
+    auto const units = required(systemctl::list({"list-units", "--type=service", "--state=running"}, console_tool.timeout));
     machine::ServiceDescriptions running;
     machine::describe_running_services(running, {.sockets = true});
     machine::SocketTables const sockets{.tcp = net::sockets_seen_by("self")};
     std::vector<RunningService> services;
-    for (std::string_view const row : split_lines(rows)) {
-        std::string const unit(row.substr(0, row.find(' ')));
+    for (auto const& [unit, description] : units) {
         if (!unit.ends_with(".service") || unit.starts_with("clusterd")) continue;
         std::set<int> ports;
         for (UnitListener const& listener : sockets.tcp_listeners_of(running[unit])) ports.insert(listener.port);
-        services.push_back({unit,
-                            std::string(description_in_row(row)),
-                            {ports.begin(), ports.end()},
-                            group_with_unit(spec, unit),
-                            applications::is_shared_server(unit)});
+        services.push_back(
+            {unit, description, {ports.begin(), ports.end()}, group_with_unit(spec, unit), applications::is_shared_server(unit)});
     }
     return services;
 }

@@ -1,14 +1,12 @@
-// The few ways in which the helper uses systemd and clusterctl. Each function throws Stop if it fails.
+// The few ways in which the helper uses clusterctl. Each function throws Stop if it fails.
 #pragma once
 
-#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool::setup {
 
-using procedures::run_systemctl;
-using procedures::unit_properties;
 using procedures::value_or_stop;
 
 // The path of this program.

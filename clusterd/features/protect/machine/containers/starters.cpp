@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/profile.hpp"
 
@@ -118,22 +119,13 @@ std::map<std::string, std::string> rootless_processes(std::string const& program
 }  // namespace
 
 std::vector<Starter> container_starters() {
-    std::string const shown =
-        machine::output_of({"systemctl", "show", "--all",
-                            "--property=Id,ActiveState,UnitFileState,ExecStart,User,WorkingDirectory,ControlGroup", "--",
-                            "*.service"})
-            .value_or("") +
-        "\n";
+    auto units = systemctl::properties_of_all(
+        "*.service", "Id,ActiveState,UnitFileState,ExecStart,User,WorkingDirectory,ControlGroup", systemctl::query_timeout);
+    if (!units) return {};
     std::vector<Starter> starters;
-    std::map<std::string, std::string> properties;
-    for (std::string_view const line : split_lines(shown)) {
-        if (!line.empty()) {
-            properties[std::string(line.substr(0, line.find('=')))].append(line.substr(line.find('=') + 1));
-            continue;
-        }
+    for (systemctl::Properties& properties : *units) {
         Starter starter = starter_with(properties);
         bool const is_wanted = starter.is_active || properties["UnitFileState"] == "enabled";
-        properties.clear();
         if (!is_wanted || !has_word(starter, {"docker", "podman", "docker-compose", "podman-compose"}) ||
             !has_word(starter, {"run", "start", "up"}) || starter.unit == "podman-restart.service")
             continue;

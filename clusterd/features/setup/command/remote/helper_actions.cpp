@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "clusterd/adapters/actions/journal_file.hpp"
+#include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/network_probes.hpp"
 #include "clusterd/features/setup/command/remote/background_drill.hpp"

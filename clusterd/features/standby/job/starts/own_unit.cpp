@@ -3,6 +3,7 @@
 #include "clusterd/features/standby/job/starts/unit_settings.hpp"
 #include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "config/node_name.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -33,7 +34,7 @@ std::vector<std::string> values_after(std::string_view prefix, std::string const
 
 // An administrator's drop-in may choose the node in another way.
 bool unit_names_node_as_packaged() {
-    std::string const unit = run_for_inspection({"systemctl", "cat", own_unit_name}).output;
+    std::string const unit = systemctl::run({"cat", own_unit_name}, std::chrono::seconds(6)).out;
     auto const commands = values_after("ExecStart=", unit);
     auto const names = values_after("Environment=NODE=", unit);
     return !commands.empty() && commands.back().find("${NODE}") != std::string::npos && !names.empty() && names.back() == "%l" &&
