@@ -2,6 +2,7 @@
 #include "resources/commands/daemon_watch.hpp"
 
 #include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <poll.h>
@@ -12,7 +13,6 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -25,16 +25,9 @@ namespace {
 // even if its workers live on.
 constexpr Duration time_for_further_forks = std::chrono::milliseconds(500);
 
-std::string unified_cgroup_of(std::string const& process) {
-    std::ifstream file("/proc/" + process + "/cgroup");
-    for (std::string line; std::getline(file, line);)
-        if (line.starts_with("0::")) return line;
-    return {};
-}
-
 // The guard puts the cgroups of agent hosts and of resources side by side (clusterd/programs/guard/cgroup.hpp).
 std::string cgroup_of_resource(std::string const& resource) {
-    std::string const own = unified_cgroup_of("self");
+    std::string const own = machine::cgroup_of_process("self");
     std::size_t const last = own.rfind('/');
     if (last == std::string::npos || !own.substr(last).starts_with("/host-")) return {};
     return own.substr(0, last) + "/res-" + resource;
@@ -56,12 +49,9 @@ std::optional<std::uint64_t> start_time_of(std::string const& process) {
 // The start time and ID of each process in the cgroup, oldest first.
 std::vector<std::pair<std::uint64_t, pid_t>> processes_by_age(std::string const& cgroup) {
     std::vector<std::pair<std::uint64_t, pid_t>> all;
-    std::error_code error;
-    for (std::filesystem::directory_iterator it("/proc", error), end; !error && it != end; it.increment(error)) {
-        std::string const name = it->path().filename();
-        auto const pid = static_cast<pid_t>(std::strtol(name.c_str(), nullptr, 10));
-        if (pid <= 0 || unified_cgroup_of(name) != cgroup) continue;
-        if (auto const started = start_time_of(name)) all.emplace_back(*started, pid);
+    for (std::string const& process : machine::all_processes()) {
+        if (machine::cgroup_of_process(process) != cgroup) continue;
+        if (auto const started = start_time_of(process)) all.emplace_back(*started, std::stoi(process));
     }
     std::sort(all.begin(), all.end());
     return all;

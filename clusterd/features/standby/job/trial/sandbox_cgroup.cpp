@@ -2,26 +2,24 @@
 #include "clusterd/features/standby/job/trial/sandbox_cgroup.hpp"
 
 #include "clusterd/features/standby/job/trial/steps.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 
 #include <fmt/format.h>
 
 #include <sys/stat.h>
 #include <unistd.h>
-#include <sstream>
 
 namespace clusterd::trial {
 namespace {
 
 std::string own_cgroup_directory() {
-    std::string const memberships = file_text("/proc/self/cgroup");
+    std::string const own = machine::cgroup_of_process("self");
     auto const mounts = os::read_mount_table();
     if (!mounts) throw std::runtime_error(mounts.error());
-    for (std::string_view const line : split_lines(memberships))
-        for (os::MountEntry const& mount : *mounts)
-            if (line.starts_with("0::") && !line.starts_with("0::/..") && mount.type == "cgroup2" &&
-                is_within(line.substr(3), mount.root))
-                return mount.mount_point + "/" + std::string(line.substr(3 + mount.root.size()));
+    for (os::MountEntry const& mount : *mounts)
+        if (!own.empty() && !own.starts_with("/..") && mount.type == "cgroup2" && is_within(own, mount.root))
+            return mount.mount_point + "/" + own.substr(mount.root.size());
     // A command that has entered a container from outside is in none of its cgroups.
     for (os::MountEntry const& mount : *mounts)
         if (mount.type == "cgroup2") return mount.mount_point;
@@ -72,9 +70,8 @@ void join_cgroup(std::string const& path) {
 
 std::vector<pid_t> processes_in(std::string const& path) {
     std::vector<pid_t> all;
-    std::istringstream listed(file_text(path + "/cgroup.procs"));
-    for (pid_t pid = 0; listed >> pid;)
-        if (pid > 0) all.push_back(pid);
+    for (std::string const& process : machine::processes_in_cgroup_directory(path))
+        if (pid_t const pid = std::stoi(process); pid > 0) all.push_back(pid);
     for (auto const& child : child_cgroups(path))
         for (pid_t const pid : processes_in(child)) all.push_back(pid);
     return all;

@@ -1,6 +1,7 @@
 #include "clusterd/features/data/machine/copies/sending/cgroups.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/container_cgroups.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
@@ -10,7 +11,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 namespace clusterd::copying {
 namespace {
@@ -24,8 +24,7 @@ std::string line_after(std::string const& path, std::string_view prefix) {
 }
 
 void add_processes(std::filesystem::path const& cgroup, std::set<pid_t>& processes) {
-    std::ifstream list(cgroup / "cgroup.procs");
-    for (pid_t process = 0; list >> process;) processes.insert(process);
+    for (std::string const& process : machine::processes_in_cgroup_directory(cgroup)) processes.insert(std::stoi(process));
     std::error_code error;
     for (std::filesystem::directory_iterator each(cgroup, error), end; !error && each != end; each.increment(error))
         if (std::error_code gone; each->is_directory(gone)) add_processes(each->path(), processes);
@@ -49,7 +48,7 @@ std::string Cgroups::directory_of(std::string_view cgroup) const {
 }
 
 std::string Cgroups::of_process(pid_t process) const {
-    return directory_of(line_after(fmt::format("/proc/{}/cgroup", process), "0::"));
+    return directory_of(machine::cgroup_of_process(std::to_string(process)));
 }
 
 CgroupSet Cgroups::of_resources() const {
