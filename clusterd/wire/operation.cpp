@@ -29,6 +29,7 @@ BOOST_DESCRIBE_STRUCT(TaskResult, (), (state, message, code, client_ms, check, v
 
 namespace {
 
+// Released versions also recognize a greeting by these bytes, so greeting_json() must write this member first.
 constexpr std::string_view greeting_start = R"({"migrations":true,)";
 
 // apt takes a trailing minus for an order to remove the package.
