@@ -16,7 +16,8 @@ namespace {
 
 constexpr int patience_for_work = 20;  // A service that works without answering gets this many times the patience.
 constexpr Duration activity_sample = std::chrono::seconds(2), own_answer_timeout = std::chrono::seconds(2);
-constexpr Duration least_work = std::chrono::milliseconds(20);  // Within one sample.
+constexpr Duration least_work = std::chrono::milliseconds(20);     // Within one sample.
+constexpr Duration time_to_accept = std::chrono::milliseconds(2);  // For the check's own connection.
 constexpr Duration timeout_tolerance = std::chrono::milliseconds(200);
 
 class PatientAgent final : public Agent {
@@ -57,7 +58,9 @@ private:
     // The kernel completes the connections of a server that hangs.
     bool has_stuck_clients(Instant now) {
         if (now < next_look_) return false;
-        std::set<std::uint64_t> waiting = activity_at_port(port_, patience_).waiting;
+        std::this_thread::sleep_for(time_to_accept);
+        std::set<std::uint64_t> waiting;
+        if (has_waiting_clients(port_)) waiting = activity_at_port(port_, patience_).waiting;
         if (waiting_.empty() || !std::ranges::includes(waiting, waiting_)) {
             waiting_ = std::move(waiting);
             waiting_since_ = now;

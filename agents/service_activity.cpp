@@ -43,6 +43,13 @@ PortActivity activity_at_port(int port, Duration within) {
     return found;
 }
 
+bool has_waiting_clients(int port) {
+    bool found = false;
+    net::for_each_socket({.states = 1U << TCP_LISTEN, .port = port},
+                         [&](net::SocketEntry const& socket) { found = found || (socket.port == port && socket.unread > 0); });
+    return found;
+}
+
 // The guard's record names the cgroups of units, and the containers.
 std::vector<std::string> cgroups_of_resource(std::string const& resource, GuardClient& guard) {
     char const* const run = std::getenv("CLUSTERD_RUN_DIR");

@@ -19,6 +19,8 @@ struct PortActivity {
     std::set<std::uint64_t> waiting;  // The connections that it has not accepted yet.
 };
 PortActivity activity_at_port(int port, Duration within);
+// This is far cheaper, because the kernel need not walk its table of connections.
+bool has_waiting_clients(int port);
 
 // The directories of the cgroups that hold the resource's processes.
 std::vector<std::string> cgroups_of_resource(std::string const& resource, GuardClient& guard);

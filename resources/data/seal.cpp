@@ -96,7 +96,8 @@ void Seal::prepare() const {
 }
 
 void Seal::close() const {
-    if (top() == Top::other) return;
+    Top const found = top();
+    if (found == Top::other || (found == Top::seal && is_recorded() && has_entry(folder_ + "/original"))) return;
     prepare();
     if (top() == Top::seal) return;
     open();

@@ -14,12 +14,14 @@
 
 #include <fmt/format.h>
 
+#include <poll.h>
+#include <memory>
 #include <thread>
 
 namespace clusterd {
 namespace {
 
-constexpr Duration mount_watch_interval = std::chrono::seconds(1);
+constexpr Duration mount_watch_interval = std::chrono::seconds(1), unchanged_table_interval = std::chrono::seconds(10);
 constexpr Duration mount_users_grace = std::chrono::seconds(2);
 constexpr Duration unmount_patience = std::chrono::seconds(30);
 constexpr auto unmount_pause = std::chrono::milliseconds(50);
@@ -155,10 +157,16 @@ private:
                            source_);
     }
 
-    // Only the mount table is read, because a dead server would block any access to the filesystem.
+    // Only the mount table is read, because a dead server would block any access to the filesystem. The kernel signals
+    // each change of the mounts, but not that a parent was renamed or that an error has made a filesystem read-only.
     DriverOutcome watch() {
-        return online(mount_watch_interval, [this](OneShot&) {
+        auto const table = std::make_shared<UniqueFd>(open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC));
+        return online(mount_watch_interval, [this, table, read_again = long_ago](OneShot&) mutable {
+            pollfd change{table->get(), POLLPRI, 0};
+            bool const is_unchanged = *table && ::poll(&change, 1, 0) == 0;
+            if (is_unchanged && type_ != "btrfs" && boot_now() < read_again) return still_online();
             auto const mounts = os::read_mount_table();
+            read_again = mounts ? boot_now() + unchanged_table_interval : long_ago;
             if (!mounts) return unknown(mounts.error());
             os::MountEntry const* const mount = top_mount_at(*mounts, point_);
             if (mount == nullptr) return failed("the filesystem was unmounted outside the cluster");

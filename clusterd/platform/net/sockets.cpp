@@ -41,7 +41,8 @@ SocketEntry socket_in(nlmsghdr* message) {
                       .v6_only = socket_attribute<std::uint8_t>(message, INET_DIAG_SKV6ONLY) != 0,
                       .cgroup = socket_attribute<std::uint64_t>(message, INET_DIAG_CGROUP_ID),
                       .cookie = std::uint64_t{found.id.idiag_cookie[1]} << 32U | found.id.idiag_cookie[0],
-                      .expires_ms = found.idiag_expires};
+                      .expires_ms = found.idiag_expires,
+                      .unread = found.idiag_rqueue};
     // Of a connection that has not sent anything, the kernel reports the age instead. It has no ACK for data then either.
     if (auto const info = socket_attribute<LongTcpInfo>(message, INET_DIAG_INFO); info.bytes_acked > 1)
         entry.last_sent_ms = info.basic.tcpi_last_data_sent;

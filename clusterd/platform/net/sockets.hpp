@@ -25,6 +25,7 @@ struct SocketEntry {
     std::uint64_t cgroup = 0;  // The inode of the cgroup's directory. It is 0 before Linux 5.8, and after the connection's end.
     std::uint64_t cookie = 0;  // No other socket ever has the same.
     std::int64_t expires_ms = 0;
+    std::uint32_t unread = 0;                       // Bytes, or for a listening socket the connections that have not been accepted.
     std::optional<std::int64_t> last_sent_ms = {};  // How long ago it has sent data. See SocketQuery::with_last_sent.
 
     bool has_wildcard_address() const { return address.bytes == IpAddress().bytes; }

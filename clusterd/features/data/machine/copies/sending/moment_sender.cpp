@@ -97,7 +97,8 @@ MomentSender::Round MomentSender::send_moment(std::set<std::string> const& close
     Instant began = boot_now();
     // Only a file that the index has is looked for among the open ones, so a first pass must come before that search.
     if (examined_all_ == long_ago) pass({}, true);
-    if (began - searched_writers_ > search_writers_every) learn_other_writers();
+    if (searched_writers_ == long_ago) search_all_processes();
+    if (began - searched_writers_ > search_writers_every) use_shared_search();
     OpenWriters const known = present_writers();
     Instant pass_began = boot_now();
     bool const is_quiet = pass(known, closed != closed_ || began - examined_all_ > examine_all_every);
@@ -105,7 +106,7 @@ MomentSender::Round MomentSender::send_moment(std::set<std::string> const& close
         commit(began, closed);
         return {.moment = began};
     }
-    if (searched_writers_ < began) learn_other_writers();
+    if (searched_writers_ < began) search_all_processes();
     for (int passes = 1; passes < most_passes; ++passes) {
         outbox_.flush();
         if (boot_now() - pass_began < short_pass) break;
@@ -148,10 +149,22 @@ CgroupSet MomentSender::cgroups_to_pause() const {
     return cgroups;
 }
 
+void MomentSender::search_all_processes() {
+    learn_other_writers(numbered_entries("/proc"), boot_now());
+}
+
+void MomentSender::use_shared_search() {
+    MachineWriters const all = writers_of_machine(index_.file_devices(), boot_now() - search_writers_every);
+    std::set<pid_t> candidates;
+    for (auto const& [process, inode] : all.files)
+        if (index_.path_of(inode) != nullptr) candidates.insert(process);
+    learn_other_writers(candidates, all.searched);
+}
+
 // Containers, cron jobs and an operator's programs count as the application while they have one of its files open for writing.
-void MomentSender::learn_other_writers() {
-    searched_writers_ = boot_now();
-    other_writers_ = writers_among(numbered_entries("/proc")).processes;
+void MomentSender::learn_other_writers(std::set<pid_t> const& candidates, Instant searched) {
+    searched_writers_ = searched;
+    other_writers_ = writers_among(candidates).processes;
     for (std::string const& cgroup : means_.cgroups.of_processes(other_writers_)) other_cgroups_[cgroup] = searched_writers_;
     std::erase_if(other_cgroups_, [this](auto const& each) { return searched_writers_ - each.second > writer_is_remembered; });
 }

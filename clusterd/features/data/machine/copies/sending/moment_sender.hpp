@@ -63,7 +63,9 @@ private:
     OpenWriters present_writers();
     OpenWriters writers_among(std::set<pid_t> const& processes);
     CgroupSet cgroups_to_pause() const;
-    void learn_other_writers();
+    void search_all_processes();
+    void use_shared_search();
+    void learn_other_writers(std::set<pid_t> const& candidates, Instant searched);
     // Returns whether it found no change.
     bool pass(OpenWriters const& writers, bool examines_all = false);
     Round pass_in_pause(OpenWriters const& known);
