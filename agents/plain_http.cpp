@@ -3,6 +3,7 @@
 
 #include "agents/plain_http_response.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "config/text/mail_address.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -16,16 +17,9 @@
 namespace clusterd {
 namespace {
 
-bool has_only_letters_digits_and(std::string_view others, std::string_view text) {
-    return std::ranges::all_of(text, [others](char each) {
-        bool const is_letter = (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z');
-        return is_letter || (each >= '0' && each <= '9') || others.find(each) != std::string_view::npos;
-    });
-}
-
 // libcurl removes dot segments, fragments and empty queries, and may rewrite percent signs and characters outside ASCII.
 bool curl_keeps_path(std::string_view path) {
-    return has_only_letters_digits_and("/-._~?&=+,:;@!$'()*", path) && path.find("/.") == std::string_view::npos &&
+    return has_only_letters_digits_and(path, "/-._~?&=+,:;@!$'()*") && path.find("/.") == std::string_view::npos &&
            !path.ends_with('?');
 }
 
@@ -36,7 +30,7 @@ bool curl_keeps_host(std::string const& host) {
         inet_ntop(address->v6 ? AF_INET6 : AF_INET, address->bytes.data(), usual.data(), usual.size());
         return host == usual.data();
     }
-    return !host.empty() && host.front() >= 'a' && host.front() <= 'z' && has_only_letters_digits_and("-.", host) &&
+    return !host.empty() && host.front() >= 'a' && host.front() <= 'z' && has_only_letters_digits_and(host, "-.") &&
            !host.ends_with('.') && !host.ends_with(".onion");
 }
 

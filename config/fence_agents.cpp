@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/fence_kind.hpp"
 #include "clusterd/core/model/protection.hpp"
+#include "config/attributes.hpp"
 #include "config/text/values.hpp"
 
 #include <boost/algorithm/string/classification.hpp>
@@ -21,8 +22,7 @@ std::string fence_agent_name(std::string const& agent) {
 }
 
 std::string fence_parameter(ResourceSpec const& device, std::string const& name) {
-    auto const found = device.attributes.find("param:" + name);
-    return found == device.attributes.end() ? std::string() : found->second;
+    return Attributes(device.attributes).text("param:" + name);
 }
 
 // How long the agent waits for one change of the power state. 0 if it uses the common default of 20 s.

@@ -48,12 +48,6 @@ template Result<StandbyReport> parse_trial_document(std::string_view);
 template std::string trial_document_json(TrialInputs const&);
 template Result<TrialInputs> parse_trial_document(std::string_view);
 
-TrialReport uniform_report(TrialOrder const& order, char const* outcome, std::string const& message) {
-    GroupTrial group{order.group};
-    for (std::string const& resource : order.resources) group.trials.push_back({resource, outcome, message});
-    return {.groups = {group}};
-}
-
 std::string trial_order_json(TrialOrder const& order) {
     return json_fields::write(json_fields::object_of(order));
 }

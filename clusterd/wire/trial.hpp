@@ -37,9 +37,6 @@ struct TrialReport {
     bool postponed = false;  // Packages are being installed.
 };
 
-// The same result for each resource of the order.
-TrialReport uniform_report(TrialOrder const& order, char const* outcome, std::string const& message);
-
 std::string trial_order_json(TrialOrder const& order);
 std::string trial_report_json(TrialReport const& report);
 std::string trials_json(std::vector<TrialStatus> const& trials);

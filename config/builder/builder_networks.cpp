@@ -1,5 +1,6 @@
 // See builder.hpp: the rules for interfaces that are left out or given per node, and for link-local addresses.
 #include "clusterd/core/model/names.hpp"
+#include "config/attributes.hpp"
 #include "config/builder/builder.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/text/interfaces.hpp"
@@ -8,11 +9,6 @@
 
 namespace clusterd {
 namespace {
-
-std::string interface_attribute(AttributeMap::Map const& attributes) {
-    auto const it = attributes.find("interface");
-    return it == attributes.end() ? std::string() : it->second;
-}
 
 bool any_floating_address(Spec const& spec, std::function<bool(ResourceSpec const&)> const& matches) {
     return std::any_of(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& group) {
@@ -54,7 +50,7 @@ void SpecBuilder::check_link_local(ResourceSpec const& resource, std::map<std::s
     if (!prefix || !is_link_local(prefix->address)) return;
     std::string const address = format_address(prefix->address);
     std::string const place = "<ip-address name=" + quoted(resource.name) + ">: " + address;
-    std::string const interface = interface_attribute(resource.attributes);
+    std::string const interface = Attributes(resource.attributes).text("interface");
     if (interface.empty())
         return problems_.error(resource.line, place +
                                                   " is link-local, so the subnet exists on every interface and clusterd cannot "

@@ -1,6 +1,8 @@
 // See shares.hpp.
 #include "config/resource_types/shares.hpp"
 
+#include "clusterd/core/model/text.hpp"
+#include "config/attributes.hpp"
 #include "config/text/values.hpp"
 
 #include <algorithm>
@@ -8,17 +10,6 @@
 
 namespace clusterd {
 namespace {
-
-std::string text_of(std::map<std::string, std::string> const& all, std::string const& name) {
-    auto const it = all.find(name);
-    return it == all.end() ? std::string() : it->second;
-}
-
-std::string_view trimmed(std::string_view text) {
-    while (!text.empty() && std::isspace(static_cast<unsigned char>(text.front()))) text.remove_prefix(1);
-    while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back()))) text.remove_suffix(1);
-    return text;
-}
 
 bool one_line_only(std::string_view text) {
     return std::none_of(text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; });
@@ -48,12 +39,12 @@ Result<ShareOptions> parse_options(std::string_view text, std::pair<char const*,
     ShareOptions options;
     for (std::size_t at = 0; at <= text.size();) {
         std::size_t const end = std::min(text.find(';', at), text.size());
-        std::string_view const part = trimmed(text.substr(at, end - at));
+        std::string_view const part = trim(text.substr(at, end - at));
         at = end + 1;
         if (part.empty()) continue;
         std::size_t const equals = part.find('=');
-        std::string_view const name = trimmed(part.substr(0, std::min(equals, part.size())));
-        std::string_view const value = equals == std::string_view::npos ? std::string_view{} : trimmed(part.substr(equals + 1));
+        std::string_view const name = trim(part.substr(0, std::min(equals, part.size())));
+        std::string_view const value = equals == std::string_view::npos ? std::string_view{} : trim(part.substr(equals + 1));
         auto const fits = [blanks](unsigned char c) { return std::isalnum(c) || c == '_' || c == '-' || (blanks && (c == ' ' || c == ':')); };
         if (name.empty() || value.empty() || name.size() > 64 || !std::all_of(name.begin(), name.end(), fits))
             return Error{"\"" + std::string(part.substr(0, 64)) + "\" isn't NAME = VALUE; separate several options with semicolons"};
@@ -113,8 +104,8 @@ std::string smb_folded(std::string_view name) {
 }
 
 std::optional<std::string> why_no_share(std::map<std::string, std::string> const& all, std::string const& attribute) {
-    std::string const value = text_of(all, attribute);
-    bool const smb = text_of(all, "protocol") == "smb", kernel = text_of(all, "server") == "kernel";
+    std::string const value = Attributes(all).text(attribute);
+    bool const smb = Attributes(all).text("protocol") == "smb", kernel = Attributes(all).text("server") == "kernel";
     if (!one_line_only(value)) return "control characters are not allowed here";
     if (smb && value.ends_with('\\')) return "the value must not end with a backslash, which Samba reads as a line continuation";
     if (attribute == "path") {
@@ -146,7 +137,7 @@ std::optional<std::string> why_not_of_share(std::map<std::string, std::string> c
     };
     static constexpr Row rows[] = {{"comment", "smb", ""},   {"browseable", "smb", ""}, {"guest", "smb", ""},        {"valid-users", "smb", ""}, {"server", "nfs", ""},
                                    {"clients", "nfs", ""},   {"squash", "nfs", ""},     {"export-id", "nfs", ""},    {"grace", "nfs", "ganesha"}};
-    std::string const protocol = text_of(all, "protocol"), server = text_of(all, "server");
+    std::string const protocol = Attributes(all).text("protocol"), server = Attributes(all).text("server");
     for (Row const& row : rows) {
         if (row.name != attribute) continue;
         if (row.protocol != protocol) return "it applies only to protocol=\"" + std::string(row.protocol) + "\"";
@@ -157,14 +148,14 @@ std::optional<std::string> why_not_of_share(std::map<std::string, std::string> c
 }
 
 std::string share_name(std::map<std::string, std::string> const& all, std::string const& resource) {
-    std::string const given = text_of(all, "share"), name = given.empty() ? resource : given;
-    if (text_of(all, "protocol") == "smb") return name;
-    if (text_of(all, "server") == "kernel") return text_of(all, "path");
+    std::string const given = Attributes(all).text("share"), name = given.empty() ? resource : given;
+    if (Attributes(all).text("protocol") == "smb") return name;
+    if (Attributes(all).text("server") == "kernel") return Attributes(all).text("path");
     return name.starts_with('/') ? name : "/" + name;
 }
 
 int export_id(std::map<std::string, std::string> const& all, std::string const& resource) {
-    if (auto const given = parse_integer(text_of(all, "export-id"))) return static_cast<int>(*given);
+    if (auto const given = parse_integer(Attributes(all).text("export-id"))) return static_cast<int>(*given);
     std::uint32_t hash = 2166136261u;  // FNV-1a
     for (char c : resource) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619u;
     return static_cast<int>(1024 + hash % (65536 - 1024));

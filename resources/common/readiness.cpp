@@ -1,5 +1,6 @@
 #include "resources/common/readiness.hpp"
 
+#include "config/attributes.hpp"
 #include "config/types.hpp"
 #include "config/text/words.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -20,11 +21,6 @@
 
 namespace clusterd {
 namespace {
-
-std::string of(std::map<std::string, std::string> const& attributes, std::string const& name) {
-    auto const it = attributes.find(name);
-    return it == attributes.end() ? std::string() : it->second;
-}
 
 Result<std::string> check_key_file(std::string const& path) {
     struct stat status {};
@@ -50,7 +46,7 @@ public:
 
     // The resource runs here, so nothing is tried that could disturb it.
     Inspection settings() {
-        if (std::string const user = of(r_.attributes, "user"); !user.empty()) add_user_setting(user, found_);
+        if (std::string const user = Attributes(r_.attributes).text("user"); !user.empty()) add_user_setting(user, found_);
         if (descriptor_of(r_).has_settings) check_readiness_of_type(check_);
         return {.settings = std::move(found_.settings)};
     }
@@ -62,7 +58,7 @@ private:
     // What every type has: the table says which attribute is a command, an interface, a file with a secret.
     void attributes(TypeInfo const& type, std::map<std::string, std::string> const& given, std::string const& where) {
         for (auto const& a : type.attributes) {
-            std::string const value = of(given, std::string(a.name));
+            std::string const value = Attributes(given).text(std::string(a.name));
             if (value.empty() || comes_with_it(value)) continue;
             bool const runs_in_container = &type == find_type("container");
             if (a.kind == AttributeKind::command && !runs_in_container) command(value, where);

@@ -24,12 +24,7 @@ constexpr std::size_t stamp_record_size = 128;
 constexpr Duration copy_stamp_interval = std::chrono::seconds(1);
 
 std::uint64_t stamp_series_of(std::string const& node, std::string const& directory) {
-    std::string const place = node + ":" + directory;
-    std::array<unsigned char, crypto_shorthash_KEYBYTES> const key{};
-    std::uint64_t hash = 0;
-    crypto_shorthash(reinterpret_cast<unsigned char*>(&hash), reinterpret_cast<unsigned char const*>(place.data()), place.size(),
-                     key.data());
-    return hash | 1U;
+    return stable_hash(node + ":" + directory) | 1U;
 }
 
 // The server's user can redirect both names, so only what belongs to that user is opened. Backup programs and pg_rewind need the
@@ -64,6 +59,14 @@ bool remember_stamps(std::string const& path, KnownStamps const& stamps) {
 }
 
 }  // namespace
+
+std::uint64_t stable_hash(std::string const& text) {
+    std::array<unsigned char, crypto_shorthash_KEYBYTES> const key{};
+    std::uint64_t hash = 0;
+    crypto_shorthash(reinterpret_cast<unsigned char*>(&hash), reinterpret_cast<unsigned char const*>(text.data()), text.size(),
+                     key.data());
+    return hash;
+}
 
 std::string KnownStamps::text() const {
     return fmt::format("{} {} {} {} {} {}", own.series, own.count, peer.series, peer.count, resumed_from, resumed_at);

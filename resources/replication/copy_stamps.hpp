@@ -70,4 +70,7 @@ private:
     bool peer_went_back_ = false;
 };
 
+// It is the same in every build and version, so it may be stored.
+std::uint64_t stable_hash(std::string const& text);
+
 }  // namespace clusterd

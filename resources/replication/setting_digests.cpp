@@ -18,12 +18,6 @@ namespace {
 
 constexpr std::size_t longest_digest_file = 4U << 20;
 
-std::string digest_of_setting(std::string const& value) {
-    std::array<unsigned char, crypto_generichash_BYTES_MIN> hash{};
-    crypto_generichash(hash.data(), hash.size(), reinterpret_cast<unsigned char const*>(value.data()), value.size(), nullptr, 0);
-    return fmt::format("{:02x}", fmt::join(hash, ""));
-}
-
 std::string stamp_of_settings_path(std::string const& path, int depth) {
     struct stat file{};
     if (stat(path.c_str(), &file) != 0) return "-";
@@ -34,6 +28,12 @@ std::string stamp_of_settings_path(std::string const& path, int depth) {
 }
 
 }  // namespace
+
+std::string short_digest(std::string const& text) {
+    std::array<unsigned char, crypto_generichash_BYTES_MIN> hash{};
+    crypto_generichash(hash.data(), hash.size(), reinterpret_cast<unsigned char const*>(text.data()), text.size(), nullptr, 0);
+    return fmt::format("{:02x}", fmt::join(hash, ""));
+}
 
 SettingDigests::SettingDigests(std::string const& kind, std::string const& resource)
     : path_(StateFile::usual_path(kind, resource)) {
@@ -53,7 +53,7 @@ void SettingDigests::update(Values const& values, std::set<std::string> const& n
     known_ = true;
     for (std::string const& name : names) {
         digests_.erase(name);
-        if (values.contains(name)) digests_[name] = digest_of_setting(values.at(name));
+        if (values.contains(name)) digests_[name] = short_digest(values.at(name));
     }
     if (path_.empty()) return;
     std::string text;
@@ -66,7 +66,7 @@ void SettingDigests::update(Values const& values, std::set<std::string> const& n
 std::set<std::string> SettingDigests::changes(Values const& values) const {
     std::set<std::string> names;
     for (auto const& [name, value] : values)
-        if (!digests_.contains(name) || digests_.at(name) != digest_of_setting(value)) names.insert(name);
+        if (!digests_.contains(name) || digests_.at(name) != short_digest(value)) names.insert(name);
     for (auto const& [name, digest] : digests_)
         if (!values.contains(name)) names.insert(name);
     return names;

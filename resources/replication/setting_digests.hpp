@@ -9,6 +9,9 @@
 
 namespace clusterd {
 
+// BLAKE2b-128, in hexadecimal. Nodes of different versions compare it, so it must not change.
+std::string short_digest(std::string const& text);
+
 class SettingDigests {
 public:
     using Values = std::map<std::string, std::string>;  // A name has no line break.

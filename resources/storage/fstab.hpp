@@ -1,5 +1,7 @@
-// Reads /etc/fstab, and normalizes the paths of mount points. Header-only, because the worker does not link the drivers.
+// Reads /etc/fstab, and recognizes the mount points of the system. Header-only, because the worker does not link the drivers.
 #pragma once
+
+#include "config/file_sets.hpp"
 
 #include <mntent.h>
 #include <algorithm>
@@ -12,13 +14,6 @@
 #include <vector>
 
 namespace clusterd {
-
-// Without doubled slashes, dots and a trailing slash. Symbolic links are not resolved.
-inline std::string plain_path(std::string const& path) {
-    std::string plain = std::filesystem::path(path).lexically_normal();
-    if (plain.size() > 1 && plain.ends_with('/')) plain.pop_back();
-    return plain;
-}
 
 // A filesystem that is mounted here belongs to the machine, whatever the configuration says.
 inline bool is_system_directory(std::string const& path) {

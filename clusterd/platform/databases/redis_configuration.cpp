@@ -50,14 +50,6 @@ std::optional<std::string> take_redis_word(std::string_view& rest) {
     return word;
 }
 
-std::vector<std::string> redis_files_matching(std::string const& pattern) {
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (glob(pattern.c_str(), GLOB_NOMAGIC, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    globfree(&found);
-    return paths;
-}
-
 Result<Done> add_redis_file(RedisConfiguration& configuration, std::string const& path, int& files) {
     if (++files > most_redis_files) return Error{configuration.path + " includes itself, or more than 100 files"};
     auto const text = os::read_file(path, longest_redis_file);
@@ -72,7 +64,8 @@ Result<Done> add_redis_file(RedisConfiguration& configuration, std::string const
         configuration.lines.push_back(words);
         if (words[0] != "include") continue;
         // The setting `dir` changes the server's working directory at once.
-        for (std::string const& included : redis_files_matching(std::filesystem::path("/") / configuration.value("dir") / words[1]))
+        for (std::string const& included :
+             os::glob_paths(std::filesystem::path("/") / configuration.value("dir") / words[1], GLOB_NOMAGIC))
             if (auto const added = add_redis_file(configuration, included, files); !added) return added.failure();
     }
     return Done{};
@@ -111,7 +104,7 @@ std::vector<RedisConfiguration> installed_redis_configurations() {
     std::vector<RedisConfiguration> installed;
     std::set<std::string> seen;
     for (char const* pattern : layouts::redis_configurations) {
-        for (std::string const& path : redis_files_matching(pattern)) {
+        for (std::string const& path : os::glob_paths(pattern, GLOB_NOMAGIC)) {
             if (!seen.insert(path).second) continue;
             auto found = read_redis_configuration(path);
             if (found && !found->values.contains("sentinel")) installed.push_back(std::move(*found));

@@ -3,7 +3,6 @@
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
 
-#include <glob.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -17,11 +16,7 @@ std::string text_of_file(std::string const& path) {
 }
 
 std::vector<std::string> paths_matching(std::string const& pattern) {
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (::glob(pattern.c_str(), 0, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    ::globfree(&found);
-    return paths;
+    return os::glob_paths(pattern, 0);
 }
 
 std::vector<std::string> own_addresses() {

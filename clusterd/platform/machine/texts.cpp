@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/databases/postgres_own_settings.hpp"
+#include "config/text/characters.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -30,13 +31,8 @@ bool is_set_by_clusterd(std::string_view path, std::string_view line) {
     return is_one_of(key, {"replicaof", "slaveof", "masteruser", "masterauth", "min-replicas-to-write", "min-replicas-max-lag"});
 }
 
-std::string in_lower_case(std::string word) {
-    for (char& letter : word) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-    return word;
-}
-
 bool names_an_essential_file(std::string const& word) {
-    std::string const directive = in_lower_case(word);
+    std::string const directive = ascii_lower(word);
     if (directive.find('/') != std::string::npos || mentions(directive, {"-base", "cache", "log"})) return false;
     return mentions(directive, {"crt", "cert", "key", "ssl", "tls", "include", "ca-file", "cafile", "crl", "user_file", "userfile",
                                 "conf-file", "conf-dir", "hba_file", "ident_file", "aclfile"});
@@ -55,7 +51,7 @@ std::vector<std::string> values_of_directives(std::string_view text, std::vector
         if (line.starts_with(';')) continue;
         for (std::string const& statement : words_between(line.substr(0, line.find('#')), ";{}")) {
             std::string_view rest = trim(statement);
-            std::string const directive = in_lower_case(std::string(rest.substr(0, rest.find_first_of(" \t=:"))));
+            std::string const directive = ascii_lower(rest.substr(0, rest.find_first_of(" \t=:")));
             if (std::ranges::count(directives, directive) == 0 || mentions(rest, {"$", "%"})) continue;
             rest = trim(rest.substr(directive.size()), " \t=:");
             auto const words = words_between(rest, mentions(rest, {"\"", "'"}) ? "\"'" : " \t");
@@ -125,7 +121,7 @@ std::vector<std::string> included_paths(std::string_view text) {
 }
 
 std::vector<std::string> document_roots(std::string_view text, std::vector<std::string> directives) {
-    std::ranges::transform(directives, directives.begin(), in_lower_case);
+    std::ranges::transform(directives, directives.begin(), ascii_lower);
     auto roots = values_of_directives(text, directives);
     std::erase_if(roots, [](std::string const& root) { return !root.starts_with('/'); });
     return roots;

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -64,6 +65,14 @@ Result<std::string> read_file(std::string const& path, std::size_t limit) {
     if (!bytes) return Error{"cannot read " + path + ": " + bytes.error()};
     if (bytes->size() > limit) return Error{path + " is larger than the limit of " + std::to_string(limit) + " bytes"};
     return bytes;
+}
+
+std::vector<std::string> glob_paths(std::string const& pattern, int flags) {
+    glob_t found{};
+    std::vector<std::string> paths;
+    if (::glob(pattern.c_str(), flags, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    ::globfree(&found);
+    return paths;
 }
 
 Result<Done> write_all(int fd, std::string_view bytes) {

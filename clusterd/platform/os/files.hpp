@@ -11,6 +11,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace clusterd::os {
 
@@ -20,6 +21,9 @@ Result<std::string> read_up_to(int fd, std::size_t limit);
 
 // Reads a whole regular file, also one in /proc or /sys. It refuses a file that is longer than `limit`, a device and a FIFO.
 Result<std::string> read_file(std::string const& path, std::size_t limit);
+
+// The paths that match a pattern of glob(3), which also describes the flags. An error gives no paths.
+std::vector<std::string> glob_paths(std::string const& pattern, int flags);
 
 // Writes at the current position, and continues after a short write or a signal.
 Result<Done> write_all(int fd, std::string_view bytes);

@@ -21,15 +21,6 @@ constexpr std::size_t most_log_files = 32;
 constexpr std::int64_t longest_log_addition = 16 << 10;
 constexpr int most_added_messages = 200;
 
-std::vector<std::string> files_like(std::string const& pattern) {
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (::glob(pattern.c_str(), GLOB_BRACE | GLOB_NOESCAPE, nullptr, &found) == 0)
-        paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    ::globfree(&found);
-    return paths;
-}
-
 }  // namespace
 
 std::string service_stem(std::string const& unit_or_program) {
@@ -42,7 +33,7 @@ LogSizes log_files_of(std::string const& unit_or_program, std::vector<std::strin
         patterns.push_back("/var/log/{" + stem + "/*{log,.err},{,*/}" + stem + ".log,*/log." + stem + "}");
     LogSizes sizes;
     for (std::string const& pattern : patterns)
-        for (std::string const& path : files_like(pattern))
+        for (std::string const& path : glob_paths(pattern, GLOB_BRACE | GLOB_NOESCAPE))
             if (struct stat status{}; path.find("access", path.rfind('/')) == std::string::npos && sizes.size() < most_log_files &&
                                       ::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode))
                 sizes[path] = status.st_size;
@@ -67,7 +58,7 @@ std::string text_added_to_logs(LogSizes const& before, LogSizes const& now) {
 
 // The archived files are left closed, so the cost does not grow with the journal.
 std::string text_added_to_journal(std::string const& unit, std::int64_t& after_us) {
-    auto files = files_like("/{run,var}/log/journal/*/{system,user-*}.journal");
+    auto files = glob_paths("/{run,var}/log/journal/*/{system,user-*}.journal", GLOB_BRACE | GLOB_NOESCAPE);
     std::erase_if(files, [](std::string const& path) { return path.find('@') != std::string::npos; });
     std::vector<char const*> names(files.size() + 1);
     std::ranges::transform(files, names.begin(), &std::string::c_str);

@@ -1,8 +1,9 @@
 #include "resources/replication/mariadb/parts.hpp"
 
+#include "resources/replication/setting_digests.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sodium.h>
 
 #include <algorithm>
 #include <array>
@@ -21,12 +22,6 @@ constexpr char const* without_shipped_routines =
 
 bool is_one_of(std::string const& word, std::initializer_list<std::string_view> words) {
     return std::find(words.begin(), words.end(), word) != words.end();
-}
-
-std::string short_digest(std::string const& text) {
-    std::array<unsigned char, crypto_generichash_BYTES_MIN> hash{};
-    crypto_generichash(hash.data(), hash.size(), reinterpret_cast<unsigned char const*>(text.data()), text.size(), nullptr, 0);
-    return fmt::format("{:02x}", fmt::join(hash, ""));
 }
 
 std::string text_of_rows(Rows const& rows) {

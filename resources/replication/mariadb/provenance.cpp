@@ -1,11 +1,11 @@
 #include "resources/replication/mariadb/provenance.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/copy_stamps.hpp"
 #include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/server_process.hpp"
 
 #include <fmt/format.h>
-#include <sodium.h>
 
 #include <sys/stat.h>
 #include <algorithm>
@@ -41,14 +41,6 @@ UniqueFd open_record(fs::path const& path) {
 void write_record(UniqueFd const& file, fs::path const& path, std::string text) {
     text.resize(record_size - 1, ' ');
     if (!os::write_all(file.get(), text + '\n') || fdatasync(file.get()) != 0) throw_errno(path);
-}
-
-std::uint64_t stable_hash(std::string const& text) {
-    std::array<unsigned char, crypto_shorthash_KEYBYTES> const key{};
-    std::uint64_t hash = 0;
-    crypto_shorthash(reinterpret_cast<unsigned char*>(&hash), reinterpret_cast<unsigned char const*>(text.data()), text.size(),
-                     key.data());
-    return hash;
 }
 
 // It is all zeros for a missing file.

@@ -1,5 +1,7 @@
 #include "resources/replication/postgres/formats.hpp"
 
+#include "clusterd/core/model/text.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,20 +15,8 @@ namespace {
 constexpr std::string_view access_line_comment = "# managed by clusterd";
 constexpr std::size_t longest_failure = 300;
 
-std::vector<std::string_view> lines_in(std::string_view text) {
-    std::vector<std::string_view> lines;
-    while (!text.empty()) {
-        std::size_t const end = std::min(text.find('\n'), text.size());
-        lines.push_back(text.substr(0, end));
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-    return lines;
-}
-
 std::string_view trimmed(std::string_view text) {
-    std::size_t const first = text.find_first_not_of(" \t\r");
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
+    return trim(text, " \t\r");
 }
 
 // Removes the first word from `text`, and returns it.
@@ -117,7 +107,7 @@ bool has_first_segment(std::string_view backup_label, std::vector<std::string> c
 }
 
 LockFile parse_lock_file(std::string_view text) {
-    std::vector<std::string_view> lines = lines_in(text);
+    std::vector<std::string_view> lines = split_lines(text);
     lines.resize(8);
     bool const single_user = lines[0].starts_with('-');  // A server in single-user mode writes a negative number.
     if (single_user) lines[0].remove_prefix(1);
@@ -130,7 +120,7 @@ LockFile parse_lock_file(std::string_view text) {
 
 ControlData parse_control_data(std::string_view text) {
     ControlData values;
-    for (std::string_view const line : lines_in(text)) {
+    for (std::string_view const line : split_lines(text)) {
         std::size_t const colon = line.find(':');
         if (colon != std::string_view::npos) values.emplace(line.substr(0, colon), trimmed(line.substr(colon + 1)));
     }
@@ -204,7 +194,7 @@ std::optional<std::string> transplanted_snapshot(std::string_view of_replica, st
 
 std::map<Timeline, Lsn> parse_switch_points(std::string_view text) {
     std::map<Timeline, Lsn> points;
-    for (std::string_view line : lines_in(text)) {
+    for (std::string_view line : split_lines(text)) {
         auto const timeline = static_cast<Timeline>(number_in(take_word(line)));
         if (timeline != 0) points[timeline] = lsn_in(take_word(line));
     }
@@ -213,7 +203,7 @@ std::map<Timeline, Lsn> parse_switch_points(std::string_view text) {
 
 Promotions parse_promotions(std::string_view text) {
     Promotions promotions;
-    for (std::string_view line : lines_in(text)) {
+    for (std::string_view line : split_lines(text)) {
         auto const timeline = static_cast<Timeline>(number_in(take_word(line)));
         if (timeline != 0) promotions[timeline] = number_in(take_word(line), 16);
     }
@@ -228,14 +218,14 @@ std::string format_promotions(Promotions const& promotions) {
 
 std::optional<std::string> setting_in(std::string_view text, std::string_view name) {
     std::optional<std::string> value;
-    for (std::string_view line : lines_in(text))
+    for (std::string_view line : split_lines(text))
         if (take_setting_name(line) == name) value = setting_value(line);
     return value;
 }
 
 std::string with_settings(std::string_view text, std::map<std::string, std::string> const& settings) {
     std::string changed;
-    for (std::string_view const line : lines_in(text)) {
+    for (std::string_view const line : split_lines(text)) {
         std::string_view rest = line;
         if (!settings.contains(take_setting_name(rest))) changed.append(line).append("\n");
     }
@@ -251,13 +241,13 @@ std::string with_access_lines(std::string_view text, std::string const& role, st
         changed += fmt::format("host postgres,replication {} {}/{} scram-sha-256 {}\n", role, address.substr(0, address.find('%')),
                                prefix, access_line_comment);
     }
-    for (std::string_view const line : lines_in(text))
+    for (std::string_view const line : split_lines(text))
         if (!trimmed(line).ends_with(access_line_comment)) changed.append(line).append("\n");
     return changed;
 }
 
 std::string marked_error_in(std::string_view output) {
-    std::vector<std::string_view> lines = lines_in(output);
+    std::vector<std::string_view> lines = split_lines(output);
     // Refused and disconnected clients also cause FATAL lines, but they do not explain why the server ended.
     for (std::string_view const noise : {"the database system is", "FATAL:  terminating ", "HINT:  "})
         std::erase_if(lines, [noise](std::string_view line) { return line.find(noise) != std::string_view::npos; });
@@ -286,7 +276,7 @@ ServerError login_error_in(std::string_view message) {
     constexpr std::string_view separator = ":  ";
     constexpr std::size_t sqlstate_length = 5;
     ServerError error;
-    for (std::string_view const line : lines_in(message)) {
+    for (std::string_view const line : split_lines(message)) {
         if (line.find(separator) == std::string_view::npos) continue;
         std::string_view const rest = line.substr(line.find(separator) + separator.size());
         bool const has_state =

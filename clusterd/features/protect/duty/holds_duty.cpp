@@ -6,6 +6,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/update/model/migration.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_library.hpp"
@@ -23,16 +24,12 @@ namespace {
 
 constexpr Duration shutdown_question_timeout = std::chrono::seconds(2);
 
-bool is_protected_unit(ResourceSpec const& resource) {
-    return resource.type == "service" && !is_clone(resource) && !resource.attributes.at("unit").starts_with("clusterd-cron@");
-}
-
 ResourceSpec const* service_with_older_protection(GroupSpec const& group) {
     bool const has_state = replicated_resource(group) != nullptr || std::ranges::any_of(group.resources, is_data);
     bool const shows_old_data = std::ranges::any_of(
         group.resources, [](ResourceSpec const& each) { return is_data(each) && !each.attributes.contains("seal"); });
     auto const service = std::ranges::find_if(group.resources, [&](ResourceSpec const& each) {
-        return is_protected_unit(each) && each.attributes.at("unit").ends_with(".service") &&
+        return ops::is_application_unit(each) && each.attributes.at("unit").ends_with(".service") &&
                (shows_old_data || !each.attributes.contains("manual-stop"));
     });
     return has_state && service != group.resources.end() ? &*service : nullptr;
@@ -132,7 +129,7 @@ private:
         if (!is_elsewhere) elsewhere_.erase(group.name);
         if (!is_elsewhere || std::ranges::none_of(group.resources, can_be_held) || !elsewhere_.insert(group.name).second) return;
         for (ResourceSpec const& resource : group.resources) {
-            if (!is_protected_unit(resource) || !can_be_held(resource)) continue;
+            if (!ops::is_application_unit(resource) || !can_be_held(resource)) continue;
             std::string const& unit = resource.attributes.at("unit");
             std::string const text =
                 fmt::format("{} runs on {}, in the cluster group {}. It cannot start on {}: see 'clusterctl status'.", unit,

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/databases/command/adoption_plan.hpp"
+#include "config/text/mail_address.hpp"
 #include "config/text/spelling.hpp"
 #include "config/types.hpp"
 
@@ -15,10 +16,7 @@ namespace clusterd::tool::setup {
 namespace {
 
 bool has_only(std::string_view text, std::string_view punctuation) {
-    return std::all_of(text.begin(), text.end(), [&](char c) {
-        bool const alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        return alphanumeric || punctuation.find(c) != std::string_view::npos;
-    });
+    return text.empty() || has_only_letters_digits_and(text, punctuation);
 }
 
 bool has_control_character(std::string_view text) {

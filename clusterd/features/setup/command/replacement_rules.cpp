@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/features/setup/command/inspection.hpp"
+#include "config/attributes.hpp"
 #include "config/credential_files.hpp"
 #include "config/profiles/layouts.hpp"
 #include "config/text/values.hpp"
@@ -22,13 +23,8 @@ std::string old_machines_sign_of_life(Status const& status) {
     return status.facts.peer_rejected ? "packets arrive from its address" : "";
 }
 
-std::string attribute_or_empty(AttributeMap::Map const& attributes, std::string const& name) {
-    auto const found = attributes.find(name);
-    return found == attributes.end() ? std::string() : found->second;
-}
-
 std::vector<std::string> programs_of_driver(ResourceSpec const& resource) {
-    auto const given = [&](char const* name) { return attribute_or_empty(resource.attributes, name); };
+    auto const given = [&](char const* name) { return Attributes(resource.attributes).text(name); };
     std::string agent = given("agent");
     std::replace(agent.begin(), agent.end(), ':', '/');
     std::string const cluster_programs = layouts::DebianCluster::named(given("cluster")).programs();
@@ -58,11 +54,11 @@ void add_program_of_command(std::string const& command, NeededSoftware& needed) 
 void add_programs_of_commands(TypeInfo const& type, AttributeMap::Map const& given, NeededSoftware& needed) {
     for (Attribute const& attribute : type.attributes)
         if (attribute.kind == AttributeKind::command && !type.is_guest)
-            add_program_of_command(attribute_or_empty(given, std::string(attribute.name)), needed);
+            add_program_of_command(Attributes(given).text(std::string(attribute.name)), needed);
 }
 
 void add_software_of_resource(ResourceSpec const& resource, NeededSoftware& needed) {
-    if (descriptor_of(resource).names_unit) needed.units.insert(attribute_or_empty(resource.attributes, "unit"));
+    if (descriptor_of(resource).names_unit) needed.units.insert(Attributes(resource.attributes).text("unit"));
     for (std::string const& program : programs_of_driver(resource)) needed.programs.insert(program);
     add_programs_of_commands(descriptor_of(resource), resource.attributes, needed);
     for (HealthSpec const& check : resource.health) add_programs_of_commands(descriptor_of(check), check.attributes, needed);
@@ -130,7 +126,7 @@ std::vector<std::string> groups_drawn_to(Spec const& spec, NodeIndex node) {
 
 NeededSoftware needed_software(Spec const& spec, NodeIndex node) {
     NeededSoftware needed{{}, {"nft"}};
-    for (FenceSpec const& fence : spec.fences) needed.programs.insert(attribute_or_empty(fence.device.attributes, "agent"));
+    for (FenceSpec const& fence : spec.fences) needed.programs.insert(Attributes(fence.device.attributes).text("agent"));
     for (GroupSpec const& group : spec.groups) {
         if (!group.possible[at(node)]) continue;
         for (HookSpec const& hook : group.hooks) add_program_of_command(hook.command, needed);

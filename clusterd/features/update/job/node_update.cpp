@@ -1,6 +1,7 @@
 // See node_update.hpp.
 #include "clusterd/features/update/job/node_update.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_program.hpp"
@@ -10,7 +11,6 @@
 
 #include <filesystem>
 #include <map>
-#include <sstream>
 #include <thread>
 
 namespace clusterd::ops {
@@ -60,10 +60,8 @@ Result<std::string> start_update_script(JobOrder const& order, std::string const
 
 std::vector<std::string> items_in_file(std::string const& path) {
     auto const text = os::read_file(path, largest_package_list);
-    std::istringstream lines(text ? *text : "");
-    std::vector<std::string> items;
-    for (std::string line; std::getline(lines, line);) items.push_back(line);
-    return items;
+    auto const lines = split_lines(text ? std::string_view(*text) : "");
+    return {lines.begin(), lines.end()};
 }
 
 TaskResult with_node_check(TaskResult result, std::string const& folder) {

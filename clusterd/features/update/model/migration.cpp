@@ -16,10 +16,6 @@ namespace {
 
 constexpr Duration patience_before_migration = std::chrono::minutes(2);
 
-bool is_application_unit(ResourceSpec const& resource) {
-    return resource.type == "service" && !is_clone(resource) && !resource.attributes.at("unit").starts_with("clusterd-cron@");
-}
-
 bool keeps_state(GroupSpec const& group) {
     return std::ranges::any_of(group.resources,
                                [](ResourceSpec const& each) { return each.traits.holds_shared_data() || each.traits.replicated; });
@@ -196,6 +192,10 @@ bool stays_pinned(Operation const& update) {
 }
 
 }  // namespace
+
+bool is_application_unit(ResourceSpec const& resource) {
+    return resource.type == "service" && !is_clone(resource) && !resource.attributes.at("unit").starts_with("clusterd-cron@");
+}
 
 void plan_migrations(Operation& update, View const& view) {
     for (NodeStatus const& node : view.status.nodes) {

@@ -9,6 +9,9 @@ inline bool is_migration_step(StepKind kind) {
     return kind >= StepKind::survey;
 }
 
+// Whether the resource is a service that runs on one node, and is not one of clusterd's units for cron jobs.
+bool is_application_unit(ResourceSpec const& resource);
+
 // Adds the steps for each node that owns an application with data, and the notes for the plan.
 void plan_migrations(Operation& update, View const& view);
 Verdict migration_step(Turn const& turn);

@@ -8,8 +8,6 @@ namespace clusterd::machine {
 PackageManager const& dpkg_and_apt();
 PackageManager const& rpm_and_dnf();
 
-inline constexpr std::size_t longest_package_listing = 32U << 20U;
-
 PackageManager::Words with_operands(PackageManager::Words command, auto const& operands) {
     command.emplace_back("--");
     command.insert(command.end(), operands.begin(), operands.end());

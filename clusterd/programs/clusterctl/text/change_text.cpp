@@ -4,6 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/clusterctl/text/live_change_text.hpp"
 #include "clusterd/wire/json_builder.hpp"
+#include "config/attributes.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -48,11 +49,7 @@ std::string differences(ResourceSpec const& was, ResourceSpec const& is, Spec co
     std::set<std::string> names;
     for (auto const* r : {&was, &is})
         for (auto const& [name, value] : r->attributes) names.insert(name);
-    auto const value = [](ResourceSpec const& r, std::string const& name) {
-        auto const it = r.attributes.find(name);
-        return it == r.attributes.end() ? std::string() : it->second;
-    };
-    for (auto const& name : names) differing(all, name, value(was, name), value(is, name));
+    for (auto const& name : names) differing(all, name, Attributes(was.attributes).text(name), Attributes(is.attributes).text(name));
     differing(all, "depends", text_of(was.depends), text_of(is.depends));
     differing(all, "possible", nodes_of(was.possible, spec), nodes_of(is.possible, spec));
     if (was.health != is.health) all.push_back("health checks");

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/json_builder.hpp"
+#include "config/text/characters.hpp"
 
 #include <arpa/inet.h>
 #include <algorithm>
@@ -9,13 +10,6 @@
 
 namespace clusterd::console {
 namespace {
-
-std::string lower_case(std::string_view text) {
-    std::string result(text);
-    for (char& character : result)
-        if (character >= 'A' && character <= 'Z') character = static_cast<char>(character - 'A' + 'a');
-    return result;
-}
 
 // Removes the first item and its separator from `list`, and returns the item.
 std::string_view pop_item(std::string_view& list, char separator) {
@@ -55,7 +49,7 @@ std::string host_name_of(std::string_view host) {
     bool const bracketed = host.starts_with('[');
     std::size_t const end = bracketed ? host.find(']') : std::min(host.find(':'), host.size());
     if (end == std::string_view::npos) return {};
-    std::string name = lower_case(bracketed ? host.substr(1, end - 1) : host.substr(0, end));
+    std::string name = ascii_lower(bracketed ? host.substr(1, end - 1) : host.substr(0, end));
     std::string_view const port = host.substr(bracketed ? end + 1 : end);
     if (!port.empty() && (port.front() != ':' || !consists_of(port.substr(1), "0123456789"))) return {};
     if (!consists_of(name, bracketed ? "0123456789abcdef:." : "0123456789abcdefghijklmnopqrstuvwxyz.-_")) return {};
@@ -73,23 +67,23 @@ bool is_own_host(HttpRequest const& request, std::vector<std::string> const& nam
     std::string const name = host_name_of(request.host);
     if (name.empty()) return false;
     if (name == "localhost" || is_address_literal(name) || request.host_in_certificate) return true;
-    return std::any_of(names.begin(), names.end(), [&name](std::string const& own) { return lower_case(own) == name; });
+    return std::any_of(names.begin(), names.end(), [&name](std::string const& own) { return ascii_lower(own) == name; });
 }
 
 bool is_cross_site(HttpRequest const& request) {
     if (!request.fetch_site.empty() && request.fetch_site != "same-origin" && request.fetch_site != "none") return true;
     return !request.origin.empty() &&
-           lower_case(request.origin) != (request.tls ? "https://" : "http://") + lower_case(request.host);
+           ascii_lower(request.origin) != (request.tls ? "https://" : "http://") + ascii_lower(request.host);
 }
 
 bool has_json_body(HttpRequest const& request) {
     std::string_view type = request.content_type;
-    return lower_case(trim(pop_item(type, ';'))) == "application/json";
+    return ascii_lower(trim(pop_item(type, ';'))) == "application/json";
 }
 
 std::string_view bearer_token(HttpRequest const& request) {
     std::string_view value = request.authorization;
-    return lower_case(pop_item(value, ' ')) == "bearer" ? trim(value) : std::string_view();
+    return ascii_lower(pop_item(value, ' ')) == "bearer" ? trim(value) : std::string_view();
 }
 
 bool accepts_encoding(std::string_view accept_encoding, std::string_view encoding) {

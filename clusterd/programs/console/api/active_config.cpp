@@ -15,10 +15,4 @@ std::shared_ptr<Spec const> ActiveConfig::spec(Identity const& identity) {
     return spec_;
 }
 
-GroupSpec const* group_named(Spec const& spec, std::string const& name) {
-    for (GroupSpec const& group : spec.groups)
-        if (group.name == name) return &group;
-    return nullptr;
-}
-
 }  // namespace clusterd::console

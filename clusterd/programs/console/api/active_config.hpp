@@ -23,6 +23,4 @@ private:
     std::shared_ptr<Spec const> spec_;
 };
 
-GroupSpec const* group_named(Spec const& spec, std::string const& name);
-
 }  // namespace clusterd::console

@@ -1,5 +1,6 @@
 #include "clusterd/programs/console/api/operation_run.hpp"
 
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/actions/stop.hpp"
 #include "config/client_address.hpp"
@@ -19,7 +20,7 @@ constexpr auto longest_worker_restart = std::chrono::seconds(5);
 constexpr auto longest_measurement = std::chrono::seconds(5);
 
 bool awaits_measurement(Spec const* spec, json::value const& failover) {
-    GroupSpec const* const group = spec != nullptr ? group_named(*spec, text_member(failover, "group")) : nullptr;
+    GroupSpec const* const group = spec != nullptr ? find_group(*spec, text_member(failover, "group")) : nullptr;
     return group != nullptr && client_address(*group) && member(failover, "problem").is_null() &&
            member(failover, "client_ms").is_null();
 }

@@ -1,5 +1,6 @@
 #include "clusterd/programs/console/api/session_routes.hpp"
 
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "clusterd/programs/console/api/action_forecast.hpp"
 #include "clusterd/programs/console/api/descriptions.hpp"
@@ -179,7 +180,7 @@ HttpResponse SessionRoutes::daemon_route(HttpRequest const& request, Identity co
 HttpResponse SessionRoutes::group(std::string const& name, Identity const& identity) {
     auto const spec = config_.spec(identity);
     if (!spec) return error_response(502, "no-daemon", "the active configuration cannot be read from clusterd on this node");
-    GroupSpec const* const found = group_named(*spec, name);
+    GroupSpec const* const found = find_group(*spec, name);
     if (found == nullptr) return error_response(404, "not-found", "there is no group '" + printable_ascii(name) + "'");
     // Only the owner runs the checks, and the peer does not report their durations.
     json::value const status = parse_json(cluster_.get(identity, "/v1/status").body);

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/worker/configuration/local_network.hpp"
+#include "config/attributes.hpp"
 #include "config/types.hpp"
 
 #include <netinet/in.h>
@@ -17,11 +18,6 @@
 
 namespace clusterd {
 namespace {
-
-std::string attribute_of(ResourceSpec const& resource, std::string const& name) {
-    auto const found = resource.attributes.find(name);
-    return found == resource.attributes.end() ? "" : found->second;
-}
 
 bool has_verifiable_type(ResourceSpec const& resource) {
     auto const is_verifiable = descriptor_of(resource).stop_is_verifiable;
@@ -90,9 +86,9 @@ Result<Done> verify_all_stopped(Spec const& spec, NodeIndex self, Loop& loop, ga
         for (ResourceSpec const& resource : group.resources) {
             if (!has_verifiable_type(resource))
                 return Error{"it cannot verify that the " + resource.type + " resource " + resource.name + " is stopped"};
-            if (descriptor_of(resource).names_unit) units.push_back(attribute_of(resource, "unit"));
+            if (descriptor_of(resource).names_unit) units.push_back(Attributes(resource.attributes).text("unit"));
             if (!descriptor_of(resource).mounts) continue;
-            if (auto unmounted = verify_unmounted(attribute_of(resource, "mount")); !unmounted) return unmounted;
+            if (auto unmounted = verify_unmounted(Attributes(resource.attributes).text("mount")); !unmounted) return unmounted;
         }
     }
     if (auto gone = verify_addresses(spec, self, loop, nftables); !gone) return gone;

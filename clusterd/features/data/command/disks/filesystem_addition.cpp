@@ -4,6 +4,7 @@
 #include "clusterd/features/data/command/mirrors/creation.hpp"
 #include "clusterd/features/data/model/filesystem_steps.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 
@@ -24,11 +25,6 @@ std::string random_filesystem_uuid() {
     std::random_device random("/dev/urandom");
     return fmt::format("{:08x}-{:04x}-4{:03x}-a{:03x}-{:04x}{:08x}", random(), random() & 0xffffU, random() & 0xfffU,
                        random() & 0xfffU, random() & 0xffffU, random());
-}
-
-std::string attribute_or_empty(ResourceSpec const& resource, std::string const& name) {
-    auto const found = resource.attributes.find(name);
-    return found == resource.attributes.end() ? "" : found->second;
 }
 
 class FilesystemPlanner {
@@ -76,7 +72,7 @@ private:
         if (spec_.quorum_disk) action.reserved.push_back(*spec_.quorum_disk);
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& resource : group.resources)
-                if (resource.traits.on_shared_disk) action.reserved.push_back(attribute_or_empty(resource, "device"));
+                if (resource.traits.on_shared_disk) action.reserved.push_back(Attributes(resource.attributes).text("device"));
         return pair_.node(node).perform(action);
     }
 
@@ -90,7 +86,7 @@ private:
             for (ResourceSpec const& resource : group.resources) {
                 if (resource.type != "filesystem" && resource.type != "data") continue;
                 std::string const point =
-                    plain_mount_point(attribute_or_empty(resource, resource.type == "data" ? "path" : "mount"));
+                    plain_mount_point(Attributes(resource.attributes).text(resource.type == "data" ? "path" : "mount"));
                 if (filesystem_.mount.starts_with(point + "/") && point.size() > outer_.mount.size())
                     outer_ = {point, resource.name, group.name};
                 if (point != filesystem_.mount) continue;
@@ -101,11 +97,12 @@ private:
     }
 
     void require_same_settings(GroupSpec const& group, ResourceSpec const& resource) const {
-        std::string const device = attribute_or_empty(resource, "device");
+        std::string const device = Attributes(resource.attributes).text("device");
         bool const is_same_disk = device == wishes_.device || std::ranges::count(means_.source.names, device) > 0;
-        bool const is_same = is_same_disk && (wishes_.group.empty() || wishes_.group == group.name) &&
-                             (wishes_.mount_options.empty() || wishes_.mount_options == attribute_or_empty(resource, "options"));
-        if (is_same && (!wishes_.quota || attribute_or_empty(resource, "quota") == "yes")) return;
+        bool const is_same =
+            is_same_disk && (wishes_.group.empty() || wishes_.group == group.name) &&
+            (wishes_.mount_options.empty() || wishes_.mount_options == Attributes(resource.attributes).text("options"));
+        if (is_same && (!wishes_.quota || Attributes(resource.attributes).text("quota") == "yes")) return;
         throw mirror_refusal(
             fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use 'clusterctl {}'",
                         filesystem_.mount, resource.name, group.name, is_same ? "quota on " + resource.name : "edit"));

@@ -12,11 +12,7 @@ namespace {
 std::vector<std::string> matching_files(std::string const& pattern) {
     // Each pair of braces multiplies the number of patterns that glob() searches for.
     if (std::count(pattern.begin(), pattern.end(), '{') > 4) return {};
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (glob(pattern.c_str(), GLOB_BRACE | GLOB_MARK, nullptr, &found) == 0)
-        paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    globfree(&found);
+    std::vector<std::string> paths = os::glob_paths(pattern, GLOB_BRACE | GLOB_MARK);
     std::erase_if(paths, [](std::string const& path) { return path.ends_with('/'); });
     return paths;
 }

@@ -28,7 +28,7 @@ enum class PathRole : std::uint8_t { setting, log_directory, state_directory, st
 // A network filesystem can hang, and would take the whole round with it.
 std::vector<std::string> remote_mount_points() {
     std::vector<std::string> points;
-    std::string const table = trial::file_text("/proc/self/mounts");
+    std::string const table = machine::text_of_file("/proc/self/mounts");
     for (std::string_view line : split_lines(table)) {
         line.remove_prefix(line.find(' ') + 1);
         std::string_view const type = line.substr(line.find(' ') + 1);
@@ -100,7 +100,7 @@ private:
     }
 
     static std::string name_of_user(std::string const& id) {
-        std::string const accounts = trial::file_text("/etc/passwd");
+        std::string const accounts = machine::text_of_file("/etc/passwd");
         for (std::string_view const line : split_lines(accounts))
             if (line.substr(std::min(line.find(':'), line.size())).starts_with(":x:" + id + ":"))
                 return std::string(line.substr(0, line.find(':')));

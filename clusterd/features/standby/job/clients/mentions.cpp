@@ -4,10 +4,11 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "config/profiles/protocols.hpp"
+#include "config/text/characters.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 
 namespace clusterd::clients {
@@ -15,17 +16,9 @@ namespace {
 
 using LineWords = std::vector<std::string>;
 
-std::string in_lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& each : lower)
-        if (each >= 'A' && each <= 'Z') each = static_cast<char>(each - 'A' + 'a');
-    return lower;
-}
-
 int port_in(std::string_view text) {
-    int port = 0;
-    auto const [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-    return error == std::errc() && end == text.data() + text.size() && port > 0 && port <= 65535 ? port : 0;
+    auto const port = parse_integer(text);
+    return port && *port > 0 && *port <= 65535 ? static_cast<int>(*port) : 0;
 }
 
 // Reads HOST, HOST:PORT, [HOST]:PORT and URLs. A login is dropped.
@@ -74,7 +67,7 @@ public:
             in_comment = in_comment || line.starts_with("/*");
             bool const is_comment = in_comment || line.starts_with("//") || line.starts_with(';');
             in_comment = in_comment && line.find("*/") == std::string_view::npos;
-            if (!is_comment) read_line(in_lower_case(line.substr(0, std::min({line.find('#'), line.find(" //"), longest_line}))));
+            if (!is_comment) read_line(ascii_lower(line.substr(0, std::min({line.find('#'), line.find(" //"), longest_line}))));
         }
     }
 
@@ -91,7 +84,7 @@ private:
     }
 
     static bool has_word(ProfileWords const& rule, std::string_view word) {
-        return std::ranges::count(rule.after, trim_end(word, ":"), in_lower_case) > 0;
+        return std::ranges::count(rule.after, trim_end(word, ":"), ascii_lower) > 0;
     }
 
     void read_names(LineWords const& words) {

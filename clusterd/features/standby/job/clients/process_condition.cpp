@@ -13,7 +13,7 @@
 namespace clusterd::clients {
 namespace {
 
-using trial::file_text;
+using machine::text_of_file;
 using trial::number_after;
 
 constexpr std::size_t most_examined_processes = 64, most_noted_groups = 64;
@@ -36,7 +36,7 @@ void examine_process(machine::ProcessDescription const& process, Condition& cond
         !std::filesystem::read_symlink(directory + "/fd/0", error).string().starts_with("/dev/pts/"))
         condition.troubles.push_back(
             {"stopped", name + " has been stopped by a signal", "Continue it with 'kill -CONT " + process.id + "'."});
-    std::uint64_t const limit = number_after(file_text(directory + "/limits"), "Max open files");
+    std::uint64_t const limit = number_after(text_of_file(directory + "/limits"), "Max open files");
     if (limit > 0 && process.descriptor_slots >= limit && unit_files::entries_of_directory(directory + "/fd").size() >= limit)
         condition.troubles.push_back({"descriptors", fmt::format("{} has reached its limit of {} open files", name, limit),
                                       "Look for a leak with 'ls -l " + directory + "/fd', or raise the limit (LimitNOFILE=)."});
@@ -63,11 +63,11 @@ void examine_processes(Service& service, std::string const& cgroup) {
     auto const described = machine::describe_service({.processes = processes}, {.status = true});
     for (machine::ProcessDescription const& process : described.looks) examine_process(process, condition);
     examine_modules(processes.front(), condition);
-    if (number_after(file_text(cgroup + "/cgroup.events"), "frozen") != 0)
+    if (number_after(text_of_file(cgroup + "/cgroup.events"), "frozen") != 0)
         condition.troubles.push_back({"frozen", "its processes are frozen", "To continue them, use 'systemctl thaw'."});
-    if (number_after(file_text(cgroup + "/pids.events"), "max") == 0) return;
-    std::uint64_t const limit = number_after(file_text(cgroup + "/pids.max"), "");
-    if (limit > 0 && number_after(file_text(cgroup + "/pids.current"), "") >= limit)
+    if (number_after(text_of_file(cgroup + "/pids.events"), "max") == 0) return;
+    std::uint64_t const limit = number_after(text_of_file(cgroup + "/pids.max"), "");
+    if (limit > 0 && number_after(text_of_file(cgroup + "/pids.current"), "") >= limit)
         condition.troubles.push_back({"tasks", fmt::format("it has reached its limit of {} processes and threads", limit),
                                       "Look for processes that hang, or raise the limit (TasksMax=)."});
 }

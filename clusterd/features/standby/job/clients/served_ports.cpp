@@ -7,6 +7,7 @@
 #include "clusterd/features/standby/job/clients/service_condition.hpp"
 #include "clusterd/features/standby/job/clients/service_reading.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
+#include "clusterd/platform/os/files.hpp"
 
 #include <glob.h>
 #include <sys/stat.h>
@@ -27,11 +28,8 @@ Cgroups cgroups_of(Server const& server) {
                                                                                          "/{..,clusterd-*}/res-" + server.resource
                                                                                    : "/*.slice{,/*.slice}/" + server.unit);
     Cgroups inodes;
-    glob_t found{};
-    if (::glob(pattern.c_str(), GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT, nullptr, &found) == 0)
-        for (std::size_t i = 0; i < found.gl_pathc; ++i)
-            if (struct stat status{}; ::stat(found.gl_pathv[i], &status) == 0) inodes[status.st_ino] = found.gl_pathv[i];
-    ::globfree(&found);
+    for (std::string const& path : os::glob_paths(pattern, GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT))
+        if (struct stat status{}; ::stat(path.c_str(), &status) == 0) inodes[status.st_ino] = path;
     return inodes;
 }
 

@@ -3,6 +3,7 @@
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/features/standby/job/state/closed_files.hpp"
 #include "clusterd/features/standby/job/state/state_jobs.hpp"
+#include "clusterd/features/standby/job/trial/steps.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/wire/application_state.hpp"
@@ -30,10 +31,6 @@ constexpr Duration time_of_hearing = std::chrono::seconds(5), busy_processor_tim
 constexpr std::size_t most_examined_processes = 8;
 // After so many files, a busy directory is not heard until the next look.
 constexpr std::size_t most_files_of_directory = 50;
-
-bool lies_in_one_of(std::string const& path, Texts const& places) {
-    return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
-}
 
 Duration processor_time_of(Texts const& processes) {
     Duration sum{};
@@ -85,11 +82,11 @@ private:
     bool may_be_state(std::string const& path) const {
         Zone const zone = zone_of(path);
         return zone != Zone::machine && zone != Zone::log && zone != Zone::cache && !is_scratch(path) &&
-               !lies_in_one_of(path, order_.mounts);
+               !trial::is_within_any(path, order_.mounts);
     }
 
     void note_write(WatchedGroup const& group, std::string const& path) {
-        if (may_be_state(path) && !lies_in_one_of(path, group.settled) && told_.size() < 1000 &&
+        if (may_be_state(path) && !trial::is_within_any(path, group.settled) && told_.size() < 1000 &&
             told_.emplace(group.name, root_of_path(path)).second)
             channel_.send(procedures::pack(procedures::SeenWrite{group.name, path}));
     }
@@ -107,7 +104,7 @@ private:
                     suspects_.insert(each.name);
             return is_scratch(event.path) ? none_in_file : more;
         }
-        if (lies_in_one_of(directory, group->settled) || told_.contains({group->name, root_of_path(event.path)}))
+        if (trial::is_within_any(directory, group->settled) || told_.contains({group->name, root_of_path(event.path)}))
             return none_in_directory;
         if (closed_files_.size() >= 100) return none_in_file;
         auto& inodes = closed_files_[{group->name, directory}];
@@ -140,7 +137,7 @@ private:
         directories.insert(group.candidates.begin(), group.candidates.end());
         bool has_changed = false;
         for (std::string const& directory : directories) {
-            if (!may_be_state(directory) || lies_in_one_of(directory, group.settled)) continue;
+            if (!may_be_state(directory) || trial::is_within_any(directory, group.settled)) continue;
             std::int64_t newest = 0;
             files_in_tree(directory, order_.mounts, [&newest](std::string const& file, struct stat const& status) {
                 if (!is_scratch(file)) newest = std::max<std::int64_t>(newest, status.st_mtime);

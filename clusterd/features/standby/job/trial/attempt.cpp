@@ -247,7 +247,7 @@ private:
     std::string excuse_for_worse_answer(clients::WorseAnswer const& worse, std::uint64_t refused_before) {
         if (worse.may_need_back_end) return excuse_for_answer(symptoms(worse.text), true, refused_before);
         auto const mount = std::ranges::find_if(around_.hidden, [this](std::string const& point) {
-            return std::ranges::any_of(around_.plan.named, [&point](std::string const& path) { return is_within(path, point); });
+            return std::ranges::any_of(around_.plan.named, [&point](std::string const& path) { return lies_within(path, point); });
         });
         made_.is_explained = lacks_storage_;
         if (lacks_storage_) return missing_;
@@ -348,7 +348,7 @@ TrialResult attempt_starts(TrialPlan const& plan, std::vector<TrialBaseline> con
     static SandboxGuard guard;
     Surroundings around{guard, std::move(systemd), hidden, plan};
     // The machine's own programs keep most of root's watches.
-    FileRecorder recorder(std::min<std::size_t>(number_after(file_text("/proc/sys/fs/inotify/max_user_watches"), "") / 4, 9000));
+    FileRecorder recorder(std::min<std::size_t>(number_after(text_of_file("/proc/sys/fs/inotify/max_user_watches"), "") / 4, 9000));
     TrialResult result;
     {
         std::jthread const listener([&recorder](std::stop_token const& stop) {

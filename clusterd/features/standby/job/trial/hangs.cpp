@@ -24,7 +24,7 @@ std::vector<pid_t> processes_of_unit(std::string const& cgroup) {
 std::string password_question() {
     constexpr std::string_view key = "Message=";
     for (std::filesystem::path const& path : unit_files::entries_of_directory("/run/systemd/ask-password")) {
-        std::string const text = path.filename().string().starts_with("ask.") ? file_text(path) : "";
+        std::string const text = path.filename().string().starts_with("ask.") ? text_of_file(path) : "";
         for (std::string_view const line : split_lines(text))
             if (line.starts_with(key)) return one_line(trim_end(line.substr(key.size()), ": "), 120);
     }
@@ -34,7 +34,7 @@ std::string password_question() {
 bool is_working(std::string const& cgroup) {
     for (pid_t const pid : processes_of_unit(cgroup))
         for (std::filesystem::path const& thread : unit_files::entries_of_directory(fmt::format("/proc/{}/task", pid))) {
-            std::string const status = file_text(thread / "status");
+            std::string const status = text_of_file(thread / "status");
             if (status.find("State:\tR") != std::string::npos || status.find("State:\tD") != std::string::npos) return true;
         }
     return false;
@@ -46,7 +46,7 @@ std::string programs_in(std::string const& cgroup) {
     std::ranges::sort(processes, std::greater());
     std::set<std::string> names;
     for (pid_t const pid : processes)
-        if (names.size() < most_names) names.insert(one_line(trim(file_text(fmt::format("/proc/{}/comm", pid)))));
+        if (names.size() < most_names) names.insert(one_line(trim(text_of_file(fmt::format("/proc/{}/comm", pid)))));
     return listed(names);
 }
 

@@ -72,7 +72,7 @@ private:
 
     // clusterd's own drop-ins come and go there.
     void note_time(std::string const& path, struct stat const& status) {
-        if (!S_ISDIR(status.st_mode) || !is_within(path, "/run"))
+        if (!S_ISDIR(status.st_mode) || !lies_within(path, "/run"))
             newest_ms_ = std::max(newest_ms_, milliseconds_of(status.st_ctim));
     }
 
@@ -80,10 +80,10 @@ private:
         note_time(path, status);
         if (!S_ISDIR(status.st_mode)) {
             bool const is_read = S_ISREG(status.st_mode) && status.st_size < (1 << 20) && is_within_any(path, {"/etc", "/run"});
-            std::string const content = is_read ? file_text(path) : std::to_string(milliseconds_of(status.st_ctim));
+            std::string const content = is_read ? text_of_file(path) : std::to_string(milliseconds_of(status.st_ctim));
             return add_text(path + access_rights_of(path, status) + content);
         }
-        if (!is_within(path, "/run")) add_text(path + access_rights_of(path, status));
+        if (!lies_within(path, "/run")) add_text(path + access_rights_of(path, status));
         if (depth == 0) return;
         watch(path, content_events);
         for (std::filesystem::path const& entry : unit_files::entries_of_directory(path))
@@ -112,7 +112,7 @@ InputStamp stamp_and_watch(TrialInput const& input, int inotify_fd) {
 }
 
 std::string stamp_of_machine() {
-    std::string text = file_text("/proc/sys/kernel/osrelease");
+    std::string text = text_of_file("/proc/sys/kernel/osrelease");
     for (auto const& [name, value] : network_settings()) text += value;
     return hex_text(std::hash<std::string>()(text));
 }

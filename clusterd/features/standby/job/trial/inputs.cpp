@@ -69,7 +69,7 @@ void Inputs::store(bool with_stamps) const {
 // The group's own filesystems are not on this node, or cover what is.
 void Inputs::add(std::string const& path, TrialInputKind kind) {
     for (ResourceSpec const& resource : group_.resources)
-        if (resource.attributes.contains("mount") && is_within(path, resource.attributes.at("mount"))) return;
+        if (resource.attributes.contains("mount") && lies_within(path, resource.attributes.at("mount"))) return;
     for (std::filesystem::path place = path; place.has_relative_path(); place = place.parent_path()) {
         if (inputs_.size() >= most_inputs) return;
         TrialInput& input = inputs_.try_emplace(place, TrialInput{place}).first->second;
@@ -138,7 +138,8 @@ void Inputs::add_expected() {
 void Inputs::add_used_file(std::string const& path, TrialInputKind kind) {
     if (is_passing_place(path)) return;
     for (ResourceSpec const& resource : group_.resources)
-        if (is_data(resource) && resource.traits.copied && kind != TrialInputKind::place && is_within(path, data_path_of(resource)))
+        if (is_data(resource) && resource.traits.copied && kind != TrialInputKind::place &&
+            lies_within(path, data_path_of(resource)))
             return add(resource.attributes.at("device") + path.substr(data_path_of(resource).size()), TrialInputKind::data);
     constexpr std::string_view settings = "/etc/";
     if (path.starts_with(settings)) return add(path.substr(0, path.find('/', settings.size())), TrialInputKind::tree);
@@ -162,7 +163,7 @@ void Inputs::add_observed(TrialResult const& result) {
     }
     for (std::string const& path : result.files)
         if (!std::ranges::binary_search(result.written, path))
-            add_used_file(path, is_within(path, "/var/log") ? TrialInputKind::place : TrialInputKind::folder);
+            add_used_file(path, lies_within(path, "/var/log") ? TrialInputKind::place : TrialInputKind::folder);
 }
 
 }  // namespace clusterd::trial

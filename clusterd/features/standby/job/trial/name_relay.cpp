@@ -71,7 +71,7 @@ std::string bare_question(std::string_view bytes) {
 }  // namespace
 
 NameRelay::NameRelay() {
-    std::string const settings = file_text("/etc/resolv.conf");
+    std::string const settings = text_of_file("/etc/resolv.conf");
     for (std::string_view const line : split_lines(settings)) {
         std::istringstream words{std::string(line)};
         if (std::string key, address; words >> key >> address && key == "nameserver" && servers_.size() < most_name_servers)
@@ -100,7 +100,7 @@ void NameRelay::connect_sandbox() const {
     if (!is_linked) return;
     run_ip({"address", "add", stand_in_address(most_name_servers) + "/29", "dev", "trial-names"});
     run_ip({"link", "set", "dev", "trial-names", "up"});
-    std::string const original = file_text("/etc/resolv.conf");
+    std::string const original = text_of_file("/etc/resolv.conf");
     for (std::string_view const line : split_lines(original))
         if (!line.starts_with("nameserver") || line.find("127.0.0.1") != std::string_view::npos) settings.append(line).append("\n");
     std::error_code ignored;

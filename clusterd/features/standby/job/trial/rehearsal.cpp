@@ -60,7 +60,7 @@ int print_rehearsal(std::string const& units, std::string const& address, std::s
              ""});
     // The machine's own programs keep at least half of root's watches.
     std::size_t const most_watches =
-        std::min<std::size_t>(number_after(file_text("/proc/sys/fs/inotify/max_user_watches"), "") / 2, 20'000);
+        std::min<std::size_t>(number_after(text_of_file("/proc/sys/fs/inotify/max_user_watches"), "") / 2, 20'000);
     auto const work = [most_watches, names = procedures::unpack<Texts>(units)](Texts const&) {
         return pack(start_and_stop(names, most_watches));
     };

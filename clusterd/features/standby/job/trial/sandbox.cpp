@@ -35,13 +35,13 @@ void tell_supervisor(int link, char kind, std::string const& text = {}) {
 }
 
 std::uint64_t available_memory() {
-    return number_after(file_text("/proc/meminfo"), "MemAvailable:") * 1024;
+    return number_after(text_of_file("/proc/meminfo"), "MemAvailable:") * 1024;
 }
 
 // Each id that exists here stands for itself.
 void map_ids_of(pid_t pid) {
     for (std::string const file : {"uid_map", "gid_map"}) {
-        std::istringstream own(file_text("/proc/self/" + file));
+        std::istringstream own(text_of_file("/proc/self/" + file));
         std::string map;
         for (std::uint64_t first = 0, outer = 0, count = 0; own >> first >> outer >> count;)
             map += fmt::format("{0} {0} {1}\n", first, count);
@@ -53,7 +53,7 @@ void map_ids_of(pid_t pid) {
 void set_hard_limits() {
     rlimit files{};
     ::getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_max = number_after(file_text("/proc/sys/fs/nr_open"), "");
+    files.rlim_max = number_after(text_of_file("/proc/sys/fs/nr_open"), "");
     ::setrlimit(RLIMIT_NOFILE, &files);
     rlimit const unlimited{RLIM_INFINITY, RLIM_INFINITY};
     ::setrlimit(RLIMIT_MEMLOCK, &unlimited);

@@ -18,7 +18,7 @@ std::string own_cgroup_directory() {
     auto const mounts = os::read_mount_table();
     if (!mounts) throw std::runtime_error(mounts.error());
     for (os::MountEntry const& mount : *mounts)
-        if (!own.empty() && !own.starts_with("/..") && mount.type == "cgroup2" && is_within(own, mount.root))
+        if (!own.empty() && !own.starts_with("/..") && mount.type == "cgroup2" && lies_within(own, mount.root))
             return mount.mount_point + "/" + own.substr(mount.root.size());
     // A command that has entered a container from outside is in none of its cgroups.
     for (os::MountEntry const& mount : *mounts)
@@ -55,7 +55,7 @@ bool SandboxCgroup::uses_more_than(std::uint64_t bytes) const {
     auto const exceeds = [&](char const* file, char const* own, char const* shared) {
         std::uint64_t kib = 0;
         for (pid_t const pid : processes) {
-            std::string const text = file_text(fmt::format("/proc/{}/{}", pid, file));
+            std::string const text = text_of_file(fmt::format("/proc/{}/{}", pid, file));
             kib += std::max(least_kib_of_process, number_after(text, own) + number_after(text, shared));
         }
         return kib * 1024 > bytes;

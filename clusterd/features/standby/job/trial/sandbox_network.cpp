@@ -22,7 +22,7 @@ void add_unconnected_interface(std::string const& name, int number) {
 
 // In /proc/net/snmp, each line of names is followed by a line of numbers.
 std::uint64_t snmp_counter(std::string const& wanted) {
-    std::istringstream file(file_text("/proc/net/snmp"));
+    std::istringstream file(text_of_file("/proc/net/snmp"));
     for (std::string first, second; std::getline(file, first) && std::getline(file, second);) {
         std::istringstream names(first), numbers(second);
         for (std::string name, number; names >> name && numbers >> number;)
@@ -49,7 +49,7 @@ std::map<std::string, std::string> network_settings() {
     for (std::string const name :
          {"ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv4/ip_unprivileged_port_start", "ipv6/bindv6only",
           "ipv4/ping_group_range", "ipv4/ip_forward", "ipv6/conf/lo/disable_ipv6", "core/somaxconn"})
-        settings[name] = file_text("/proc/sys/net/" + name);
+        settings[name] = text_of_file("/proc/sys/net/" + name);
     return settings;
 }
 
@@ -94,7 +94,7 @@ void build_network(SandboxNetwork const& network, int settings_directory) {
 }
 
 std::uint64_t unrouted_attempts() {
-    return snmp_counter("OutNoRoutes") + number_after(file_text("/proc/net/snmp6"), "Ip6OutNoRoutes");
+    return snmp_counter("OutNoRoutes") + number_after(text_of_file("/proc/net/snmp6"), "Ip6OutNoRoutes");
 }
 
 std::uint64_t refused_attempts() {
@@ -102,7 +102,7 @@ std::uint64_t refused_attempts() {
 }
 
 std::uint64_t undelivered_attempts() {
-    return unrouted_attempts() + snmp_counter("NoPorts") + number_after(file_text("/proc/net/snmp6"), "Udp6NoPorts");
+    return unrouted_attempts() + snmp_counter("NoPorts") + number_after(text_of_file("/proc/net/snmp6"), "Udp6NoPorts");
 }
 
 }  // namespace clusterd::trial

@@ -136,7 +136,7 @@ private:
     bool copy_mounted_file(std::string const& path, struct stat const& status) {
         if (!S_ISREG(status.st_mode) || status.st_size > (1 << 20)) return false;
         std::string const copy = scratch_name();
-        put_file(copy, file_text(path));
+        put_file(copy, text_of_file(path));
         copy_owner_and_mode(status, copy);
         bind_mount(copy, inside(path));
         return true;

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "config/file_sets.hpp"
 
 #include <fcntl.h>
 #include <sys/mount.h>
@@ -13,6 +15,8 @@
 #include <string>
 
 namespace clusterd::trial {
+
+using machine::text_of_file;
 
 inline void must(bool worked, std::string const& action) {
     if (!worked) throw std::runtime_error("cannot " + action + ": " + errno_text());
@@ -28,12 +32,6 @@ inline void mount_new(char const* type, std::string const& point, unsigned long 
     must(::mount(type, point.c_str(), type, flags, options.c_str()) == 0, std::string("mount ") + type + " on " + point);
 }
 
-// Empty if the file cannot be read, or is larger than 1 MiB.
-inline std::string file_text(std::string const& path) {
-    auto text = os::read_file(path, 1U << 20);
-    return text ? std::move(*text) : std::string();
-}
-
 // For the kernel's files of labelled numbers. It is 0 if the label is missing.
 inline std::uint64_t number_after(std::string const& text, std::string_view label) {
     std::size_t const place = text.find(label);
@@ -45,15 +43,10 @@ inline bool is_full(struct statvfs const& space) {
            ((space.f_blocks != 0 && space.f_bavail == 0) || (space.f_files != 0 && space.f_favail == 0));
 }
 
-inline bool is_within(std::string_view path, std::string_view directory) {
-    directory = trim_end(directory, "/");
-    return path.starts_with(directory) && (path.size() == directory.size() || path[directory.size()] == '/');
-}
-
 template <class Directories = std::initializer_list<std::string_view>>
 bool is_within_any(std::string_view path, Directories const& directories) {
     for (auto const& directory : directories)
-        if (is_within(path, directory)) return true;
+        if (lies_within(path, directory)) return true;
     return false;
 }
 

@@ -92,7 +92,7 @@ void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::str
     if (resource.type == "zfs")
         if (auto const mounts = os::read_mount_table())
             for (os::MountEntry const& mount : *mounts)
-                if (is_within(mount.source, given.text("pool"))) sandbox.shared_mounts.push_back(mount.mount_point);
+                if (lies_within(mount.source, given.text("pool"))) sandbox.shared_mounts.push_back(mount.mount_point);
 }
 
 }  // namespace
