@@ -6,7 +6,7 @@
 namespace clusterd::procedures {
 
 // The files that units have used during a start and a stop in the sandbox.
-struct RehearsedStart {
+struct SandboxedStart {
     std::string obstacle = {};  // Why there was no sandbox.
     bool has_started = false;
     Texts read = {}, written = {};

@@ -28,7 +28,7 @@ std::string journalled_quota_file(std::string const& options, std::string const&
 }
 
 void plan_xfs_quotas(QuotaSubject const& subject, QuotaPlan& plan) {
-    if (subject.wish == "yes")
+    if (subject.desired == "yes")
         for (char const* const option : {"usrquota", "grpquota"}) add_mount_option(plan.options, option);
     plan.needs_kernel = plan.options.find("quota") != std::string::npos && !mount_option(plan.options, "noquota");
 }
@@ -54,9 +54,9 @@ QuotaPlan plan_quotas(QuotaSubject const& subject) {
     if (!subject.type.starts_with("ext")) return plan;
     auto const field = [&subject](std::size_t offset) { return ext_superblock_field(subject.first_bytes, offset); };
     plan.needs_kernel = (field(read_only_features) & 0x100U) != 0;
-    if (subject.wish == "no" || mount_option(subject.options, "noquota") || mount_option(subject.options, "ro")) return plan;
+    if (subject.desired == "no" || mount_option(subject.options, "noquota") || mount_option(subject.options, "ro")) return plan;
     if (!plan.needs_kernel) plan_quota_files(subject, plan);
-    plan.adds_feature = subject.wish == "yes" && !plan.needs_kernel && plan.files.empty();
+    plan.adds_feature = subject.desired == "yes" && !plan.needs_kernel && plan.files.empty();
     if (!plan.needs_kernel && !plan.adds_feature) return plan;
     // The feature only counts the usage. These options enforce the limits.
     if (plan.adds_feature || field(user_inode) != 0) add_mount_option(plan.options, "usrquota");

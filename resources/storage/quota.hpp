@@ -9,7 +9,7 @@ namespace clusterd {
 
 struct QuotaSubject {
     std::string type = {}, options = {};
-    std::string wish = {};         // The attribute 'quota': "yes", "no" or empty.
+    std::string desired = {};      // The attribute 'quota': "yes", "no" or empty.
     std::string first_bytes = {};  // Of the device, before the journal is replayed.
 };
 

@@ -1,7 +1,7 @@
 // cluster-agent NAME: one agent host. Started by the guard only, with two sockets by environment: CLUSTERD_GUARD_FD to the guard,
 // CLUSTERD_WORKER_FD to the worker. What it does is in host.hpp.
 // cluster-agent --try TYPE NAME=VALUE...: one check by hand (try.hpp).
-// cluster-agent --rehearse ...: a start in the sandbox, for `clusterctl protect` (trial/rehearsal.hpp).
+// cluster-agent --rehearse ...: a start in the sandbox, for `clusterctl protect` (trial/sandboxed_start.hpp).
 // cluster-agent job NAME: a job of the worker (jobs/job_channel.hpp).
 // cluster-agent --standalone STEP: the work of `clusterctl standalone` (standalone/departure.hpp).
 #include "clusterd/platform/databases/postgres_library.hpp"
@@ -12,7 +12,7 @@
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/memory.hpp"
 #include "clusterd/features/protect/job/standalone/departure.hpp"
-#include "clusterd/features/standby/job/trial/rehearsal.hpp"
+#include "clusterd/features/standby/job/trial/sandboxed_start.hpp"
 #include "clusterd/programs/agent/try.hpp"
 
 #include <fmt/format.h>
@@ -44,7 +44,7 @@ int main(int argc, char** argv) {
     clear_libpq_environment();
     if (std::string const mode = argc > 1 ? argv[1] : ""; mode == "--try" || mode == "--try-json")
         return try_agent({argv + 2, argv + argc}, mode == "--try-json");
-    if (argc == 5 && std::string_view(argv[1]) == "--rehearse") return trial::print_rehearsal(argv[2], argv[3], argv[4]);
+    if (argc == 5 && std::string_view(argv[1]) == "--rehearse") return trial::print_sandboxed_start(argv[2], argv[3], argv[4]);
     if (argc == 3 && std::string_view(argv[1]) == "--standalone") return standalone::run_departure(argv[2]);
     if (argc == 3 && std::string_view(argv[1]) == "job") return run_job(argv[2]);
     int const guard_fd = fd_from("CLUSTERD_GUARD_FD"), worker_fd = fd_from("CLUSTERD_WORKER_FD");

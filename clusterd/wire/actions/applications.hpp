@@ -25,7 +25,7 @@ struct NeededPlace {
 };
 
 // What an application needs on the other node, besides its files.
-struct Equipment {
+struct PeerRequirements {
     std::vector<NeededAccount> accounts = {};  // The groups come first.
     std::vector<NeededPackage> packages = {};
     Texts directories = {};                // They will hold copied files.
@@ -38,7 +38,7 @@ struct Equipment {
 };
 
 // Changes nothing.
-struct PreviewEquipment {
+struct PreviewRequirements {
     static constexpr char const* name = "preview_equipment";
     struct Reply {
         Texts accounts = {};
@@ -48,14 +48,14 @@ struct PreviewEquipment {
         Texts memberships = {};  // Existing users join further groups, as in "ann to staff".
         Texts other_ids = {};    // The ID of these new, ordinary accounts is taken.
     };
-    Equipment equipment;
+    PeerRequirements equipment;
 };
 
 // It has no inverse, and fails if it would remove a package.
-struct Equip {
+struct ProvisionPeer {
     static constexpr char const* name = "equip";
     using Reply = NoReply;
-    Equipment equipment;
+    PeerRequirements equipment;
 };
 
 struct ReloadUnitFiles {

@@ -92,7 +92,7 @@ CLUSTERD_MESSAGE(DataAddition, (command, data, group, source, serving, timeout))
 CLUSTERD_MESSAGE(DataHandBack, (name, group, owner, directories, serving, units, timeout, job_units, containers));
 CLUSTERD_MESSAGE(ReleaseJobs, (unit));
 
-CLUSTERD_MESSAGE(RehearsedStart, (obstacle, has_started, read, written));
+CLUSTERD_MESSAGE(SandboxedStart, (obstacle, has_started, read, written));
 CLUSTERD_MESSAGE(SeenWrite, (group, path));
 CLUSTERD_PACKABLE(std::vector<SeenWrite>);
 CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes));
@@ -106,11 +106,12 @@ CLUSTERD_PACKABLE(StandbyDirectories);
 BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
 BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version))
 BOOST_DESCRIBE_STRUCT(NeededPlace, (), (path, user, group, mode, is_file))
-BOOST_DESCRIBE_STRUCT(Equipment, (), (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades, places))
-CLUSTERD_MESSAGE(PreviewEquipment, (equipment));
-CLUSTERD_MESSAGE(PreviewEquipment::Reply,
+BOOST_DESCRIBE_STRUCT(PeerRequirements, (),
+                      (accounts, packages, directories, units, helpers, housekeeping, cron_files, upgrades, places))
+CLUSTERD_MESSAGE(PreviewRequirements, (equipment));
+CLUSTERD_MESSAGE(PreviewRequirements::Reply,
                  (accounts, installed, upgraded, removed, other_versions, running, memberships, other_ids));
-CLUSTERD_MESSAGE(Equip, (equipment));
+CLUSTERD_MESSAGE(ProvisionPeer, (equipment));
 CLUSTERD_MESSAGE(ReloadUnitFiles, ());
 BOOST_DESCRIBE_STRUCT(ProtectedUnit, (), (resource, unit))
 CLUSTERD_MESSAGE(ApplicationAddition, (command, group, source, directories, units, serving, timeout, wrappers, containers));

@@ -16,7 +16,7 @@ using testing::IsEmpty;
 class ProtectPlan : public testing::Test {
 protected:
     Plan plan(std::string const& group = "shop") const {
-        return make_plan(facts, wishes, parse_config(xml, "").spec.value(), group);
+        return make_plan(facts, requested, parse_config(xml, "").spec.value(), group);
     }
 
     Texts at_risk(std::string const& group = "shop") const {
@@ -36,9 +36,9 @@ protected:
         address.kind = editing::Addition::Kind::address;
         address.subject = "10.0.0.100/24";
         address.group = "shop";
-        auto const founded = with_foundation(xml, plan(), address);
-        ASSERT_TRUE(founded) << founded.error();
-        auto const edit = with_application(*founded, plan(), wishes.address, "copy", {"shop-data"});
+        auto const extended = with_address_and_files(xml, plan(), address);
+        ASSERT_TRUE(extended) << extended.error();
+        auto const edit = with_application(*extended, plan(), requested.address, "copy", {"shop-data"});
         ASSERT_TRUE(edit) << edit.error();
         xml = edit->xml;
     }
@@ -49,7 +49,7 @@ protected:
   <quorum disk="/dev/disk/by-id/scsi-1"/>
 </cluster>
 )";
-    Wishes wishes{.address = "10.0.0.100"};
+    ProtectOptions requested{.address = "10.0.0.100"};
     Facts facts{.units = {{.name = "shop.service", .listeners = {{"", 8080}}}},
                 .paths = {{"/etc/shop", {.clue = Clue::configured}},
                           {"/opt/shop", {.clue = Clue::used}},
@@ -104,7 +104,7 @@ TEST_F(ProtectPlan, StateThatCannotFollowIsNamed) {
 }
 
 TEST_F(ProtectPlan, DataThatIsLeftOutIsStillAtRisk) {
-    wishes.without = {"/var/lib/shop", "/etc/shop", "/srv/mistake"};
+    requested.without = {"/var/lib/shop", "/etc/shop", "/srv/mistake"};
     EXPECT_THAT(at_risk(), ElementsAre("/var/lib/shop"));
     EXPECT_THAT(files(), ElementsAre("/opt/shop"));
     EXPECT_THAT(plan().notes, ElementsAre(HasSubstr("/srv/mistake")));
@@ -115,7 +115,7 @@ TEST_F(ProtectPlan, TheUserSettlesADoubt) {
     facts.paths["/srv/linked"] = {.clue = Clue::suspected, .is_writable = true};
     EXPECT_THAT(at_risk(), ElementsAre("/root/.ssh", "/srv/linked"));
     facts.paths["/srv/linked"].is_wanted = true;
-    wishes.without = {"/root/.ssh"};
+    requested.without = {"/root/.ssh"};
     EXPECT_THAT(at_risk(), IsEmpty());
     EXPECT_THAT(plan().data, ElementsAre("/srv/linked", "/var/lib/shop"));
 }
@@ -132,7 +132,7 @@ TEST_F(ProtectPlan, AccountsFollowAServerThatNeedsThemUnlessTheyAreDeclined) {
     facts.followers = Followers{.ids = "equal"};
     EXPECT_TRUE(plan().adds_accounts);
     EXPECT_EQ(plan().account_ids, "equal");
-    wishes.without = {"accounts"};
+    requested.without = {"accounts"};
     EXPECT_FALSE(plan().adds_accounts);
 }
 

@@ -33,7 +33,7 @@ TEST(Preparation, ASettingCanBeDeclined) {
     facts.settings = {{.name = "setting:name"}, {.name = "setting:quick"}};
     facts.needs_sync = true;
     facts.paths["/srv/office"].clue = Clue::written;
-    Wishes const declining{.without = {"setting:quick", sync_setting}};
+    ProtectOptions const declining{.without = {"setting:quick", sync_setting}};
     Plan const plan = make_plan(facts, declining, {}, "files");
     ASSERT_EQ(plan.settings.size(), 1U);
     EXPECT_EQ(plan.settings[0].name, "setting:name");

@@ -1,6 +1,6 @@
 // The command's names, the remembered choices, and the conversion of a service that `add service` has written.
-#include "clusterd/features/protect/command/conversion.hpp"
 #include "clusterd/features/protect/command/request.hpp"
+#include "clusterd/features/protect/command/conversion.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>
@@ -23,24 +23,25 @@ constexpr char shop_group[] = R"(<group name="shop">
 </group>)";
 
 TEST(ProtectRequest, NamesGetThePlansForm) {
-    Wishes const wishes = normalised_wishes({.units = {"postgres"}, .with = {"/srv//a/", "/srv/a"}, .without = {"memcached"}});
-    EXPECT_EQ(wishes.units, Texts{"postgresql"});
-    EXPECT_EQ(wishes.with, Texts{"/srv/a"});
-    EXPECT_EQ(wishes.without, Texts{"memcached.service"});
+    ProtectOptions const requested =
+        normalised_options({.units = {"postgres"}, .with = {"/srv//a/", "/srv/a"}, .without = {"memcached"}});
+    EXPECT_EQ(requested.units, Texts{"postgresql"});
+    EXPECT_EQ(requested.with, Texts{"/srv/a"});
+    EXPECT_EQ(requested.without, Texts{"memcached.service"});
 }
 
 TEST(ProtectRequest, BadNamesAreUsageErrors) {
     for (char const* const name : {"", "/", "srv/a", "./a", "-x", "/srv/a\nb"})
-        EXPECT_THROW(normalised_wishes({.without = {name}}), procedures::Stop) << name;
-    EXPECT_THROW(normalised_wishes({.units = {"a b"}}), procedures::Stop);
-    EXPECT_THROW(normalised_wishes({.units = {"shop"}, .without = {"shop.service"}}), procedures::Stop);
-    EXPECT_THROW(edited_wishes({}, "/srv/a"), procedures::Stop);
+        EXPECT_THROW(normalised_options({.without = {name}}), procedures::Stop) << name;
+    EXPECT_THROW(normalised_options({.units = {"a b"}}), procedures::Stop);
+    EXPECT_THROW(normalised_options({.units = {"shop"}, .without = {"shop.service"}}), procedures::Stop);
+    EXPECT_THROW(edited_options({}, "/srv/a"), procedures::Stop);
 }
 
 TEST(ProtectRequest, AnEditReversesAnEarlierOne) {
-    Wishes const wishes = edited_wishes(edited_wishes({}, "-/srv/a"), "+/srv/a/");
-    EXPECT_EQ(wishes.with, Texts{"/srv/a"});
-    EXPECT_EQ(wishes.without, Texts{});
+    ProtectOptions const requested = edited_options(edited_options({}, "-/srv/a"), "+/srv/a/");
+    EXPECT_EQ(requested.with, Texts{"/srv/a"});
+    EXPECT_EQ(requested.without, Texts{});
 }
 
 TEST(ProtectRequest, TheCommandCanBePastedIntoAShell) {
@@ -51,7 +52,7 @@ TEST(ProtectRequest, WhatIsLeftOutIsRememberedUntilItIsNamed) {
     std::string const plain = pair_with("<expected-difference in='kernel'/>");
     std::string const xml = remembering_choices(plain, {"/srv/<a>", "mariadb.service"});
     ASSERT_EQ(parse_config(xml, "").telling.expected.size(), 3U);
-    Wishes const later = with_remembered_choices({}, xml);
+    ProtectOptions const later = with_remembered_choices({}, xml);
     EXPECT_EQ(later.remembered, (Names{"/srv/<a>", "mariadb.service"}));
     EXPECT_EQ(remembering_choices(xml, later.without), xml);
     EXPECT_EQ(remembering_choices(xml, with_remembered_choices({.units = {"mariadb"}, .with = {"/srv/<a>"}}, xml).without), plain);

@@ -22,11 +22,11 @@ protected:
                                                                          .running = true,
                                                                          .content = content});
     }
-    AdoptionPlan plan() const { return plan_adoption(wish_, survey_).value(); }
+    AdoptionPlan plan() const { return plan_adoption(desired_, survey_).value(); }
     bool is_refused_with(char const* text) const { return plan().refusal.find(text) != std::string::npos; }
 
     DatabaseSurvey survey_{{"alpha", "beta"}};
-    AdoptionWish wish_{.type = "postgres"};
+    AdoptionOptions desired_{.type = "postgres"};
 };
 
 TEST_F(DatabaseAdoptionPlan, StoppedDataWinsOverARunningEmptyServer) {
@@ -47,7 +47,7 @@ TEST_F(DatabaseAdoptionPlan, TwoDatabasesNeedAChoice) {
     add(0, DatabaseContent::data);
     add(1, DatabaseContent::data).running = false;
     EXPECT_TRUE(is_refused_with("--primary beta"));
-    wish_.primary = "beta";
+    desired_.primary = "beta";
     EXPECT_EQ(plan().refusal, "");
     EXPECT_EQ(plan().primary, "beta");
     EXPECT_TRUE(plan().sets_data_aside());
@@ -57,20 +57,20 @@ TEST_F(DatabaseAdoptionPlan, ARunningServerOfUnknownContentNeedsAChoice) {
     add(0, DatabaseContent::data).running = false;
     add(1, DatabaseContent::unknown);
     EXPECT_TRUE(is_refused_with("--primary beta"));
-    wish_.primary = "alpha";
+    desired_.primary = "alpha";
     EXPECT_EQ(plan().refusal, "");
 }
 
 TEST(DatabaseAdoptionWish, ValkeyDoesNotMeanRedis) {
-    AdoptionWish const wish = adoption_wish("valkey", "", "");
-    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey-server.service"}, wish));
-    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis-server.service"}, wish));
+    AdoptionOptions const desired = adoption_options("valkey", "", "");
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey-server.service"}, desired));
+    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis-server.service"}, desired));
 }
 
 TEST(DatabaseAdoptionWish, RedHatsUnitsAreRecognised) {
-    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey.service"}, adoption_wish("valkey", "", "")));
-    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_wish("redis-server", "", "")));
-    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_wish("valkey", "", "")));
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "valkey.service"}, adoption_options("valkey", "", "")));
+    EXPECT_TRUE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_options("redis-server", "", "")));
+    EXPECT_FALSE(is_wanted_server({.type = "redis", .unit = "redis.service"}, adoption_options("valkey", "", "")));
     EXPECT_EQ(database_type_of("postgresql-16.service"), "postgres");
     EXPECT_EQ(database_type_of("postgresql-exporter"), "");
 }
@@ -84,7 +84,7 @@ TEST(DatabaseVersions, AreComparedAsNumbers) {
 
 TEST_F(DatabaseAdoptionPlan, AMissingServerIsNamedByItsRpmPackage) {
     PackagedDatabase& server = add(0, DatabaseContent::data);
-    wish_.family = layouts::Family::red_hat;
+    desired_.family = layouts::Family::red_hat;
     server.program = "/usr/pgsql-15/bin";
     EXPECT_TRUE(is_refused_with("dnf install postgresql15-server"));
     server.program = "/usr/bin";
@@ -95,12 +95,12 @@ TEST_F(DatabaseAdoptionPlan, SeveralServersNeedAChoice) {
     add(0, DatabaseContent::data);
     add(0, DatabaseContent::data, "shop");
     EXPECT_TRUE(is_refused_with("postgresql@15-shop"));
-    wish_.attributes = {{"cluster", "15/shop"}};
+    desired_.attributes = {{"cluster", "15/shop"}};
     EXPECT_TRUE(is_refused_with("apt install postgresql-15"));
     add(1, DatabaseContent::empty).port = "5433";
     EXPECT_TRUE(is_refused_with("uses port 5433 on beta"));
-    wish_.attributes = {{"data", "/data/main"}};
-    EXPECT_FALSE(plan_adoption(wish_, survey_));
+    desired_.attributes = {{"data", "/data/main"}};
+    EXPECT_FALSE(plan_adoption(desired_, survey_));
 }
 
 TEST_F(DatabaseAdoptionPlan, TheWaitingAddressDependsOnTheDatabase) {

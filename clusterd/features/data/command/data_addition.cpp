@@ -26,7 +26,7 @@ constexpr char mirror_storage[] = "mirror";
 constexpr char copy_promise[] = "A move loses nothing. A failover returns to one consistent moment, normally at most 5 s old.";
 constexpr std::int64_t spare_data_bytes = 4 << 20;
 
-struct DataWishes {
+struct DataOptions {
     std::string path, group, storage, name, size, max_loss;
     bool yes = false;
     bool dry_run = false;
@@ -39,11 +39,11 @@ bool is_group_volume(ResourceSpec const& resource) {
 
 class DataAdoption {
 public:
-    DataAdoption(Options const& options, DataWishes const& wishes) : wishes_(wishes), pair_(options, wishes.yes) {}
+    DataAdoption(Options const& options, DataOptions const& requested) : requested_(requested), pair_(options, requested.yes) {}
 
     int run() {
-        settle_addition(pair_, wishes_.dry_run);
-        pair_.require_revision(wishes_.revision);
+        settle_addition(pair_, requested_.dry_run);
+        pair_.require_revision(requested_.revision);
         status_ = pair_.nodes[0]->status();
         active_ = parsed_configuration(pair_.nodes[0]->configuration());
         choose_group();
@@ -84,7 +84,7 @@ private:
         std::vector<std::string> names;
         for (GroupSpec const& each : active_.spec.groups)
             if (names.size() < 12) names.push_back(each.name);
-        std::string const name = wishes_.group.empty() && names.size() == 1 ? names.front() : wishes_.group;
+        std::string const name = requested_.group.empty() && names.size() == 1 ? names.front() : requested_.group;
         if (find_group(active_.spec, name) == nullptr)
             throw data_refusal(fmt::format("{}. Name the service's group with --group{}, or first run 'clusterctl add service'",
                                            name.empty() ? "the data needs a group" : "there is no group " + quoted(name),
@@ -93,7 +93,7 @@ private:
     }
 
     void resolve_path() {
-        path_ = plain_path(wishes_.path);
+        path_ = plain_path(requested_.path);
         if (data_at(active_.spec, path_) != nullptr) return;
         if (auto const objection = objection_to_data_path(path_)) throw data_refusal(*objection);
         std::string const real = surveyed(owner(), procedures::ResolveDataPath{path_});
@@ -107,8 +107,8 @@ private:
     int exists_already(ResourceSpec const& known) {
         GroupSpec const& home = *find_by_name(active_.spec, known.name).group;
         std::string const& storage = known.attributes.at("storage");
-        bool const same_storage = wishes_.storage.empty() || wishes_.storage == storage ||
-                                  (wishes_.storage == mirror_storage && rests_on_mirror(home, known));
+        bool const same_storage = requested_.storage.empty() || requested_.storage == storage ||
+                                  (requested_.storage == mirror_storage && rests_on_mirror(home, known));
         std::string const fact = fmt::format("{} is already the resource {} in the group {}", path_, known.name, home.name);
         if (same_storage && home.name == running_.name) return pair_.finish(fact + ". Nothing to do.");
         throw data_refusal(fmt::format("{}, with storage=\"{}\". To change that, first run 'clusterctl remove {} --hand-back'",
@@ -124,12 +124,12 @@ private:
             return find_by_name(active_.spec, name).group != nullptr || find_node(active_.spec, name) ||
                    status_.old_copies.contains(name) || std::ranges::any_of(active_.spec.groups, has_files_named);
         };
-        if (!wishes_.name.empty() && is_taken(wishes_.name))
+        if (!requested_.name.empty() && is_taken(requested_.name))
             throw data_refusal(
-                fmt::format("the name {} is in use, or an outdated copy has it. Choose another --name", wishes_.name));
+                fmt::format("the name {} is in use, or an outdated copy has it. Choose another --name", requested_.name));
         std::string stem = editing::name_for_directory(path_);
         stem = (stem == "data" ? running_.name.substr(0, 40) : stem) + "-data";
-        name_ = wishes_.name.empty() ? stem : wishes_.name;
+        name_ = requested_.name.empty() ? stem : requested_.name;
         for (int number = 2; is_taken(name_); ++number) name_ = fmt::format("{}-{}", stem, number);
     }
 
@@ -140,25 +140,25 @@ private:
         for (ResourceSpec const& each : group().resources) {
             if (each.type != "filesystem") continue;
             bool const is_mirrored = rests_on_mirror(group(), each);
-            if (each.name == wishes_.storage ||
-                (is_group_volume(each) && (wishes_.storage.empty() || wishes_.storage == mirror_storage)))
+            if (each.name == requested_.storage ||
+                (is_group_volume(each) && (requested_.storage.empty() || requested_.storage == mirror_storage)))
                 return &each;
             names.push_back(each.name);
-            if (wishes_.storage.empty() && (is_mirrored || each.attributes.at("device").starts_with("/dev/")))
+            if (requested_.storage.empty() && (is_mirrored || each.attributes.at("device").starts_with("/dev/")))
                 found.push_back(&each);
         }
         if (found.size() > 1) throw data_refusal("the group has several filesystems. Choose one with --storage: " + listed(names));
-        if (wishes_.storage.empty() || wishes_.storage == mirror_storage) return found.empty() ? nullptr : found.front();
+        if (requested_.storage.empty() || requested_.storage == mirror_storage) return found.empty() ? nullptr : found.front();
         names.insert(names.end(), {mirror_storage, copy_storage});
         throw data_refusal(fmt::format("the group {} has no filesystem {}. --storage takes one of these: {}", running_.name,
-                                       quoted(wishes_.storage), listed(names)));
+                                       quoted(requested_.storage), listed(names)));
     }
 
     // The weaker promise is never chosen silently.
     void offer_copy(std::string const& obstacle) const {
         std::string const fact = fmt::format("no mirror can be created: {}.", trim_end(obstacle, ". "));
         std::string const offer = fmt::format("'--storage copy' works on any machine, with a weaker promise. {}", copy_promise);
-        if (wishes_.storage.empty() && pair_.dialog.asks()) {
+        if (requested_.storage.empty() && pair_.dialog.asks()) {
             pair_.dialog.say(fmt::format("The group has no shared filesystem, and {} {}", fact, offer));
             if (pair_.dialog.ask_yes_or_no("Use copies?")) return;
             throw Stop{exit_failed, "the command was cancelled"};
@@ -168,7 +168,7 @@ private:
 
     void choose_storage() {
         storage_ = copy_storage;
-        if (wishes_.storage == copy_storage) {
+        if (requested_.storage == copy_storage) {
             check_copy_limits();
         } else if (ResourceSpec const* const filesystem = wanted_filesystem()) {
             storage_ = filesystem->name;
@@ -180,18 +180,18 @@ private:
             offer_copy(obstacle);
             check_copy_limits();
         } else {
-            std::int64_t const bytes = wishes_.size.empty() ? volume_size_for(size_.bytes) : *parse_size(wishes_.size);
+            std::int64_t const bytes = requested_.size.empty() ? volume_size_for(size_.bytes) : *parse_size(requested_.size);
             volume_ = plan_volume(pair_, {running_.name, bytes});
             storage_ = volume_->filesystem;
             mount_ = volume_->mount;
             is_mirrored_ = true;
         }
-        if (!wishes_.size.empty() && !is_mirrored_) throw data_refusal("--size applies only to a new mirror. Omit it");
+        if (!requested_.size.empty() && !is_mirrored_) throw data_refusal("--size applies only to a new mirror. Omit it");
         // An interrupted run of the same command may have created it.
-        if (!wishes_.size.empty() && !volume_)
+        if (!requested_.size.empty() && !volume_)
             notes_.push_back(
                 fmt::format("The mirror exists already, and keeps its size. 'clusterctl grow {}' enlarges it.", storage_));
-        if (!wishes_.max_loss.empty() && !is_copy()) throw data_refusal("--max-loss applies only to '--storage copy'. Omit it");
+        if (!requested_.max_loss.empty() && !is_copy()) throw data_refusal("--max-loss applies only to '--storage copy'. Omit it");
     }
 
     void check_copy_limits() const {
@@ -287,7 +287,7 @@ private:
 
     void write_configuration(std::string const& xml, std::string const& storage) {
         editing::Attributes attributes{{"name", name_}, {"path", path_}, {"storage", storage}};
-        if (!wishes_.max_loss.empty()) attributes.emplace_back("max-loss", wishes_.max_loss);
+        if (!requested_.max_loss.empty()) attributes.emplace_back("max-loss", requested_.max_loss);
         if (!mount_options_.empty()) attributes.emplace_back("options", mount_options_);
         attributes.emplace_back("seal", "yes");
         edit_ = procedures::value_or_stop(editing::with_data(xml, running_.name, attributes), exit_refused);
@@ -326,7 +326,7 @@ private:
 
     int adopt() {
         std::string const command = fmt::format("add data {} --group {}{}", path_, running_.name,
-                                                wishes_.storage.empty() ? "" : " --storage " + wishes_.storage);
+                                                requested_.storage.empty() ? "" : " --storage " + requested_.storage);
         procedures::DataAddition const plan{
             command, {name_, place_}, running_.name, owner().name, online_among(running_, users_), pair_.options.timeout};
         procedures::Procedure const procedure =
@@ -336,7 +336,7 @@ private:
             for (auto const* const steps : {&volume_->procedure.final_steps, &volume_->procedure.steps})
                 shown.steps.insert(shown.steps.begin(), steps->begin(), steps->end());
         show_plan(shown);
-        if (wishes_.dry_run) return pair_.finish_dry_run(shown, {{"xml", edit_.xml}, {"storage", storage_}});
+        if (requested_.dry_run) return pair_.finish_dry_run(shown, {{"xml", edit_.xml}, {"storage", storage_}});
         pair_.confirm();
         match_standby(procedures::AccessStep::adopt);
         if (volume_) run_procedure(pair_, volume_->procedure);
@@ -369,7 +369,7 @@ private:
         return node + " has a current copy.";
     }
 
-    DataWishes const& wishes_;
+    DataOptions const& requested_;
     DaemonPair pair_;
     Status status_;
     CheckedFile active_;
@@ -387,37 +387,40 @@ private:
     procedures::Texts notes_;
 };
 
-int add_data(Options const& options, DataWishes const& wishes) {
-    if (!wishes.path.starts_with('/'))
+int add_data(Options const& options, DataOptions const& requested) {
+    if (!requested.path.starts_with('/'))
         throw Stop{exit_usage,
-                   fmt::format("{}: expected an absolute path, as in 'add data /var/lib/mosquitto'", quoted(wishes.path))};
-    if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty())
+                   fmt::format("{}: expected an absolute path, as in 'add data /var/lib/mosquitto'", quoted(requested.path))};
+    if (auto const wrong = check_name(requested.name); wrong && !requested.name.empty())
         throw Stop{exit_usage, "--name: " + wrong->message};
-    if (auto const size = parse_size(wishes.size); !size && !wishes.size.empty()) throw Stop{exit_usage, "--size: " + size.error()};
-    return DataAdoption(options, wishes).run();
+    if (auto const size = parse_size(requested.size); !size && !requested.size.empty())
+        throw Stop{exit_usage, "--size: " + size.error()};
+    return DataAdoption(options, requested).run();
 }
 
 }  // namespace
 
 void add_data_addition(Syntax const& add, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<DataWishes>();
+    auto const requested = std::make_shared<DataOptions>();
     Syntax const verb = add.add_subcommand("data", "Let a directory with its contents follow a group");
-    verb.add_option("PATH", wishes->path, "The directory, such as /var/lib/mosquitto").required();
-    verb.add_option("--group", wishes->group, "The group of the service that uses the directory").type_name("NAME");
-    verb.add_option("--storage", wishes->storage,
+    verb.add_option("PATH", requested->path, "The directory, such as /var/lib/mosquitto").required();
+    verb.add_option("--group", requested->group, "The group of the service that uses the directory").type_name("NAME");
+    verb.add_option("--storage", requested->storage,
                     "mirror, copy, or a filesystem of the group (default: the group's filesystem, or else a mirror)")
         .type_name("STORAGE");
-    verb.add_option("--size", wishes->size, "The size of a new mirror, such as 20G (default: it depends on the data)")
+    verb.add_option("--size", requested->size, "The size of a new mirror, such as 20G (default: it depends on the data)")
         .type_name("SIZE");
-    verb.add_option("--max-loss", wishes->max_loss, "How far a copy may fall behind before it is marked as outdated (default: 30s)")
+    verb.add_option("--max-loss", requested->max_loss,
+                    "How far a copy may fall behind before it is marked as outdated (default: 30s)")
         .type_name("DURATION");
-    verb.add_option("--name", wishes->name, "The name of the new resource").type_name("NAME");
-    verb.add_flag("--yes", wishes->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
-    auto const dry_run = verb.add_flag("--dry-run", wishes->dry_run, "Show the changes without making them");
-    verb.add_option("--revision", wishes->revision, "Make the change only if revision N is still active")
+    verb.add_option("--name", requested->name, "The name of the new resource").type_name("NAME");
+    verb.add_flag("--yes", requested->yes,
+                  "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
+    auto const dry_run = verb.add_flag("--dry-run", requested->dry_run, "Show the changes without making them");
+    verb.add_option("--revision", requested->revision, "Make the change only if revision N is still active")
         .type_name("N")
         .excludes(dry_run);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return add_data(options, *wishes); }; });
+    verb.callback([&options, &chosen, requested] { chosen = [&options, requested] { return add_data(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

@@ -47,13 +47,13 @@ void create_database_secret(std::string const& path) {
 }
 
 // A server that is not a packaged one is added with the user's attributes alone.
-void require_complete_description(AdoptionWish const& wish) {
-    if (wish.unit.empty() && (wish.type == "redis" || wish.attributes.contains("password-file"))) return;
+void require_complete_description(AdoptionOptions const& desired) {
+    if (desired.unit.empty() && (desired.type == "redis" || desired.attributes.contains("password-file"))) return;
     throw Stop{
         exit_refused,
         fmt::format("no packaged server matches the command. Check the name and the options, and that the server is installed. For "
                     "another layout, run 'clusterctl add database {}' with --data and --password-file",
-                    wish.type)};
+                    desired.type)};
 }
 
 void require_startable(Options const& options, CheckedFile const& active, CheckedFile const& proposed, std::string const& name,
@@ -77,22 +77,22 @@ public:
             pair_.dialog.say(nodes[1] + " is down or has an older clusterd, so no running server can be adopted.", "Note: ");
             return std::nullopt;
         }
-        AdoptionWish& wish = order_.wish;
-        wish.attributes = {order_.addition.attributes.begin(), order_.addition.attributes.end()};
+        AdoptionOptions& desired = order_.desired;
+        desired.attributes = {order_.addition.attributes.begin(), order_.addition.attributes.end()};
         if (auto const ended = settle_addition(pair_, order_.dry_run); ended && ended->kind == "add database") {
             auto const adoption = procedures::unpack<procedures::DatabaseAdoption>(ended->plan);
-            bool const is_same = adoption.adopted.server.type == wish.type && is_wanted_server(adoption.adopted.server, wish);
+            bool const is_same = adoption.adopted.server.type == desired.type && is_wanted_server(adoption.adopted.server, desired);
             if (is_same && is_configured(pair_, adoption.resource)) return finish(adoption, await_first_primary(pair_, adoption));
         }
         pair_.require_revision(order_.choices.revision);
         AskAboutDatabase const ask = ask_through(pair_);
-        std::optional<AdoptionPlan> plan = survey_databases(wish, nodes, ask);
+        std::optional<AdoptionPlan> plan = survey_databases(desired, nodes, ask);
         auto const on_mirror = [this](AdoptionPlan const& refused) {
             return mirror_command_for(refused.server, order_.addition.address);
         };
         if (!plan) {
-            refuse_mysql(wish, nodes, ask, on_mirror);
-            require_complete_description(wish);
+            refuse_mysql(desired, nodes, ask, on_mirror);
+            require_complete_description(desired);
             return std::nullopt;
         }
         Status const status = pair_.nodes[0]->status();
@@ -103,12 +103,12 @@ public:
             return std::nullopt;
         }
         if (!resource) refuse_old_server(*plan, on_mirror);
-        require_adoptable(*plan, wish, ask, pair_.dialog);
+        require_adoptable(*plan, desired, ask, pair_.dialog);
         if (!resource) return add(*plan, active, status.origin.revision);
         audit(*plan, {});
         warn(*plan);
         procedures::DatabaseAdoption const adoption = adoption_of(*plan, *resource, active.spec);
-        procedures::Procedure const procedure = adoption_procedure(adoption, {.root_password = wish.root_password});
+        procedures::Procedure const procedure = adoption_procedure(adoption, {.root_password = desired.root_password});
         pair_.dialog.print("The resource " + resource->name + " exists. The remaining steps are:\n");
         pair_.list(changes_of(procedure));
         pair_.confirm();
@@ -119,7 +119,7 @@ private:
     // A command without a journal, as that of version 0.3.0, may have ended before it disabled the units.
     void accept_adopted(PackagedDatabase const& server) {
         order_.addition.subject = server.type;
-        if (!order_.wish.attributes.contains("port")) order_.addition.attributes.emplace_back("port", server.port);
+        if (!order_.desired.attributes.contains("port")) order_.addition.attributes.emplace_back("port", server.port);
         if (order_.dry_run) return;
         for (auto const& node : pair_.nodes)
             if (auto const failure = pair_.attempt([&] { node->perform(procedures::RetireDatabase{server}); }))
@@ -135,7 +135,7 @@ private:
     }
 
     void audit(AdoptionPlan& plan, machine::FirstCopy const& copy) const {
-        audit_adoption(plan, order_.wish, ask_through(pair_),
+        audit_adoption(plan, order_.desired, ask_through(pair_),
                        scope_of_adoption(plan, copy, order_.with_files, mirror_command_for(plan.server, order_.addition.address)));
     }
 
@@ -152,7 +152,7 @@ private:
     int add(AdoptionPlan& plan, CheckedFile const& active, std::uint64_t revision) {
         CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
         machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
-        if (order_.addition.address.empty() && joins_application(plan, original)) order_.wish.publication = Publication::none;
+        if (order_.addition.address.empty() && joins_application(plan, original)) order_.desired.publication = Publication::none;
         audit(plan, copy);
         editing::Edit const edit = procedures::value_or_stop(
             editing::with_addition(original.xml, original.spec, completed_addition(order_.addition, plan, copy)), exit_refused);
@@ -168,7 +168,7 @@ private:
         adoption.proposed = procedures::configuration_digest(proposed.xml);
         adoption.copies_files = !copy.replaced.empty() || !copy.added.empty() || !copy.removed.empty();
         procedures::AdoptionMeans means = means_of(plan, copy, machine::name_for_old_data(plan.server.data));
-        means.root_password = order_.wish.root_password;
+        means.root_password = order_.desired.root_password;
         means.active = active.xml;
         means.proposed = proposed.xml;
         if (adoption.copies_files) {
@@ -177,7 +177,7 @@ private:
             means.staged_sets = std::ranges::find(staged.spec.groups, procedures::staging_group, &GroupSpec::name)->files;
         }
         means.require_startable = [&](std::string const& node) {
-            if (!order_.wish.attributes.contains("password-file")) create_database_secret(adoption.adopted.password_file);
+            if (!order_.desired.attributes.contains("password-file")) create_database_secret(adoption.adopted.password_file);
             share_credentials(pair_.options, credential_files(proposed.spec, proposed.telling),
                               credential_files(active.spec, active.telling));
             require_startable(pair_.options, active, proposed, resource->name, node);
@@ -232,7 +232,7 @@ private:
 
 std::optional<int> adopt_database(Options const& options, AdoptionOrder& order) {
     // A rollback could not take back the steps that prepare the other node.
-    if (order.wish.type.empty() || !is_root_on_a_node(options) || !order.choices.confirm.empty()) return std::nullopt;
+    if (order.desired.type.empty() || !is_root_on_a_node(options) || !order.choices.confirm.empty()) return std::nullopt;
     return AdoptionCommand(options, order).run();
 }
 

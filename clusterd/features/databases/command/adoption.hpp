@@ -9,7 +9,7 @@ namespace clusterd::tool {
 
 struct AdoptionOrder {
     editing::Addition addition;
-    AdoptionWish wish;
+    AdoptionOptions desired;
     ApplyChoices choices = {};
     bool with_files = true;
     bool dry_run = false;

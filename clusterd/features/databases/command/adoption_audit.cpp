@@ -52,12 +52,12 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
                            offer.empty() ? "" : "\n", offer)};
 }
 
-void choose_reach(AdoptionPlan& plan, AdoptionWish const& wish, DatabaseAudit const& audit) {
+void choose_reach(AdoptionPlan& plan, AdoptionOptions const& desired, DatabaseAudit const& audit) {
     bool const is_open = audit.admits_anybody.value_or(false);
-    bool const is_withheld = wish.publication == Publication::with_password && is_open;
+    bool const is_withheld = desired.publication == Publication::with_password && is_open;
     plan.reach = audit.reach.value_or(reach_of_all);
-    if (wish.publication != Publication::none && !is_withheld) plan.reach = published_reach(plan.reach);
-    if (wish.attributes.contains("reach")) plan.reach = wish.attributes.at("reach");
+    if (desired.publication != Publication::none && !is_withheld) plan.reach = published_reach(plan.reach);
+    if (desired.attributes.contains("reach")) plan.reach = desired.attributes.at("reach");
     if (is_open && plan.reach != reach_of_nodes)
         plan.warnings.push_back(fmt::format(
             "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
@@ -81,10 +81,10 @@ AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const&
     return {std::move(provides), copies_files, std::move(mirror_command)};
 }
 
-void audit_adoption(AdoptionPlan& plan, AdoptionWish const& wish, AskAboutDatabase const& ask, AuditScope const& scope) {
-    DatabaseRequest request{.step = DatabaseStep::audit, .server = plan.server, .root_password = wish.root_password};
+void audit_adoption(AdoptionPlan& plan, AdoptionOptions const& desired, AskAboutDatabase const& ask, AuditScope const& scope) {
+    DatabaseRequest request{.step = DatabaseStep::audit, .server = plan.server, .root_password = desired.root_password};
     std::optional<DatabaseAudit> own = audit_on(plan.primary, request, ask);
-    choose_reach(plan, wish, own.value_or(DatabaseAudit()));
+    choose_reach(plan, desired, own.value_or(DatabaseAudit()));
     request.root_password.clear();
     request.needs = own ? own->needs : std::vector<MachineNeed>();
     std::optional<DatabaseAudit> const theirs = audit_on(plan.replica, request, ask);

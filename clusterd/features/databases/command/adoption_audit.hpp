@@ -17,6 +17,6 @@ AuditScope scope_of_adoption(AdoptionPlan const& plan, machine::FirstCopy const&
                              std::string mirror_command);
 
 // Adds the warnings and the attributes that follow from the audit to the plan. It throws Stop if there is an obstacle.
-void audit_adoption(AdoptionPlan& plan, AdoptionWish const& wish, AskAboutDatabase const& ask, AuditScope const& scope);
+void audit_adoption(AdoptionPlan& plan, AdoptionOptions const& desired, AskAboutDatabase const& ask, AuditScope const& scope);
 
 }  // namespace clusterd::tool

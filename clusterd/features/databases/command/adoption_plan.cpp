@@ -25,20 +25,20 @@ std::string database_packages(PackagedDatabase const& server, layouts::Family fa
 }
 
 // Redis and Valkey have two names for the same unit.
-bool is_unit_of_wish(PackagedDatabase const& server, AdoptionWish const& wish) {
+bool is_desired_unit(PackagedDatabase const& server, AdoptionOptions const& desired) {
     auto const names = layouts::redis_units(server.unit.substr(0, server.unit.find_first_of("-@.")));
-    return wish.unit.empty() || wish.unit == server.unit || (wish.unit == names[0] && server.unit == names[1]);
+    return desired.unit.empty() || desired.unit == server.unit || (desired.unit == names[0] && server.unit == names[1]);
 }
 
-std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish, DatabaseReply const& on_replica) {
+std::string adoption_refusal(AdoptionPlan const& plan, AdoptionOptions const& desired, DatabaseReply const& on_replica) {
     PackagedDatabase const& server = plan.server;
     // A running server that could not be queried may be the one in production.
     bool const is_in_doubt = plan.displaced && plan.displaced->running && plan.displaced->content == DatabaseContent::unknown;
-    if (wish.primary.empty() && is_in_doubt)
+    if (desired.primary.empty() && is_in_doubt)
         return fmt::format(
             "{0} runs on {2}, and may have data. Choose the node with the right data with '--primary {1}' or '--primary {2}'",
             server.unit, plan.primary, plan.replica);
-    if (wish.primary.empty() && plan.displaced && plan.displaced->content == DatabaseContent::data)
+    if (desired.primary.empty() && plan.displaced && plan.displaced->content == DatabaseContent::data)
         return fmt::format(
             "both nodes have data in {}{}. Choose the right one with '--primary {}' or '--primary {}'. The other node's data is "
             "kept",
@@ -50,7 +50,7 @@ std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish,
     if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
     if (std::ranges::count(on_replica.installed_series, server.series) == 0)
         return fmt::format("{} does not have {}. Install that version there: {}", plan.replica, procedures::database_title(server),
-                           machine::package_manager(wish.family).advice_to_install(database_packages(server, wish.family)));
+                           machine::package_manager(desired.family).advice_to_install(database_packages(server, desired.family)));
     for (PackagedDatabase const& other : on_replica.servers)
         if (other.running && other.port == server.port && other.unit != server.unit)
             return fmt::format("{} uses port {} on {}. Stop and disable it, or give it another port", other.unit, other.port,
@@ -92,24 +92,25 @@ bool AdoptionPlan::sets_data_aside() const {
            (displaced->content == DatabaseContent::data || displaced->root_is_denied);
 }
 
-bool is_wanted_server(PackagedDatabase const& server, AdoptionWish const& wish) {
-    if (!is_unit_of_wish(server, wish)) return false;
+bool is_wanted_server(PackagedDatabase const& server, AdoptionOptions const& desired) {
+    if (!is_desired_unit(server, desired)) return false;
     // For PostgreSQL, `data` means a directory with its own configuration.
     std::map<std::string, std::string> const own{{"cluster", server.cluster},
                                                  {"port", server.port},
                                                  {"config", server.config},
                                                  {"data", server.cluster.empty() ? server.data : ""},
                                                  {"cluster-slots", ""}};
-    return std::ranges::all_of(wish.attributes, [&own](auto const& given) {
+    return std::ranges::all_of(desired.attributes, [&own](auto const& given) {
         return given.second.empty() || !own.contains(given.first) || own.at(given.first) == plain_path(given.second);
     });
 }
 
-std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurvey const& survey) {
+std::optional<AdoptionPlan> plan_adoption(AdoptionOptions const& desired, DatabaseSurvey const& survey) {
     std::vector<AdoptionCandidate> candidates;
     for (std::size_t node = 0; node < 2; ++node)
         for (PackagedDatabase const& server : survey.found[node].servers)
-            if (is_wanted_server(server, wish) && wish.primary != survey.nodes[1 - node]) candidates.push_back({node, &server});
+            if (is_wanted_server(server, desired) && desired.primary != survey.nodes[1 - node])
+                candidates.push_back({node, &server});
     if (candidates.empty()) return std::nullopt;
     AdoptionCandidate const best = *std::ranges::max_element(candidates, {}, &AdoptionCandidate::rank);
     // Without any data, the files of this node are the ones that the user has prepared.
@@ -121,11 +122,11 @@ std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurv
     for (PackagedDatabase const& server : on_replica.servers)
         if (server.unit == plan.server.unit) plan.displaced = server;
     plan.warnings = plan.server.warnings;
-    plan.refusal = adoption_refusal(plan, wish, on_replica);
+    plan.refusal = adoption_refusal(plan, desired, on_replica);
     for (AdoptionCandidate const& rival : candidates)
         if (rival.rank() == best.rank() && rival.server->unit != best.server->unit)
             plan.refusal = fmt::format("there are several servers. Write {} or {} in place of '{}'", best.server->unit,
-                                       rival.server->unit, wish.type);
+                                       rival.server->unit, desired.type);
     return plan;
 }
 

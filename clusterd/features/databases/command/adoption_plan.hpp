@@ -18,7 +18,7 @@ namespace clusterd::tool {
 // Whether other machines are to reach the server at its group's address, even if it has not listened there.
 enum class Publication : std::uint8_t { none, with_password, wanted };
 
-struct AdoptionWish {
+struct AdoptionOptions {
     std::string type = {};
     std::string unit = {};  // It is empty unless the user has named one server's unit.
     std::map<std::string, std::string> attributes = {};
@@ -47,10 +47,10 @@ struct AdoptionPlan {
     bool sets_data_aside() const;
 };
 
-bool is_wanted_server(PackagedDatabase const& server, AdoptionWish const& wish);
+bool is_wanted_server(PackagedDatabase const& server, AdoptionOptions const& desired);
 
-// There is no plan if neither node has a packaged server that matches the wish.
-std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurvey const& survey);
+// There is no plan if neither node has a packaged server that matches the request.
+std::optional<AdoptionPlan> plan_adoption(AdoptionOptions const& desired, DatabaseSurvey const& survey);
 
 // Fills in what the user has left open.
 editing::Addition completed_addition(editing::Addition addition, AdoptionPlan const& plan, machine::FirstCopy const& copy);

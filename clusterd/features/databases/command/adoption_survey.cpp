@@ -27,41 +27,42 @@ bool manages_packaged_servers(procedures::MachinePair const& pair, std::string c
     return !pair.attempt([&] { pair.node(node).perform(procedures::InspectDatabases{}); });
 }
 
-AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file) {
-    AdoptionWish wish{.type = database_type_of(name), .primary = primary, .family = machine::distribution_family()};
-    if (name.find_first_of("@-") != std::string::npos) wish.unit = editing::unit_name(name);
-    if (name == "valkey" || name == "valkey.service") wish.unit = layouts::redis_units("valkey").front();
-    if (root_password_file.empty()) return wish;
+AdoptionOptions adoption_options(std::string const& name, std::string const& primary, std::string const& root_password_file) {
+    AdoptionOptions desired{.type = database_type_of(name), .primary = primary, .family = machine::distribution_family()};
+    if (name.find_first_of("@-") != std::string::npos) desired.unit = editing::unit_name(name);
+    if (name == "valkey" || name == "valkey.service") desired.unit = layouts::redis_units("valkey").front();
+    if (root_password_file.empty()) return desired;
     auto const secret = read_secret_file(root_password_file);
     // The user may have typed the password itself, so the message must not repeat the name.
     if (!secret) throw Stop{exit_usage, "--root-password-file must name a file that belongs to root and has mode 0600"};
-    wish.root_password = secret->substr(0, secret->find_first_of("\r\n"));
-    return wish;
+    desired.root_password = secret->substr(0, secret->find_first_of("\r\n"));
+    return desired;
 }
 
-std::optional<AdoptionPlan> survey_databases(AdoptionWish const& wish, std::array<std::string, 2> const& nodes,
+std::optional<AdoptionPlan> survey_databases(AdoptionOptions const& desired, std::array<std::string, 2> const& nodes,
                                              AskAboutDatabase const& ask) {
-    if (!wish.primary.empty() && wish.primary != nodes[0] && wish.primary != nodes[1])
+    if (!desired.primary.empty() && desired.primary != nodes[0] && desired.primary != nodes[1])
         throw Stop{exit_usage,
-                   fmt::format("--primary {}: expected the name of a node, {} or {}", wish.primary, nodes[0], nodes[1])};
-    DatabaseRequest const request{.server = {.type = wish.type}, .root_password = wish.root_password};
+                   fmt::format("--primary {}: expected the name of a node, {} or {}", desired.primary, nodes[0], nodes[1])};
+    DatabaseRequest const request{.server = {.type = desired.type}, .root_password = desired.root_password};
     DatabaseSurvey survey{nodes};
     for (std::size_t node = 0; node < 2; ++node) survey.found[node] = ask(nodes[node], request);
-    return plan_adoption(wish, survey);
+    return plan_adoption(desired, survey);
 }
 
-void require_adoptable(AdoptionPlan const& plan, AdoptionWish& wish, AskAboutDatabase const& ask, setup::Dialog const& dialog) {
+void require_adoptable(AdoptionPlan const& plan, AdoptionOptions& desired, AskAboutDatabase const& ask,
+                       setup::Dialog const& dialog) {
     if (!plan.refusal.empty()) throw Stop{exit_refused, plan.refusal};
     for (PackagedDatabase server = plan.server; server.needs_password;) {
         std::string const fact =
             "MariaDB on " + plan.primary +
-            (wish.root_password.empty() ? " needs the password of its root account once, to create an account for clusterd."
-                                        : " does not accept that password for root.");
+            (desired.root_password.empty() ? " needs the password of its root account once, to create an account for clusterd."
+                                           : " does not accept that password for root.");
         if (!dialog.asks())
             throw Stop{exit_refused, fact + " Give the password with --root-password-file, or use a terminal without --yes"};
         dialog.say(fact);
-        wish.root_password = dialog.ask_secret("Password of root@localhost");
-        server = ask(plan.primary, {.server = server, .root_password = wish.root_password}).servers.at(0);
+        desired.root_password = dialog.ask_secret("Password of root@localhost");
+        server = ask(plan.primary, {.server = server, .root_password = desired.root_password}).servers.at(0);
         if (!server.obstacle.empty())
             throw Stop{exit_refused, fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle)};
     }

@@ -18,13 +18,14 @@ DatabaseReply read_database_reply(std::string const& node, std::string const& js
 bool manages_packaged_servers(procedures::MachinePair const& pair, std::string const& node);
 
 // `name` is the server or its unit.
-AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file);
+AdoptionOptions adoption_options(std::string const& name, std::string const& primary, std::string const& root_password_file);
 
 // This node comes first.
-std::optional<AdoptionPlan> survey_databases(AdoptionWish const& wish, std::array<std::string, 2> const& nodes,
+std::optional<AdoptionPlan> survey_databases(AdoptionOptions const& desired, std::array<std::string, 2> const& nodes,
                                              AskAboutDatabase const& ask);
 
-// Stops if the plan is refused. If MariaDB's root has only a password, it is asked for, tested, and stored in the wish.
-void require_adoptable(AdoptionPlan const& plan, AdoptionWish& wish, AskAboutDatabase const& ask, setup::Dialog const& dialog);
+// Stops if the plan is refused. If MariaDB's root has only a password, it is asked for, tested, and stored in the request.
+void require_adoptable(AdoptionPlan const& plan, AdoptionOptions& desired, AskAboutDatabase const& ask,
+                       setup::Dialog const& dialog);
 
 }  // namespace clusterd::tool

@@ -35,10 +35,10 @@ std::string mirror_offer(std::string const& node, std::string const& command) {
         node, command);
 }
 
-void refuse_mysql(AdoptionWish const& wish, std::array<std::string, 2> const& nodes, AskAboutDatabase const& ask,
+void refuse_mysql(AdoptionOptions const& desired, std::array<std::string, 2> const& nodes, AskAboutDatabase const& ask,
                   MirrorCommand const& command) {
-    if (wish.type != "mariadb") return;
-    if (auto const plan = survey_databases({.type = "mysql", .primary = wish.primary}, nodes, ask))
+    if (desired.type != "mariadb") return;
+    if (auto const plan = survey_databases({.type = "mysql", .primary = desired.primary}, nodes, ask))
         offer_mirror_instead(*plan, fmt::format("it is MySQL {}, and clusterd replicates only MariaDB", plan->server.series),
                              command);
 }

@@ -10,9 +10,9 @@ std::string mirror_command_for(PackagedDatabase const& server, std::string const
 // What a mirror means, with the command to run on `node`.
 std::string mirror_offer(std::string const& node, std::string const& command);
 
-// The server of the wish is MySQL, or too old. Both throw Stop with the offer.
+// The server of the request is MySQL, or too old. Both throw Stop with the offer.
 using MirrorCommand = std::function<std::string(AdoptionPlan const&)>;
-void refuse_mysql(AdoptionWish const& wish, std::array<std::string, 2> const& nodes, AskAboutDatabase const& ask,
+void refuse_mysql(AdoptionOptions const& desired, std::array<std::string, 2> const& nodes, AskAboutDatabase const& ask,
                   MirrorCommand const& command);
 void refuse_old_server(AdoptionPlan const& plan, MirrorCommand const& command);
 

@@ -28,9 +28,9 @@ ResourceSpec removed_database(Spec const& before, Spec const& after, std::string
 }
 
 PackagedDatabase packaged_server_of(DaemonPair const& pair, std::string const& node, ResourceSpec const& resource) {
-    AdoptionWish const wish{.attributes = {resource.attributes.begin(), resource.attributes.end()}};
+    AdoptionOptions const desired{.attributes = {resource.attributes.begin(), resource.attributes.end()}};
     for (PackagedDatabase const& server : pair.node(node).perform(procedures::InspectDatabases{resource.type}).servers)
-        if (is_wanted_server(server, wish)) return server;
+        if (is_wanted_server(server, desired)) return server;
     throw Stop{exit_refused, fmt::format("refused: no packaged unit on {} has the data directory, port and configuration of {}. "
                                          "Make the package's configuration match, or omit --hand-back",
                                          node, resource.name)};

@@ -12,7 +12,7 @@
 namespace clusterd::procedures {
 namespace {
 
-ProcedureStep equipping_step(std::string const& node, PackagedDatabase const& server) {
+ProcedureStep provisioning_step(std::string const& node, PackagedDatabase const& server) {
     std::string const what = fmt::format("{} on {}", server.missing_package.value_or(""), node);
     return {"install the backup tool", "Install the package " + what + ", unless that would remove another package.",
             "Installing " + what, [=](MachinePair& pair) {
@@ -46,7 +46,7 @@ void add_replica_steps(ProcedureSteps& steps, DatabaseAdoption const& plan, Adop
     PackagedDatabase const& server = plan.adopted.server;
     if (means.displaced) {
         PackagedDatabase const& displaced = *means.displaced;
-        if (displaced.missing_package) steps.push_back(equipping_step(plan.replica, displaced));
+        if (displaced.missing_package) steps.push_back(provisioning_step(plan.replica, displaced));
         std::string const change = fmt::format("Stop {} on {}{}.", server.unit, plan.replica,
                                                displaced.content == DatabaseContent::empty ? ", which has no data" : "");
         steps.push_back({"stop the other server", displaced.running ? change : "", "Preparing " + plan.replica,
@@ -126,7 +126,7 @@ Procedure adoption_procedure(DatabaseAdoption const& plan, AdoptionMeans const& 
     ProcedureSteps& steps = procedure.steps;
     bool const is_new = !plan.proposed.empty();
     if (is_new) steps.push_back({"check the primary", "", "", [=](MachinePair&) { means.require_startable(plan.primary); }});
-    if (server.missing_package) steps.push_back(equipping_step(plan.primary, server));
+    if (server.missing_package) steps.push_back(provisioning_step(plan.primary, server));
     if (server.root_is_denied)
         steps.push_back(
             {"create the account", "", "", [=](MachinePair& pair) {

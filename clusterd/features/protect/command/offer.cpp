@@ -81,7 +81,7 @@ std::optional<int> offer_for_addition(Options const& options, editing::Addition 
     if (may_offer && pair->dialog.asks() && pair->stores_journals() &&
         accepts_protection(pair->dialog, state.empty() ? lack : state_sentence(units, state))) {
         pair.reset();
-        return run_protect(options, {normalised_wishes({.units = units, .address = addition.address, .group = group})});
+        return run_protect(options, {normalised_options({.units = units, .address = addition.address, .group = group})});
     }
     std::string const warning = state.empty()
                                     ? fmt::format("{} To install it, run: {}", lack, protect_command(units, addition.address))

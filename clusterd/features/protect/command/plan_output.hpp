@@ -11,7 +11,7 @@ using namespace applications;
 
 // The first change gives the group its address and its <files>, and affects no program. `address` is the addition of the address,
 // and has no subject if there is none.
-Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address);
+Result<std::string> with_address_and_files(std::string const& xml, Plan const& plan, editing::Addition const& address);
 
 struct ApplicationEdit {
     std::string xml = {};
@@ -27,7 +27,7 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
 struct Surroundings {
     std::string peer = {};
     std::string promise = {};  // Of the storage.
-    procedures::PreviewEquipment::Reply equipment = {};
+    procedures::PreviewRequirements::Reply equipment = {};
     Texts replaced = {};                             // The other node's files that the first copy changes or removes.
     std::map<std::string, std::string> checks = {};  // The health checks of each new service, in words.
     std::string reach = {};                          // The attribute of the new database.

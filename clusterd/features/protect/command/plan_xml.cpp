@@ -168,7 +168,7 @@ void add_units_to(ApplicationEdit& edit, Plan const& plan, std::string const& ad
 
 }  // namespace
 
-Result<std::string> with_foundation(std::string const& xml, Plan const& plan, editing::Addition const& address) try {
+Result<std::string> with_address_and_files(std::string const& xml, Plan const& plan, editing::Addition const& address) try {
     std::string addressed =
         address.subject.empty() ? xml : value_or_stop(editing::with_addition(xml, spec_or_stop(xml), address)).xml;
     if (editing::AccountsAddition const all{.group = plan.group, .ids = plan.account_ids}; plan.adds_accounts)

@@ -16,25 +16,25 @@ void add_plan_options(Syntax const& verb, std::string& storage, Texts& with, Tex
 
 void add_protect(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<Request>();
-    Wishes& wishes = request->wishes;
+    ProtectOptions& requested = request->requested;
     Syntax const verb = app.add_subcommand("protect", "Make a running application highly available, with its data, files and jobs");
-    verb.add_option("UNIT", wishes.units, "The application's running units, such as mosquitto").required();
-    verb.add_option("--address", wishes.address,
+    verb.add_option("UNIT", requested.units, "The application's running units, such as mosquitto").required();
+    verb.add_option("--address", requested.address,
                     "The virtual IP address that clients use. It is added unless it exists (default: that of the unit's group, or "
                     "the pair's only address)")
         .type_name("ADDRESS");
-    verb.add_option("--group", wishes.group, "The group (default: that of the unit or the address, or the first unit's name)")
+    verb.add_option("--group", requested.group, "The group (default: that of the unit or the address, or the first unit's name)")
         .type_name("NAME");
-    add_plan_options(verb, wishes.storage, wishes.with, wishes.without);
+    add_plan_options(verb, requested.storage, requested.with, requested.without);
     verb.add_option("--root-password-file", request->root_password_file,
                     "MariaDB: a file with the password of root, if root needs one")
         .type_name("FILE");
-    verb.add_flag("--yes", wishes.yes, "Do not ask for confirmation");
-    verb.add_flag("--dry-run", wishes.dry_run, "Show the plan without changing anything");
-    verb.add_flag("--no-test", wishes.no_test, "Do not move the group to the other node and back");
+    verb.add_flag("--yes", requested.yes, "Do not ask for confirmation");
+    verb.add_flag("--dry-run", requested.dry_run, "Show the plan without changing anything");
+    verb.add_flag("--no-test", requested.no_test, "Do not move the group to the other node and back");
     verb.callback([&options, &chosen, request] {
         chosen = [&options, request] {
-            request->wishes = normalised_wishes(request->wishes);
+            request->requested = normalised_options(request->requested);
             return run_protect(options, *request);
         };
     });

@@ -55,18 +55,18 @@ Outcome dry_run_of(Protection const& protection) {
 Outcome protect_application(Options const& options, Request const& request, Protection const* agreed) {
     if (!is_root_on_a_node(options)) throw data_refusal("this command needs root on the node where the application runs");
     std::optional<DaemonPair> pair;
-    connect_to_pair(pair, options, request.wishes.yes);
-    settle_addition(*pair, request.wishes.dry_run);
+    connect_to_pair(pair, options, request.requested.yes);
+    settle_addition(*pair, request.requested.dry_run);
     Site const site{*pair, &*pair, parsed_configuration(pair->nodes[0]->configuration())};
     Protection protection = survey_application(site, request, agreed == nullptr ? nullptr : &agreed->facts);
     if (!protection.changes()) {
-        if (!request.wishes.dry_run) tell_status_of_risks(*pair, protection.plan);
+        if (!request.requested.dry_run) tell_status_of_risks(*pair, protection.plan);
         if (!protection.plan.left.empty()) show_plan_rows(pair->dialog, protection);
         return outcome_of(protection, {fmt::format("Nothing new can be added to the group {}.", protection.plan.group)});
     }
     if (agreed == nullptr) {
         show_protection(pair->dialog, protection);
-        if (request.wishes.dry_run) return dry_run_of(protection);
+        if (request.requested.dry_run) return dry_run_of(protection);
         confirm_protection(site, protection);
     }
     run_stages(pair, protection, site.active.xml);

@@ -61,56 +61,56 @@ std::string left_out_by(editing::ElementText const& element) {
 
 }  // namespace
 
-Wishes normalised_wishes(Wishes wishes) {
-    for (std::string& unit : wishes.units) {
+ProtectOptions normalised_options(ProtectOptions requested) {
+    for (std::string& unit : requested.units) {
         if (!is_unit_name(unit)) reject_name("", unit, "the name of a running service, such as mosquitto");
         unit = unit_called(unit);
     }
-    wishes.with = entry_names("--with ", wishes.with);
-    wishes.without = entry_names("--without ", wishes.without);
-    for (std::string const& name : wishes.without) {
+    requested.with = entry_names("--with ", requested.with);
+    requested.without = entry_names("--without ", requested.without);
+    for (std::string const& name : requested.without) {
         auto const is_same = [&name](std::string const& unit) { return editing::unit_name(unit) == name; };
-        if (std::ranges::count(wishes.with, name) > 0 || std::ranges::any_of(wishes.units, is_same))
+        if (std::ranges::count(requested.with, name) > 0 || std::ranges::any_of(requested.units, is_same))
             reject_name("--without ", name, "something that the command does not also protect");
     }
-    return wishes;
+    return requested;
 }
 
-Wishes edited_wishes(Wishes wishes, std::string const& edit) {
+ProtectOptions edited_options(ProtectOptions requested, std::string const& edit) {
     if (!edit.starts_with('+') && !edit.starts_with('-')) reject_name("", edit, "+PATH or -PATH");
     std::string const name = entry_names("", {edit.substr(1)}).front();
-    std::erase(edit[0] == '+' ? wishes.without : wishes.with, name);
-    (edit[0] == '+' ? wishes.with : wishes.without).push_back(name);
-    return normalised_wishes(std::move(wishes));
+    std::erase(edit[0] == '+' ? requested.without : requested.with, name);
+    (edit[0] == '+' ? requested.with : requested.without).push_back(name);
+    return normalised_options(std::move(requested));
 }
 
 std::string command_of(Request const& request) {
-    Wishes const& wishes = request.wishes;
-    Texts words = wishes.units;
+    ProtectOptions const& requested = request.requested;
+    Texts words = requested.units;
     auto const add = [&words](char const* option, std::string const& value) {
         if (!value.empty()) words.insert(words.end(), {option, value});
     };
-    add("--address", wishes.address);
-    add("--group", wishes.group);
-    add("--storage", wishes.storage);
+    add("--address", requested.address);
+    add("--group", requested.group);
+    add("--storage", requested.storage);
     add("--root-password-file", request.root_password_file);
-    for (std::string const& each : wishes.with) add("--with", each);
-    for (std::string const& each : wishes.without) add("--without", each);
-    if (wishes.no_test) words.emplace_back("--no-test");
+    for (std::string const& each : requested.with) add("--with", each);
+    for (std::string const& each : requested.without) add("--without", each);
+    if (requested.no_test) words.emplace_back("--no-test");
     return "protect " + join_words(words);
 }
 
-Wishes with_remembered_choices(Wishes wishes, std::string const& xml) {
-    Names named(wishes.with.begin(), wishes.with.end());
-    named.insert(wishes.without.begin(), wishes.without.end());
-    for (std::string const& unit : wishes.units) named.insert(editing::unit_name(unit));
+ProtectOptions with_remembered_choices(ProtectOptions requested, std::string const& xml) {
+    Names named(requested.with.begin(), requested.with.end());
+    named.insert(requested.without.begin(), requested.without.end());
+    for (std::string const& unit : requested.units) named.insert(editing::unit_name(unit));
     for (editing::ElementText const& element : editing::outline_of(xml).children) {
         std::string const name = left_out_by(element);
         if (name.empty() || !named.insert(name).second) continue;
-        wishes.without.push_back(name);
-        wishes.remembered.insert(name);
+        requested.without.push_back(name);
+        requested.remembered.insert(name);
     }
-    return wishes;
+    return requested;
 }
 
 std::string remembering_choices(std::string const& xml, Texts const& without) {

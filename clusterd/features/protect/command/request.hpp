@@ -8,21 +8,21 @@ namespace clusterd::tool::protect {
 using namespace applications;
 
 struct Request {
-    Wishes wishes = {};
+    ProtectOptions requested = {};
     std::string root_password_file = {}, root_password = {};
     Texts notes = {};  // Why a database is not replicated.
 };
 
 // Checks the names, and gives each the form that the plan uses.
-Wishes normalised_wishes(Wishes wishes);
+ProtectOptions normalised_options(ProtectOptions requested);
 // Follows "+NAME" or "-NAME".
-Wishes edited_wishes(Wishes wishes, std::string const& edit);
+ProtectOptions edited_options(ProtectOptions requested, std::string const& edit);
 
 // The command without the word clusterctl.
 std::string command_of(Request const& request);
 
-// Adds what earlier runs have left out, except what the wishes name.
-Wishes with_remembered_choices(Wishes wishes, std::string const& xml);
+// Adds what earlier runs have left out, except what the options name.
+ProtectOptions with_remembered_choices(ProtectOptions requested, std::string const& xml);
 // The configuration in which exactly `without` is left out.
 std::string remembering_choices(std::string const& xml, Texts const& without);
 

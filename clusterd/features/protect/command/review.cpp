@@ -31,7 +31,7 @@ Texts read_edits(setup::Dialog const& dialog) {
 void edit_protection(Site const& site, Protection& protection, Texts const& edits) {
     auto const failure = site.pair.attempt([&] {
         Request request = protection.request;
-        for (std::string const& edit : edits) request.wishes = edited_wishes(request.wishes, edit);
+        for (std::string const& edit : edits) request.requested = edited_options(request.requested, edit);
         if (!edits.empty()) protection = survey_application(site, request);
     });
     if (failure) return site.pair.warn(fmt::format("{}. The plan is unchanged.", trim_end(failure->message, ". \n")));
@@ -42,7 +42,7 @@ void edit_protection(Site const& site, Protection& protection, Texts const& edit
 
 void show_plan_rows(setup::Dialog const& dialog, Protection const& protection) {
     auto rows = plan_rows(protection.plan, protection.facts, protection.surroundings);
-    if (Texts const& without = protection.request.wishes.without; !without.empty())
+    if (Texts const& without = protection.request.requested.without; !without.empty())
         rows.emplace_back("Left out", listed(without) + ". This is remembered, until you name it with --with.");
     dialog.print("\n");
     for (auto const& [label, text] : rows) dialog.say(text, fmt::format("{:<9} ", label));
@@ -57,7 +57,7 @@ void show_protection(setup::Dialog const& dialog, Protection const& protection) 
 
 void confirm_protection(Site const& site, Protection& protection) {
     setup::Dialog const& dialog = site.pair.dialog;
-    if (protection.request.wishes.yes) return;
+    if (protection.request.requested.yes) return;
     if (!dialog.asks()) throw data_refusal("without a terminal, this command needs --yes");
     while (true) {
         std::string const answer(trim(dialog.read_answer({"Continue?", QuestionKind::plan, "", " [y/N/edit]: "})));

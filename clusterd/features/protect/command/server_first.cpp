@@ -68,44 +68,44 @@ bool can_protect_here(Options const& options) {
 ProtectedServer protect_server_for(Options const& options, ServerNeed need, NewDirectories& directories) {
     std::string const xml = Daemon(options.socket).get("/v1/config");
     Spec const spec = parsed_configuration(xml).spec;
-    Wishes& wishes = need.wishes;
+    ProtectOptions& requested = need.requested;
     GroupSpec const* const present = group_of_application(spec, need.units);
-    wishes.units = {installed_server(need)};
-    wishes.no_test = true;
-    wishes = normalised_wishes(wishes);
+    requested.units = {installed_server(need)};
+    requested.no_test = true;
+    requested = normalised_options(requested);
     Texts const places = places_that_follow(spec);
     auto const follows = [&places](std::string const& path) {
         return std::ranges::any_of(places, [&path](std::string const& place) { return lies_within(path, place); });
     };
-    Texts wanted = wishes.shared = wishes.with;
-    GroupSpec const* const group = find_group(spec, wishes.group);
-    bool const lacks_sync = group != nullptr && machine::unit_profile(wishes.units.front()).needs_sync &&
-                            std::ranges::count(with_remembered_choices(wishes, xml).without, sync_setting) == 0 &&
+    Texts wanted = requested.shared = requested.with;
+    GroupSpec const* const group = find_group(spec, requested.group);
+    bool const lacks_sync = group != nullptr && machine::unit_profile(requested.units.front()).needs_sync &&
+                            std::ranges::count(with_remembered_choices(requested, xml).without, sync_setting) == 0 &&
                             !editing::unsynced_filesystems(*group, wanted).empty();
-    std::erase_if(wishes.with, follows);
-    if (wishes.dry_run) wanted = wishes.with;
+    std::erase_if(requested.with, follows);
+    if (requested.dry_run) wanted = requested.with;
     Texts const created = create_directories(options, spec, wanted, need.writers, directories);
     ProtectedServer server{.group = present != nullptr ? present->name : ""};
     auto const failure = procedures::failure_from([&] {
-        if (present != nullptr && wishes.with.empty() && (!lacks_sync || group != present)) return;
-        Outcome const outcome = protect_application(options, {wishes});
+        if (present != nullptr && requested.with.empty() && (!lacks_sync || group != present)) return;
+        Outcome const outcome = protect_application(options, {requested});
         server = {outcome.group, true, outcome.changed};
     });
     bool const is_unchanged = failure && failure->code != exit_failed && failure->code != exit_interrupted &&
                               Daemon(options.socket).get("/v1/config") == xml;
     bool const goes_on =
-        is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, wishes.units.front()));
+        is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, requested.units.front()));
     if (failure && !goes_on) throw Stop{*failure};
     if (server.was_agreed) directories.keep();
     for (std::string const& path : created)
-        if (!wishes.dry_run && !need.writers)
+        if (!requested.dry_run && !need.writers)
             fmt::print(stderr,
                        "clusterctl: note: {} is new, and only root can write there. Give it to its users with chown or chmod.\n",
                        printable(path));
     if (failure)
         fmt::print(stderr, "clusterctl: warning: {}, because 'clusterctl {}' is not possible: {}\n",
                    present != nullptr ? "a failover can lose files" : "each node keeps its own server",
-                   printable(command_of({wishes})), escape_controls(failure->message, Escaping::lines));
+                   printable(command_of({requested})), escape_controls(failure->message, Escaping::lines));
     return server;
 }
 

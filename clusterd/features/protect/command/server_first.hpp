@@ -12,7 +12,8 @@ namespace clusterd::tool::protect {
 struct ServerNeed {
     Texts units = {};          // The server has one of these names.
     std::string package = {};  // For the message if it is not installed.
-    Wishes wishes = {};  // The group, the address, the storage, `yes` and `dry_run`. Missing directories in `with` are created.
+    ProtectOptions requested =
+        {};  // The group, the address, the storage, `yes` and `dry_run`. Missing directories in `with` are created.
     bool may_run_on_both = false;       // If it cannot be protected, but runs on the other node too, there is only a warning.
     std::optional<gid_t> writers = {};  // The Unix group that gets the directories that are created.
 };

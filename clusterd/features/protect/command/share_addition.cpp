@@ -86,16 +86,16 @@ protect::ProtectedServer protect_server(Options const& options, editing::Additio
         (present == nullptr && share.storage.empty() && has_server_on_each_node(active.spec, units)))
         return {};
     if (!parse_config(edit->xml, "the new configuration", Standing::counts).spec) return {};
-    applications::Wishes wishes{.address = addition.address,
-                                .group = edit->group,
-                                .storage = share.storage,
-                                .interface = addition.interface,
-                                .with = {addition.subject},
-                                .yes = yes,
-                                .dry_run = dry_run};
-    if (share.no_sync) wishes.without = {applications::sync_setting};
+    applications::ProtectOptions requested{.address = addition.address,
+                                           .group = edit->group,
+                                           .storage = share.storage,
+                                           .interface = addition.interface,
+                                           .with = {addition.subject},
+                                           .yes = yes,
+                                           .dry_run = dry_run};
+    if (share.no_sync) requested.without = {applications::sync_setting};
     return protect::protect_server_for(
-        options, {units, package_of_server(units.front()), wishes, share.storage.empty(), id_of_writers(share.writers)},
+        options, {units, package_of_server(units.front()), requested, share.storage.empty(), id_of_writers(share.writers)},
         directories);
 }
 

@@ -33,9 +33,9 @@ public:
 
     void run(std::string const& active) {
         in_stage("The application still runs as before.", [&] {
-            equip_peer();
+            provision_peer();
             make_settings();
-            lay_foundation(active);
+            add_address_and_files(active);
             copy_containers(*pair_, facts_, plan_);
             for (std::string const& unit : plan_.databases) adopt_database_of(unit);
         });
@@ -57,10 +57,10 @@ private:
         throw Stop{*failure};
     }
 
-    void equip_peer() {
+    void provision_peer() {
         if (!plan_.changes() && !protection_.equips()) return;
         pair_->say(fmt::format("{} {}", protection_.installs() ? "Installing the application on" : "Preparing", peer().name));
-        peer().perform(procedures::Equip{protection_.equipment});
+        peer().perform(procedures::ProvisionPeer{protection_.equipment});
         require_mappable_accounts(*pair_, protection_.storage, plan_);
         // An engine makes the parents of its volumes itself.
         procedures::AccessOrder order{procedures::AccessStep::adopt};
@@ -97,13 +97,13 @@ private:
     }
 
     // An earlier run may have ended before its copy, and the files of a group without services have no other source.
-    void lay_foundation(std::string const& active) {
+    void add_address_and_files(std::string const& active) {
         guard_cron_files(plan_.cron_files, plan_.group, std::ranges::any_of(plan_.timers, is_cron_unit));
-        procedures::activate(*pair_, protection_.foundation, active);
+        procedures::activate(*pair_, protection_.initial_xml, active);
         pair_->await(std::chrono::seconds(60),
                      [this] { return pair_->obstacle_to([this] { require_group_here(*pair_, plan_.group); }); });
         bool const is_first = plan_.services.size() == facts_.units.size();
-        std::vector<FilesSpec> sets = find_group(parsed_configuration(protection_.foundation).spec, plan_.group)->files;
+        std::vector<FilesSpec> sets = find_group(parsed_configuration(protection_.initial_xml).spec, plan_.group)->files;
         std::erase_if(sets, [&](FilesSpec const& files) {
             return std::ranges::count(plan_.files, files.path, &FilesSpec::path) == 0 &&
                    !((is_first || protection_.installs()) && is_own(files.path));
@@ -140,8 +140,8 @@ private:
         order.addition.attributes.emplace_back("manual-stop", "hold");
         if (std::string const& reach = protection_.surroundings.reach; reach != reach_of_all)
             order.addition.attributes.emplace_back("reach", reach);
-        order.wish = adoption_wish(unit, here().name, "");
-        order.wish.root_password = protection_.request.root_password;
+        order.desired = adoption_options(unit, here().name, "");
+        order.desired.root_password = protection_.request.root_password;
         order.is_confirmed = order.choices.yes = true;
         pair_.reset();
         auto const failure = procedures::failure_from([&] {

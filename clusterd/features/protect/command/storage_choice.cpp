@@ -21,17 +21,17 @@ constexpr char promise_of_copies[] =
     "Copied. A move loses nothing, and a failover normally at most 5 s.\n"
     "Each copy pauses the programs briefly, which can disturb docker exec or a timed wait. A mirror needs no pause.";
 
-// The wish, or the storage that the group has for it.
-std::string storage_of_group(GroupSpec const* group, std::string const& wish) {
-    if (group == nullptr || (!wish.empty() && wish != "mirror")) return wish;
+// The request, or the storage that the group has for it.
+std::string storage_of_group(GroupSpec const* group, std::string const& desired) {
+    if (group == nullptr || (!desired.empty() && desired != "mirror")) return desired;
     for (ResourceSpec const& each : group->resources) {
-        if (is_data(each) && wish.empty()) return each.attributes.at("storage");
+        if (is_data(each) && desired.empty()) return each.attributes.at("storage");
         if (each.type == "filesystem" && lies_within(each.attributes.at("mount"), data_directory)) return each.name;
     }
     for (ResourceSpec const& each : group->resources)
-        if (each.type == "filesystem" && wish.empty() && matches_any({"ext[34]", "xfs"}, each.attributes.at("type")))
+        if (each.type == "filesystem" && desired.empty() && matches_any({"ext[34]", "xfs"}, each.attributes.at("type")))
             return each.name;
-    return wish;
+    return desired;
 }
 
 std::string directory_of(StorageChoice const& choice) {
@@ -107,14 +107,14 @@ std::string obstacle_to_directory(TerminalPair& pair, std::string const& path) {
     return pair.obstacle_to([&] { pair.nodes[0]->perform(procedures::MeasureData{path}); });
 }
 
-StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts,
+StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& desired, Facts const& facts,
                              Plan& plan) {
     if (plan.data.empty()) return {};
-    StorageChoice choice{.name = storage_of_group(find_group(spec, plan.group), wish)};
+    StorageChoice choice{.name = storage_of_group(find_group(spec, plan.group), desired)};
     if (std::string const obstacle = choice.name.empty() || choice.name == "mirror" ? obstacle_to_volume(pair) : "";
         !obstacle.empty()) {
         settle_for_copies(pair, obstacle);
-        choice.name = wish = copy_storage;
+        choice.name = desired = copy_storage;
     }
     std::int64_t const bytes = check_directories(pair, choice.name == copy_storage, facts, plan);
     if (choice.name == copy_storage) {

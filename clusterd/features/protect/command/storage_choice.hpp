@@ -17,8 +17,8 @@ struct StorageChoice {
 std::string obstacle_to_directory(TerminalPair& pair, std::string const& path);
 
 // It changes nothing, and adds notes to the plan. `daemons` is null before the pair runs. If the user accepts copies in place of a
-// mirror, that becomes the wish.
-StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& wish, Facts const& facts,
+// mirror, that becomes the request.
+StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& desired, Facts const& facts,
                              Plan& plan);
 
 // The other node must have its accounts by now.

@@ -66,21 +66,22 @@ public:
     Protection run(Facts const* observed) {
         choose_group();
         while (true) {
-            wishes_ = effective_wishes();
+            requested_ = effective_options();
             found_.facts = observed != nullptr ? *std::exchange(observed, nullptr) : observe_application();
             if (!found_.facts.refusals.empty()) throw data_refusal(std::string(trim_end(found_.facts.refusals.front(), ".")));
             if (joins_group_of_its_disk()) continue;
-            found_.plan = make_plan(found_.facts, wishes_, spec_, group_);
+            found_.plan = make_plan(found_.facts, requested_, spec_, group_);
             if (keeps_one_database() && (found_.plan.databases.empty() || can_replicate(found_.plan.databases.front()))) break;
         }
         complete_plan();
         refuse_separations();
-        found_.storage = choose_storage(site_.pair, site_.daemons, spec_, found_.request.wishes.storage, found_.facts, found_.plan);
+        found_.storage =
+            choose_storage(site_.pair, site_.daemons, spec_, found_.request.requested.storage, found_.facts, found_.plan);
         plan_syncing();
         found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise, .reach = reach_};
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
-        preview_equipment();
+        preview_requirements();
         preview_configuration();
         return std::move(found_);
     }
@@ -90,8 +91,8 @@ private:
     procedures::Machine& peer() const { return *site_.pair.nodes[1]; }
 
     Texts named_units() const {
-        Texts names = found_.request.wishes.units;
-        std::ranges::copy_if(found_.request.wishes.with, std::back_inserter(names),
+        Texts names = found_.request.requested.units;
+        std::ranges::copy_if(found_.request.requested.with, std::back_inserter(names),
                              [](std::string const& name) { return name.ends_with(".service"); });
         return names;
     }
@@ -105,7 +106,7 @@ private:
                                   std::back_inserter(names));
         if (GroupSpec const* const group = group_of_shares(names)) return group;
         // A further server of the same kind may be meant for another group.
-        if (!found_.request.wishes.address.empty())
+        if (!found_.request.requested.address.empty())
             std::erase_if(names, [this](std::string const& name) {
                 return group_of_unit(spec_, name) == nullptr && group_of_container(spec_, name) == nullptr;
             });
@@ -129,14 +130,14 @@ private:
 
     // An application whose data is on a filesystem of the cluster can be in no other group.
     bool joins_group_of_its_disk() {
-        Wishes& wishes = found_.request.wishes;
-        if (!wishes.group.empty() || find_group(spec_, group_) != nullptr) return false;
+        ProtectOptions& requested = found_.request.requested;
+        if (!requested.group.empty() || find_group(spec_, group_) != nullptr) return false;
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& each : group.resources)
                 for (auto const& [path, found] : found_.facts.paths)
                     if (each.type == "filesystem" && treatment_of(path, found) == Treatment::data &&
                         lies_within(path, each.attributes.at("mount"))) {
-                        wishes.group = group.name;
+                        requested.group = group.name;
                         choose_group();
                         return true;
                     }
@@ -144,9 +145,9 @@ private:
     }
 
     std::string address_for_new_group() {
-        Wishes& wishes = found_.request.wishes;
+        ProtectOptions& requested = found_.request.requested;
         Texts const addresses = virtual_addresses(spec_, "");
-        if (addresses.size() == 1 && wishes.group.empty()) return addresses.front();
+        if (addresses.size() == 1 && requested.group.empty()) return addresses.front();
         Texts known;
         for (GroupSpec const& group : spec_.groups)
             for (std::string const& address : virtual_addresses(spec_, group.name))
@@ -155,25 +156,26 @@ private:
         if (!site_.pair.dialog.asks())
             throw Stop{exit_usage, "--address is missing. Name an unused address for the application's clients" + choices};
         site_.pair.say("The application's clients need a virtual IP address. Name an unused one" + choices + ".");
-        return wishes.address = site_.pair.dialog.ask("Address", "", [](std::string const& text) {
+        return requested.address = site_.pair.dialog.ask("Address", "", [](std::string const& text) {
             auto const address = parse_address(text.substr(0, text.find('/')));
             return address ? std::nullopt : std::optional(address.failure());
         });
     }
 
     void choose_group() {
-        Wishes const& wishes = found_.request.wishes;
+        ProtectOptions const& requested = found_.request.requested;
         GroupSpec const* const present = present_group();
-        group_ = wishes.group.empty() && present != nullptr ? present->name : wishes.group;
-        found_.address = wishes.address;
+        group_ = requested.group.empty() && present != nullptr ? present->name : requested.group;
+        found_.address = requested.address;
         if (found_.address.empty() && find_group(spec_, group_) == nullptr) found_.address = address_for_new_group();
         if (!found_.address.empty()) {
             address_ = {.kind = editing::Addition::Kind::address, .subject = found_.address, .group = group_};
             address_.local_subnets = subnets_of_this_machine();
-            address_.interface = wishes.interface;
+            address_.interface = requested.interface;
             address_.preferred = here().name;
             auto const known = editing::with_addition(site_.active.xml, spec_, address_);
-            if (group_.empty()) group_ = known && known->xml == site_.active.xml ? known->group : proposed_group_of(wishes.units);
+            if (group_.empty())
+                group_ = known && known->xml == site_.active.xml ? known->group : proposed_group_of(requested.units);
             address_.group = group_;
             if (auto const edit = editing::with_addition(site_.active.xml, spec_, address_); !edit)
                 throw data_refusal(edit.error());
@@ -201,16 +203,16 @@ private:
         return units;
     }
 
-    Wishes effective_wishes() const {
-        Wishes wishes = with_remembered_choices(found_.request.wishes, site_.active.xml);
-        wishes.address = found_.address;
-        wishes.group = group_;
+    ProtectOptions effective_options() const {
+        ProtectOptions requested = with_remembered_choices(found_.request.requested, site_.active.xml);
+        requested.address = found_.address;
+        requested.group = group_;
         if (GroupSpec const* const group = find_group(spec_, group_))
             for (ResourceSpec const& each : group->resources)
-                if (each.type == "file-share") wishes.shared.push_back(each.attributes.at("path"));
+                if (each.type == "file-share") requested.shared.push_back(each.attributes.at("path"));
         for (std::string const& unit : managed_units())
-            if (!database_type_of(unit).empty()) wishes.unreplicated.insert(unit);
-        return wishes;
+            if (!database_type_of(unit).empty()) requested.unreplicated.insert(unit);
+        return requested;
     }
 
     Facts observe_application() const {
@@ -232,20 +234,20 @@ private:
                    properties_of(editing::unit_name(name))["SubState"] != "running";
         });
         std::ranges::copy(managed_units(), std::back_inserter(names));
-        std::ranges::copy(wishes_.unreplicated, std::back_inserter(names));
+        std::ranges::copy(requested_.unreplicated, std::back_inserter(names));
         Texts wrappers;
         Texts const units = running_units(names, wrappers);
         for (std::string const& unit : units)
             if (GroupSpec const* const other = group_of_unit(spec_, unit); other != nullptr && other != group)
                 throw data_refusal(fmt::format("{} is already in the group {}. Give that group's address", unit, other->name));
-        if (units.empty() && wishes_.with.empty()) return {};
+        if (units.empty() && requested_.with.empty()) return {};
         if (!units.empty()) site_.pair.say(fmt::format("Watching {}.", listed(units)));
-        Facts facts = observe(units, wishes_, spec_);
-        start_databases_first(facts.units, wishes_.unreplicated);
+        Facts facts = observe(units, requested_, spec_);
+        start_databases_first(facts.units, requested_.unreplicated);
         return facts;
     }
 
-    // A group has one replicated resource, and Redis is more often a cache than the others are. False if the wishes have changed.
+    // A group has one replicated resource, and Redis is more often a cache than the others are. False if the options have changed.
     bool keeps_one_database() {
         Texts databases = found_.plan.databases;
         std::stable_partition(databases.begin(), databases.end(),
@@ -255,7 +257,7 @@ private:
                              std::ranges::any_of(group->resources, [](ResourceSpec const& each) { return each.traits.replicated; });
         if (!has_one && !databases.empty()) databases.erase(databases.begin());
         for (std::string const& unit : databases) {
-            found_.request.wishes.unreplicated.insert(unit);
+            found_.request.requested.unreplicated.insert(unit);
             found_.request.notes.push_back(
                 unit +
                 " is not replicated, because a group replicates only one database. It keeps what it saves to its directory.");
@@ -275,7 +277,7 @@ private:
         site_.pair.say(fact);
         if (!site_.pair.dialog.ask_yes_or_no(fmt::format("Protect it as an ordinary service with the data in {}?", server.data)))
             throw Stop{exit_failed, "the command was cancelled"};
-        found_.request.wishes.with.push_back(server.data);
+        found_.request.requested.with.push_back(server.data);
         return true;
     }
 
@@ -283,14 +285,14 @@ private:
     bool can_replicate(std::string const& unit) {
         Request& request = found_.request;
         AskAboutDatabase const ask = ask_through(site_.pair);
-        AdoptionWish wish = adoption_wish(unit, here().name, request.root_password_file);
-        if (!request.root_password.empty()) wish.root_password = request.root_password;
+        AdoptionOptions desired = adoption_options(unit, here().name, request.root_password_file);
+        if (!request.root_password.empty()) desired.root_password = request.root_password;
         // An application's address is not meant for its database.
         bool const is_alone = found_.facts.units.empty() && found_.facts.containers.empty();
-        wish.publication = is_alone && !request.wishes.address.empty() ? Publication::with_password : Publication::none;
-        auto adoption = survey_databases(wish, {here().name, peer().name}, ask);
-        if (!adoption || std::ranges::count(request.wishes.with, adoption->server.data) > 0 || takes_as_data(*adoption)) {
-            request.wishes.unreplicated.insert(unit);
+        desired.publication = is_alone && !request.requested.address.empty() ? Publication::with_password : Publication::none;
+        auto adoption = survey_databases(desired, {here().name, peer().name}, ask);
+        if (!adoption || std::ranges::count(request.requested.with, adoption->server.data) > 0 || takes_as_data(*adoption)) {
+            request.requested.unreplicated.insert(unit);
             return false;
         }
         auto const& rival = adoption->displaced;
@@ -300,15 +302,15 @@ private:
                             "database {0} --primary {2} --group {3}', which keeps the other data. Or add '--without {0}'",
                             unit, peer().name, here().name, group_));
         adoption->refusal.clear();
-        require_adoptable(*adoption, wish, ask, site_.pair.dialog);
-        request.root_password = wish.root_password;
+        require_adoptable(*adoption, desired, ask, site_.pair.dialog);
+        request.root_password = desired.root_password;
         // The adoption checks the rest when the other node has been equipped.
         auto const may_come = [&rival](MachineNeed const& need) {
             if (need.kind == NeedKind::locale) return false;
             return !rival || !need.package.empty() || need.name.starts_with("/etc/") || need.kind == NeedKind::option ||
                    need.kind == NeedKind::directory;
         };
-        audit_adoption(*adoption, wish, ask, {may_come, true, own_command_with("--with", adoption->server.data, false), !rival});
+        audit_adoption(*adoption, desired, ask, {may_come, true, own_command_with("--with", adoption->server.data, false), !rival});
         warnings_ = adoption->warnings;
         reach_ = adoption->reach;
         return true;
@@ -317,7 +319,7 @@ private:
     void complete_plan() {
         Plan& plan = found_.plan;
         for (std::string const& path : plan.data) found_.facts.paths.at(path).obstacle = obstacle_to_directory(site_.pair, path);
-        plan = make_plan(found_.facts, wishes_, spec_, group_);
+        plan = make_plan(found_.facts, requested_, spec_, group_);
         if (plan.adds_accounts) found_.facts.followers = find_followers(found_.facts, plan.account_ids);
         for (Texts const* const notes : {&found_.request.notes, &warnings_})
             std::ranges::copy(*notes, std::back_inserter(plan.notes));
@@ -326,7 +328,7 @@ private:
     // Status reports those that exist already.
     void refuse_separations() {
         Texts mounts = places_that_follow(spec_);
-        Texts settled = wishes_.without;
+        Texts settled = requested_.without;
         for (LeftBehind const& each : separations_among(found_.facts, mounts)) settled.push_back(each.name);
         std::ranges::copy(found_.plan.data, std::back_inserter(mounts));
         for (LeftBehind const& each : separations_among(found_.facts, mounts))
@@ -338,7 +340,7 @@ private:
     }
 
     void plan_syncing() {
-        Texts paths = paths_to_sync(found_.facts, wishes_);
+        Texts paths = paths_to_sync(found_.facts, requested_);
         GroupSpec const* const group = find_group(spec_, group_);
         Texts places = paths;
         if (!paths.empty()) places.push_back(found_.storage.mount);
@@ -391,13 +393,13 @@ private:
         return points;
     }
 
-    void preview_equipment() {
+    void preview_requirements() {
         Plan& plan = found_.plan;
         Texts paths = plan.data;
         std::erase_if(paths, [&plan](std::string const& path) { return plan.volumes.contains(path); });
         for (FilesSpec const& files : plan.files) paths.push_back(files.path);
         if (!plan.cron_files.empty()) plan.packages.insert(machine::system_names().cron_package);
-        procedures::Equipment& equipment = found_.equipment = equipment_for(found_.facts, plan.packages, paths);
+        procedures::PeerRequirements& equipment = found_.equipment = requirements_for(found_.facts, plan.packages, paths);
         if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);
         equipment.units = new_units_of(plan);
         if (!plan.services.empty()) std::ranges::copy(found_.wrappers, std::back_inserter(equipment.units));
@@ -407,8 +409,8 @@ private:
         equipment.housekeeping = housekeeping_timers();
         for (JobFacts const& job : found_.facts.jobs)
             if (job.name.starts_with("/etc/cron.") && !job.package.empty()) equipment.cron_files.push_back(job.name);
-        procedures::PreviewEquipment::Reply& preview = found_.surroundings.equipment;
-        if (auto const failure = site_.pair.attempt([&] { preview = peer().perform(procedures::PreviewEquipment{equipment}); }))
+        procedures::PreviewRequirements::Reply& preview = found_.surroundings.equipment;
+        if (auto const failure = site_.pair.attempt([&] { preview = peer().perform(procedures::PreviewRequirements{equipment}); }))
             throw data_refusal(failure->message);
         if (!preview.removed.empty())
             throw data_refusal(fmt::format("on {}, {} would remove {}. Remove that there yourself, and repeat the command",
@@ -418,16 +420,17 @@ private:
 
     void preview_configuration() {
         std::string const& active = site_.active.xml;
-        auto const founded = with_foundation(
-            with_newer_habits(without_finishing(remembering_choices(active, wishes_.without), found_.plan), spec_, found_.plan),
+        auto const extended = with_address_and_files(
+            with_newer_habits(without_finishing(remembering_choices(active, requested_.without), found_.plan), spec_, found_.plan),
             found_.plan, address_);
-        auto const whole = founded ? with_application(*founded, found_.plan, found_.address, copy_storage, {}) : founded.failure();
+        auto const whole =
+            extended ? with_application(*extended, found_.plan, found_.address, copy_storage, {}) : extended.failure();
         if (!whole) throw data_refusal(whole.error());
-        found_.foundation = *founded;
-        found_.changes_configuration = *founded != active;
+        found_.initial_xml = *extended;
+        found_.changes_configuration = *extended != active;
         found_.surroundings.checks = checks_of(parsed_configuration(whole->xml).spec, found_.plan);
         if (site_.daemons != nullptr && found_.changes_configuration)
-            ask_both_nodes(site_.pair.options, {active, spec_}, {*founded, parsed_configuration(*founded).spec});
+            ask_both_nodes(site_.pair.options, {active, spec_}, {*extended, parsed_configuration(*extended).spec});
     }
 
     Site const& site_;
@@ -435,7 +438,7 @@ private:
     Protection found_;
     std::string group_;
     editing::Addition address_;  // Without a subject, the group keeps its addresses.
-    Wishes wishes_;
+    ProtectOptions requested_;
     Texts warnings_;  // About the database.
     std::string reach_;
 };

@@ -20,9 +20,9 @@ struct Protection {
     Facts facts = {};
     Plan plan = {};
     StorageChoice storage = {};
-    procedures::Equipment equipment = {};
+    procedures::PeerRequirements equipment = {};
     Surroundings surroundings = {};
-    std::string foundation = {};  // The configuration with the address, the files and the remembered choices.
+    std::string initial_xml = {};  // The configuration with the address, the files and the remembered choices.
     bool changes_configuration = false;
 
     bool installs() const { return !surroundings.equipment.installed.empty(); }
@@ -30,7 +30,7 @@ struct Protection {
         return installs() || !surroundings.equipment.accounts.empty() || !surroundings.equipment.memberships.empty();
     }
     bool changes() const { return plan.changes() || equips() || changes_configuration; }
-    bool tests() const { return (plan.changes() || installs()) && plan.left.empty() && !request.wishes.no_test; }
+    bool tests() const { return (plan.changes() || installs()) && plan.left.empty() && !request.requested.no_test; }
 };
 
 // With `observed`, the application is not observed again.

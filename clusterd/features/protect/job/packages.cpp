@@ -32,7 +32,7 @@ constexpr char installation_record[] = "/var/lib/clusterd/units-before-installat
 
 struct Installation {
     Texts arguments;
-    PreviewEquipment::Reply preview;
+    PreviewRequirements::Reply preview;
     bool is_exact = true;  // The missing packages get the wanted versions.
 };
 
@@ -117,14 +117,14 @@ void run_installer(Texts const& command) {
 }
 
 // Old lists lack a version, or name files that the mirror no longer has.
-Installation downloaded_installation(Equipment const& equipment) {
+Installation downloaded_installation(PeerRequirements const& equipment) {
     std::string const& installer = package_manager().traits.installer;
     Installation installation;
     auto const download = [&](bool must_be_exact) {
         installation = simulate_installation(equipment.packages);
         if (installation.arguments.empty()) return;
         if (must_be_exact && !installation.is_exact) throw Stop{exit_failed, installer + "'s lists lack a version"};
-        PreviewEquipment::Reply const& preview = installation.preview;
+        PreviewRequirements::Reply const& preview = installation.preview;
         if (!preview.removed.empty()) throw Stop{exit_failed, installer + " would remove " + listed(preview.removed)};
         for (std::string const& name : preview.upgraded)
             if (std::ranges::count(equipment.upgrades, name) == 0)
@@ -146,7 +146,7 @@ std::set<std::string> units_wanted_at_boot() {
     return units;
 }
 
-void disable_new_units(Equipment const& equipment) {
+void disable_new_units(PeerRequirements const& equipment) {
     Texts const before = machine::words_between(machine::text_of_file(installation_record), "\n");
     value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout));
     for (std::string const& unit : units_wanted_at_boot()) {
@@ -205,7 +205,7 @@ Texts followed_by(Texts command, Texts const& arguments) {
     return command;
 }
 
-PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packages) {
+PreviewRequirements::Reply preview_packages(std::vector<NeededPackage> const& packages) {
     await_earlier_installation();
     std::optional<Installation> installation;
     auto const failure = failure_from([&] { installation = simulate_installation(packages); });
@@ -215,7 +215,7 @@ PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packa
     return installation->preview;
 }
 
-void install_packages(Equipment const& equipment) {
+void install_packages(PeerRequirements const& equipment) {
     await_earlier_installation();
     bool const was_interrupted = std::filesystem::exists(installation_record);
     // A failure here shows again in the installation, which may also cure it.

@@ -7,10 +7,10 @@
 namespace clusterd::procedures {
 
 // It changes nothing, not even apt's lists, although dnf may renew its cache. It fills in only what concerns packages.
-PreviewEquipment::Reply preview_packages(std::vector<NeededPackage> const& packages);
+PreviewRequirements::Reply preview_packages(std::vector<NeededPackage> const& packages);
 
 // It also completes an installation that was interrupted.
-void install_packages(Equipment const& equipment);
+void install_packages(PeerRequirements const& equipment);
 
 inline constexpr os::ProgramOptions installation_tool{.timeout = std::chrono::minutes(5), .searches_path = false};
 

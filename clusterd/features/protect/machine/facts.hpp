@@ -17,7 +17,7 @@ using Names = std::set<std::string>;
 // With this name, --without declines the <accounts>.
 inline constexpr char accounts_entry[] = "accounts";
 
-struct Wishes {
+struct ProtectOptions {
     Texts units = {};
     std::string address = {}, group = {}, storage = {};
     std::string interface = {};     // Of a new address.

@@ -1,8 +1,8 @@
 #include "clusterd/features/protect/machine/found_paths.hpp"
 
 #include "clusterd/features/protect/machine/host_names.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
-#include "clusterd/features/protect/machine/scene.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"

@@ -1,6 +1,6 @@
 #include "clusterd/features/protect/machine/logins.hpp"
 
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 
 #include <grp.h>

@@ -48,8 +48,8 @@ Names places_for(Facts const& facts, Texts const& paths) {
 
 }  // namespace
 
-procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths) {
-    procedures::Equipment equipment;
+procedures::PeerRequirements requirements_for(Facts const& facts, Names const& packages, Texts const& paths) {
+    procedures::PeerRequirements equipment;
     auto const installed = machine::package_manager().installed();
     for (std::string const& name : packages)
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});

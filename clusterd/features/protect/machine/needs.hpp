@@ -6,6 +6,6 @@
 namespace clusterd::applications {
 
 // These packages, the accounts that own the paths or run the application, and its directories for logs and caches.
-procedures::Equipment equipment_for(Facts const& facts, Names const& packages, Texts const& paths);
+procedures::PeerRequirements requirements_for(Facts const& facts, Names const& packages, Texts const& paths);
 
 }  // namespace clusterd::applications

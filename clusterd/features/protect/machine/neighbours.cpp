@@ -42,21 +42,21 @@ std::string data_in_settings_of(Profile const& profile, Facts const& facts) {
 
 }  // namespace
 
-Neighbours::Neighbours(Scene const& scene, Spec const& spec, Names const& units, ServiceDescription const& own,
+Neighbours::Neighbours(MachineInventory const& inventory, Spec const& spec, Names const& units, ServiceDescription const& own,
                        FoundPaths const& paths)
-    : scene_(scene),
+    : inventory_(inventory),
       spec_(spec),
       units_(units),
       own_(own),
-      used_(scene.sockets.servers_of(scene.services, own, paths.mentioned(), paths.mentioned_ports())) {}
+      used_(inventory.sockets.servers_of(inventory.services, own, paths.mentioned(), paths.mentioned_ports())) {}
 
 bool Neighbours::is_other(std::string const& unit) const {
     return unit.ends_with(".service") && !units_.contains(unit) && !is_shared_server(unit) &&
-           !scene_.services.at(unit).processes.empty();
+           !inventory_.services.at(unit).processes.empty();
 }
 
 bool Neighbours::has_client_of(std::string const& server) const {
-    return std::ranges::any_of(scene_.profiles, [&](Profile const& profile) {
+    return std::ranges::any_of(inventory_.profiles, [&](Profile const& profile) {
         return matches_any(profile.units, server) && std::ranges::any_of(own_.programs, [&](std::string const& path) {
                    return matches_any(profile.clients, file_name_of(path));
                });
@@ -64,15 +64,15 @@ bool Neighbours::has_client_of(std::string const& server) const {
 }
 
 bool Neighbours::has_other_client(std::string const& server) const {
-    return std::ranges::any_of(scene_.services, [&](auto const& other) {
+    return std::ranges::any_of(inventory_.services, [&](auto const& other) {
         return other.first != server && is_other(other.first) &&
-               scene_.sockets.servers_of(scene_.services, other.second, {}, {}).contains(server);
+               inventory_.sockets.servers_of(inventory_.services, other.second, {}, {}).contains(server);
     });
 }
 
 std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
     std::vector<ServerFacts> servers;
-    for (auto const& [unit, service] : scene_.services) {
+    for (auto const& [unit, service] : inventory_.services) {
         if (!is_other(unit)) continue;
         ServerFacts server{.unit = unit, .database = database_type_of(unit)};
         server.is_used = named.contains(unit) || uses(unit) || has_client_of(unit);
@@ -95,13 +95,13 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
 
 // Another instance of a template is another application, unless the two share their data.
 std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const {
-    ServiceDescription const& service = scene_.services.at(unit);
+    ServiceDescription const& service = inventory_.services.at(unit);
     if (uses(unit) && !serves_the_machine(unit) && !has_other_client(unit)) return "the application uses it";
     for (auto const& [path, found] : facts.paths)
         if (found.clue >= Clue::used && treatment_of(path, found) == Treatment::data && !path.starts_with("/var/lib/misc") &&
             !file_written_in(service, path).empty())
             return "it writes in " + path;
-    if (std::string const path = data_in_settings_of(profile_of_unit(scene_.profiles, unit), facts); !path.empty())
+    if (std::string const path = data_in_settings_of(profile_of_unit(inventory_.profiles, unit), facts); !path.empty())
         return "its configuration names " + path;
     if (unit.find('@') != std::string::npos) return {};
     auto properties = properties_of(unit);
@@ -117,7 +117,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
 
 std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Names const& packages) const {
     std::map<std::string, std::string> found;
-    for (auto const& [unit, service] : scene_.services) {
+    for (auto const& [unit, service] : inventory_.services) {
         if (!is_other(unit) || !database_type_of(unit).empty() || group_of_unit(spec_, unit) != nullptr) continue;
         std::string reason = kinship_of(unit, facts, packages);
         if (reason.empty()) continue;
@@ -131,7 +131,7 @@ std::map<std::string, std::string> Neighbours::companions(Facts const& facts, Na
 }
 
 std::string Neighbours::writer_in(std::string const& directory) const {
-    for (auto const& [unit, service] : scene_.services)
+    for (auto const& [unit, service] : inventory_.services)
         if (is_other(unit) && !file_written_in(service, directory).empty() &&
             properties_of(unit)["TriggeredBy"].find(".timer") == std::string::npos)
             return unit;
@@ -139,7 +139,7 @@ std::string Neighbours::writer_in(std::string const& directory) const {
 }
 
 bool Neighbours::shares_account(std::uint32_t user) const {
-    return user == nobody_user_id || std::ranges::any_of(scene_.services, [&](auto const& other) {
+    return user == nobody_user_id || std::ranges::any_of(inventory_.services, [&](auto const& other) {
                auto const& [unit, service] = other;
                return !units_.contains(unit) && unit != machine::system_names().cron_unit && service.users.contains(user) &&
                       (unit.starts_with("user@") || (unit.empty() && user >= 1000) || group_of_unit(spec_, unit) != nullptr ||

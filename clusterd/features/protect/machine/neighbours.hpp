@@ -2,14 +2,15 @@
 #pragma once
 
 #include "clusterd/features/protect/machine/found_paths.hpp"
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 
 namespace clusterd::applications {
 
 class Neighbours {
 public:
     // `own` has the programs and sockets of all the application's units.
-    Neighbours(Scene const& scene, Spec const& spec, Names const& units, ServiceDescription const& own, FoundPaths const& paths);
+    Neighbours(MachineInventory const& inventory, Spec const& spec, Names const& units, ServiceDescription const& own,
+               FoundPaths const& paths);
 
     // The servers that it uses, and the databases. `named` are the databases that the user has named.
     std::vector<ServerFacts> servers(Names const& named) const;
@@ -28,7 +29,7 @@ private:
     bool has_other_client(std::string const& server) const;
     std::string kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const;
 
-    Scene const& scene_;
+    MachineInventory const& inventory_;
     Spec const& spec_;
     Names const& units_;
     ServiceDescription const& own_;

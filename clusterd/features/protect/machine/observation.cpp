@@ -9,7 +9,7 @@
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/plan.hpp"
 #include "clusterd/features/protect/machine/preparation.hpp"
-#include "clusterd/features/protect/machine/rehearsal.hpp"
+#include "clusterd/features/protect/machine/sandboxed_start.hpp"
 #include "clusterd/features/protect/machine/seen_writes.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
@@ -49,12 +49,12 @@ std::int64_t start_time_of(ServiceDescription const& service) {
 
 class Observer {
 public:
-    Observer(Scene const& scene, Wishes const& wishes, Spec const& spec, Texts skipped)
-        : scene_(scene),
-          wishes_(wishes),
+    Observer(MachineInventory const& inventory, ProtectOptions const& requested, Spec const& spec, Texts skipped)
+        : inventory_(inventory),
+          requested_(requested),
           spec_(spec),
           paths_(facts_.paths, std::move(skipped), places_that_follow(spec)),
-          packages_(scene, paths_) {}
+          packages_(inventory, paths_) {}
 
     // `reasons` says why a unit is there that the user has not named.
     void begin(Texts const& units, Properties const& reasons) {
@@ -63,12 +63,12 @@ public:
         facts_.is_stateless = true;
         for (std::string const& unit : units)
             if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
-        for (std::string const& file : wishes_.written) paths_.add_written(file);
-        for (std::string const& path : wishes_.shared) paths_.add_exactly(path, Clue::written);
+        for (std::string const& file : requested_.written) paths_.add_written(file);
+        for (std::string const& path : requested_.shared) paths_.add_exactly(path, Clue::written);
         observe_accounts();
         observe_logins();
         packages_.add_programs(own_.programs);
-        for (std::string const& path : wishes_.with)
+        for (std::string const& path : requested_.with)
             if (path.starts_with('/') && !path.starts_with("/etc/cron") && !path.starts_with("/var/spool/cron/")) add_wanted(path);
         follow_clues(nullptr);
     }
@@ -78,12 +78,12 @@ public:
         for (auto const& [unit, main] : named_units_)
             if (!units_.contains(unit) && group_of_unit(spec_, unit) == nullptr && properties_of(unit)["ActiveState"] == "active")
                 found[unit] = "it shares the state of " + main;
-        for (std::string const& name : wishes_.without) found.erase(editing::unit_name(name));
+        for (std::string const& name : requested_.without) found.erase(editing::unit_name(name));
         return found;
     }
 
     void complete() {
-        observe_rehearsal();
+        observe_sandboxed_start();
         packages_.add_files(own_.read);
         follow_clues(&ownership_.changed_files);
         observe_late_settings();
@@ -106,10 +106,10 @@ public:
     }
 
 private:
-    Neighbours neighbours() const { return {scene_, spec_, units_, own_, paths_}; }
+    Neighbours neighbours() const { return {inventory_, spec_, units_, own_, paths_}; }
 
     bool is_replicable(std::string const& unit) const {
-        return !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr && !wishes_.unreplicated.contains(unit);
+        return !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr && !requested_.unreplicated.contains(unit);
     }
 
     // A configuration can lead to a package, and that to more configuration.
@@ -151,7 +151,7 @@ private:
         std::string const instance = unit.name.substr(std::min(unit.name.find('@'), unit.name.size()));
         for (std::string const& program : profile.preparers)
             if (preparers_.insert(program + instance).second)
-                apply_preparation(plan_preparation(program, unit.name, wishes_), profile, unit);
+                apply_preparation(plan_preparation(program, unit.name, requested_), profile, unit);
         if (profile.runs_in_kernel) in_kernel_.insert(unit.name);
         unit.has_processes = unit.has_processes || profile.runs_in_kernel;
     }
@@ -160,7 +160,7 @@ private:
         if (!preparation.settings.empty())
             for (std::string const& path : preparation.files) paths_.add_future(path);
         if (profile.has_numeric_owners)
-            for (Texts const* const paths : {&preparation.data, &wishes_.with, &wishes_.shared})
+            for (Texts const* const paths : {&preparation.data, &requested_.with, &requested_.shared})
                 for (std::error_code error; std::string const& path : *paths)
                     if (path.starts_with('/')) facts_.numbered.insert(std::filesystem::weakly_canonical(path, error));
         for (auto const& [paths, clue] :
@@ -255,15 +255,16 @@ private:
     }
 
     void observe_unit(UnitFacts unit) {
-        ServiceDescription service = scene_.services.contains(unit.name) ? scene_.services.at(unit.name) : ServiceDescription();
+        ServiceDescription service =
+            inventory_.services.contains(unit.name) ? inventory_.services.at(unit.name) : ServiceDescription();
         unit.has_processes = !service.processes.empty();
-        std::ranges::copy(scene_.sockets.udp_ports_of(service), std::back_inserter(unit.udp_ports));
+        std::ranges::copy(inventory_.sockets.udp_ports_of(service), std::back_inserter(unit.udp_ports));
         for (UnitListener const& each : machine::listeners_of(service.processes))
             unit.listeners.emplace_back(each.address, each.port);
         if (unit.name.ends_with(".service")) observe_declarations(unit, service.users);
         observe_processes(service);
         bool is_stateless = false;
-        for (Profile const& profile : scene_.profiles) {
+        for (Profile const& profile : inventory_.profiles) {
             if (!matches_any(profile.units, unit.name)) continue;
             apply_profile(profile, unit);
             is_stateless = is_stateless || profile.is_stateless;
@@ -307,14 +308,14 @@ private:
         }
     }
 
-    procedures::RehearsedStart rehearse(Texts const& units) {
-        procedures::RehearsedStart start = rehearse_start(units, wishes_.address, machine::mount_points(spec_));
+    procedures::SandboxedStart run_sandboxed(Texts const& units) {
+        procedures::SandboxedStart start = start_in_sandbox(units, requested_.address, machine::mount_points(spec_));
         for (std::string const& file : start.written) paths_.add_written(file);
         packages_.add_files({start.read.begin(), start.read.end()});
         return start;
     }
 
-    void observe_rehearsal() {
+    void observe_sandboxed_start() {
         Texts units;
         for (UnitFacts const& unit : facts_.units) {
             if (in_kernel_.contains(unit.name)) continue;
@@ -322,7 +323,7 @@ private:
             units.push_back(unit.name);
         }
         if (units.empty()) return;
-        procedures::RehearsedStart const start = rehearse(units);
+        procedures::SandboxedStart const start = run_sandboxed(units);
         if (!start.obstacle.empty())
             facts_.advice.push_back(
                 fmt::format("Its start could not be watched, so check that the plan has all its files: {}.", start.obstacle));
@@ -341,7 +342,7 @@ private:
     }
 
     void observe_jobs() {
-        JobMarks marks{{}, packages_.own(), {}, {}, {wishes_.with.begin(), wishes_.with.end()}};
+        JobMarks marks{{}, packages_.own(), {}, {}, {requested_.with.begin(), requested_.with.end()}};
         for (std::string const& unit : units_) marks.stems.insert(stem_of_unit(unit));
         for (std::uint32_t const user : own_users_)
             if (passwd const* const entry = ::getpwuid(user)) marks.users.insert(entry->pw_name);
@@ -378,7 +379,7 @@ private:
                      machine::cron_jobs_in(machine::text_of_file(job.name), machine::cron_format_of(job.name)))
                     paths_.add_commands("#!/bin/sh\n" + each.command);
         }
-        if (!services.empty()) rehearse(services);
+        if (!services.empty()) run_sandboxed(services);
     }
 
     // An administrator's rule may create the application's directory in /run at boot.
@@ -423,7 +424,7 @@ private:
 
     // The servers that were added because the application uses them start first.
     void order_units() {
-        Names const used = scene_.sockets.servers_of(scene_.services, own_, paths_.mentioned(), paths_.mentioned_ports());
+        Names const used = inventory_.sockets.servers_of(inventory_.services, own_, paths_.mentioned(), paths_.mentioned_ports());
         auto const is_server = [&used](UnitFacts const& unit) { return !unit.reason.empty() && used.contains(unit.name); };
         std::stable_partition(facts_.units.begin(), facts_.units.end(), is_server);
         for (UnitFacts& unit : facts_.units)
@@ -431,8 +432,8 @@ private:
                 if (unit.reason.empty() && is_server(server)) unit.needs.push_back(server.name);
     }
 
-    Scene const& scene_;
-    Wishes const& wishes_;
+    MachineInventory const& inventory_;
+    ProtectOptions const& requested_;
     Spec const& spec_;
     Facts facts_;
     FoundPaths paths_;
@@ -446,11 +447,11 @@ private:
 };
 
 // Each further unit changes what the accounts and directories mean, so the observation begins again.
-std::unique_ptr<Observer> observer_with_companions(Scene const& scene, Texts units, Wishes const& wishes, Spec const& spec,
-                                                   Texts const& skipped) {
+std::unique_ptr<Observer> observer_with_companions(MachineInventory const& inventory, Texts units, ProtectOptions const& requested,
+                                                   Spec const& spec, Texts const& skipped) {
     Properties reasons;
     for (int round = 0;; ++round) {
-        auto observer = std::make_unique<Observer>(scene, wishes, spec, skipped);
+        auto observer = std::make_unique<Observer>(inventory, requested, spec, skipped);
         observer->begin(units, reasons);
         Properties more = round < 3 ? observer->companions() : Properties();
         if (more.empty()) return observer;
@@ -489,23 +490,23 @@ Texts running_units(Texts const& names, Texts& wrappers) {
     return units;
 }
 
-Facts observe(Texts const& units, Wishes const& wishes, Spec const& spec) {
+Facts observe(Texts const& units, ProtectOptions const& requested, Spec const& spec) {
     procedures::value_or_stop(machine::installed_profiles());
-    Wishes informed = wishes;
+    ProtectOptions informed = requested;
     for (procedures::SeenWrite const& write : seen_writes(usual_state_directory))
         if (std::ranges::any_of(units, [&](std::string const& unit) {
                 GroupSpec const* const group = group_of_unit(spec, unit);
                 return group != nullptr && group->name == write.group;
             }))
             informed.written.push_back(write.path);
-    Scene const scene = look_at_machine(6);
-    auto const observer = observer_with_companions(scene, units, informed, spec, {});
+    MachineInventory const inventory = look_at_machine(6);
+    auto const observer = observer_with_companions(inventory, units, informed, spec, {});
     observer->complete();
     return observer->finish();
 }
 
-Facts observe_state(Scene const& scene, Texts const& units, Wishes const& wishes, Spec const& spec) {
-    return observer_with_companions(scene, units, wishes, spec, places_that_follow(spec))->finish();
+Facts observe_state(MachineInventory const& inventory, Texts const& units, ProtectOptions const& requested, Spec const& spec) {
+    return observer_with_companions(inventory, units, requested, spec, places_that_follow(spec))->finish();
 }
 
 std::string other_writer_in(Texts const& directories, Names const& units) {

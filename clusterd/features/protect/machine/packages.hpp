@@ -2,14 +2,14 @@
 #pragma once
 
 #include "clusterd/features/protect/machine/found_paths.hpp"
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 
 namespace clusterd::applications {
 
 class FoundPackages {
 public:
-    FoundPackages(Scene const& scene, FoundPaths& paths) : installed_(scene.packages), paths_(paths) {}
+    FoundPackages(MachineInventory const& inventory, FoundPaths& paths) : installed_(inventory.packages), paths_(paths) {}
 
     // The package is a part of the application. An empty name is ignored.
     void add_own(std::string const& package);

@@ -41,8 +41,11 @@ Treatment treatment_of_mounted(Zone zone, PathFacts const& facts) {
 
 class Planner {
 public:
-    Planner(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group)
-        : facts_(facts), wishes_(wishes), spec_(spec), plan_{.group = group, .packages = facts.packages, .notes = facts.advice} {}
+    Planner(Facts const& facts, ProtectOptions const& requested, Spec const& spec, std::string const& group)
+        : facts_(facts),
+          requested_(requested),
+          spec_(spec),
+          plan_{.group = group, .packages = facts.packages, .notes = facts.advice} {}
 
     Plan run() {
         for (UnitFacts const& unit : facts_.units) plan_unit(unit);
@@ -65,7 +68,7 @@ public:
             !facts_.is_stateless)
             plan_.notes.emplace_back("No data was found. If the application keeps any, add '--with PATH'.");
         for (ServerSetting const& setting : facts_.settings)
-            if (std::ranges::count(wishes_.without, setting.name) == 0) plan_.settings.push_back(setting);
+            if (std::ranges::count(requested_.without, setting.name) == 0) plan_.settings.push_back(setting);
         for (JobFacts const& job : facts_.jobs) plan_job(job);
         if (!plan_.cron_files.empty() && group_of_unit(spec_, cron_unit_of(plan_.group)) == nullptr)
             plan_.timers.push_back(cron_unit_of(plan_.group));
@@ -73,19 +76,19 @@ public:
             for (ResourceSpec const& each : group->resources)
                 if (each.type == "process" || each.type == "script" || each.type == "ocf")
                     leave(each.name, "this resource of the group is not a unit, so its state is not known");
-        for (std::string const& name : wishes_.without)
-            if (name.starts_with('/') && !matched_.contains(name) && !wishes_.remembered.contains(name))
+        for (std::string const& name : requested_.without)
+            if (name.starts_with('/') && !matched_.contains(name) && !requested_.remembered.contains(name))
                 plan_.notes.push_back(fmt::format("--without {} matches no entry of this plan.", name));
         return plan_;
     }
 
 private:
     bool is_left_out(std::string const& name) {
-        auto const given = std::ranges::find_if(wishes_.without, [&name](std::string const& each) {
+        auto const given = std::ranges::find_if(requested_.without, [&name](std::string const& each) {
             return each.starts_with('/') ? lies_within(name, each) : editing::unit_name(each) == editing::unit_name(name);
         });
-        if (given != wishes_.without.end()) matched_.insert(*given);
-        return given != wishes_.without.end();
+        if (given != requested_.without.end()) matched_.insert(*given);
+        return given != requested_.without.end();
     }
 
     void leave(std::string const& name, std::string reason) { plan_.left.push_back({name, std::move(reason)}); }
@@ -109,7 +112,7 @@ private:
         if (!unit.reason.empty())
             plan_.notes.push_back(
                 fmt::format("{0} moves too, because {1}. To keep it here, add '--without {0}'.", unit.name, unit.reason));
-        std::string const address = wishes_.address.substr(0, wishes_.address.find('/'));
+        std::string const address = requested_.address.substr(0, requested_.address.find('/'));
         auto const is_reached = [&address](auto const& listener) {
             return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
         };
@@ -215,7 +218,7 @@ private:
     }
 
     Facts const& facts_;
-    Wishes const& wishes_;
+    ProtectOptions const& requested_;
     Spec const& spec_;
     Plan plan_;
     Names matched_;
@@ -240,9 +243,9 @@ Treatment treatment_of(std::string const& path, PathFacts const& facts) {
     return treatment_of_own(zone, facts);
 }
 
-Texts paths_to_sync(Facts const& facts, Wishes const& wishes) {
+Texts paths_to_sync(Facts const& facts, ProtectOptions const& requested) {
     Texts paths;
-    if (!facts.needs_sync || std::ranges::count(wishes.without, sync_setting) > 0) return paths;
+    if (!facts.needs_sync || std::ranges::count(requested.without, sync_setting) > 0) return paths;
     for (auto const& [path, found] : facts.paths)
         if (treatment_of(path, found) == Treatment::data) paths.push_back(path);
     return paths;
@@ -278,8 +281,8 @@ GroupSpec const* group_of_unit(Spec const& spec, std::string const& unit) {
     return nullptr;
 }
 
-Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group) {
-    return Planner(facts, wishes, spec, group).run();
+Plan make_plan(Facts const& facts, ProtectOptions const& requested, Spec const& spec, std::string const& group) {
+    return Planner(facts, requested, spec, group).run();
 }
 
 }  // namespace clusterd::applications

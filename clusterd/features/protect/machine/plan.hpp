@@ -45,14 +45,14 @@ inline constexpr char sync_setting[] = "setting:sync";
 
 enum class Treatment : std::uint8_t { none, local, doubt, files, data };
 
-// What would suit the path, before the configuration and the user's wishes are considered.
+// What would suit the path, before the configuration and the user's options are considered.
 Treatment treatment_of(std::string const& path, PathFacts const& facts);
 
 // `group` need not exist yet.
-Plan make_plan(Facts const& facts, Wishes const& wishes, Spec const& spec, std::string const& group);
+Plan make_plan(Facts const& facts, ProtectOptions const& requested, Spec const& spec, std::string const& group);
 
 // The application's data, if it needs the mount option `sync` and the user has not declined that.
-Texts paths_to_sync(Facts const& facts, Wishes const& wishes);
+Texts paths_to_sync(Facts const& facts, ProtectOptions const& requested);
 
 // The directories of all filesystems, <data> and replicated databases.
 Texts places_that_follow(Spec const& spec);

@@ -1,7 +1,7 @@
 #include "clusterd/features/protect/machine/preparation.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 
 #include <fmt/format.h>
@@ -43,8 +43,9 @@ std::string output_of_preparer(Texts command, std::string const& group, std::str
 
 }  // namespace
 
-Preparation plan_preparation(std::string const& program, std::string const& unit, Wishes const& wishes) {
-    auto found = parse_preparation(output_of_preparer({program, "plan"}, wishes.group, wishes.address, wishes.shared.size(), unit));
+Preparation plan_preparation(std::string const& program, std::string const& unit, ProtectOptions const& requested) {
+    auto found =
+        parse_preparation(output_of_preparer({program, "plan"}, requested.group, requested.address, requested.shared.size(), unit));
     if (!found) throw procedures::Stop{procedures::exit_failed, fmt::format("the output of '{} plan', {}", program, found.error())};
     for (ServerSetting& setting : found->settings) {
         setting.program = program;

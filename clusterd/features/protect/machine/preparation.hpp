@@ -6,7 +6,7 @@
 namespace clusterd::applications {
 
 // It changes nothing. `unit` is the one whose profile names the program.
-Preparation plan_preparation(std::string const& program, std::string const& unit, Wishes const& wishes);
+Preparation plan_preparation(std::string const& program, std::string const& unit, ProtectOptions const& requested);
 
 void apply_settings(std::vector<ServerSetting> const& settings, std::string const& group, std::string const& address);
 

@@ -12,14 +12,14 @@ namespace clusterd::tool::setup {
 namespace {
 
 protect::Request request_of(Answers const& answers) {
-    return {protect::normalised_wishes({.units = answers.protect,
-                                        .address = answers.address,
-                                        .storage = answers.storage,
-                                        .with = answers.with,
-                                        .without = answers.without,
-                                        .yes = answers.yes,
-                                        .dry_run = answers.dry_run,
-                                        .no_test = answers.skip_test}),
+    return {protect::normalised_options({.units = answers.protect,
+                                         .address = answers.address,
+                                         .storage = answers.storage,
+                                         .with = answers.with,
+                                         .without = answers.without,
+                                         .yes = answers.yes,
+                                         .dry_run = answers.dry_run,
+                                         .no_test = answers.skip_test}),
             answers.root_password_file};
 }
 

@@ -49,26 +49,26 @@ void survey_database(Session& session) {
     auto const ask = [&](std::string const& node, DatabaseRequest const& request) {
         return read_database_reply(node, machine_called(node).perform(SurveyDatabases{database_json(request)}));
     };
-    AdoptionWish wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
-    std::optional<AdoptionPlan> adoption = survey_databases(wish, plan.nodes, ask);
+    AdoptionOptions desired = adoption_options(answers.database, answers.primary, answers.root_password_file);
+    std::optional<AdoptionPlan> adoption = survey_databases(desired, plan.nodes, ask);
     auto const on_mirror = [&session](AdoptionPlan const& refused) { return setup_on_mirror(session, refused); };
     if (adoption)
         refuse_old_server(*adoption, on_mirror);
     else
-        refuse_mysql(wish, plan.nodes, ask, on_mirror);
+        refuse_mysql(desired, plan.nodes, ask, on_mirror);
     if (!adoption)
         throw Stop{exit_failed,
                    fmt::format("no packaged server matches '{}'. Install it on both machines. For another layout, set up the "
                                "pair without it, and then use 'clusterctl add database'",
                                answers.database)};
-    require_adoptable(*adoption, wish, ask, session.dialog);
-    answers.root_password = wish.root_password;
+    require_adoptable(*adoption, desired, ask, session.dialog);
+    answers.root_password = desired.root_password;
     answers.primary = adoption->primary;
     machine::FirstCopy copy;
     if (!answers.no_files)
         copy = plan_copy_between(machine_called(adoption->primary), machine_called(adoption->replica),
                                  files_order_for(adoption->server), {});
-    audit_adoption(*adoption, wish, ask,
+    audit_adoption(*adoption, desired, ask,
                    scope_of_adoption(*adoption, copy, !answers.no_files, setup_on_mirror(session, *adoption)));
     session.database = completed_addition({}, *adoption, copy);
     session.database.address = answers.address;
@@ -90,8 +90,8 @@ bool adopt_into_pair(Options const& options, Session const& session) {
     if (answers.database.empty() || answers.dry_run) return false;
     AdoptionOrder order;
     order.addition.address = answers.address;
-    order.wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
-    if (!answers.root_password.empty()) order.wish.root_password = answers.root_password;
+    order.desired = adoption_options(answers.database, answers.primary, answers.root_password_file);
+    if (!answers.root_password.empty()) order.desired.root_password = answers.root_password;
     order.is_confirmed = !session.plan.adoption.empty();
     order.choices.yes = answers.yes;
     order.with_files = !answers.no_files;

@@ -1,5 +1,5 @@
 // The services that run on this node, from which the console's wizard lets the user choose.
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 #include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"

@@ -11,7 +11,7 @@
 #include "clusterd/features/data/job/mirrors/growth_actions.hpp"
 #include "clusterd/features/databases/job/adoption_job.hpp"
 #include "clusterd/features/protect/job/container_actions.hpp"
-#include "clusterd/features/protect/job/equipment.hpp"
+#include "clusterd/features/protect/job/requirements.hpp"
 
 namespace clusterd::procedures {
 
@@ -33,7 +33,7 @@ inline std::string perform_data_action(std::string const& line) {
     offer_data_actions(performer);
     offer_hand_back_actions(performer);
     offer_container_actions(performer);
-    offer_equipment_actions(performer);
+    offer_requirement_actions(performer);
     offer_unit_actions(performer);
     return performer.perform({unpack<PackedAction>(line)});
 }

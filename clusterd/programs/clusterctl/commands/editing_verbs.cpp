@@ -199,8 +199,8 @@ int add_resource(Options const& options, EditRequest request) {
     if (!options.socket.starts_with("https://")) {
         addition.local_subnets = subnets_of_this_machine();
         if (addition.kind == Addition::Kind::database) {
-            AdoptionWish const wish = adoption_wish(addition.subject, request.primary, request.root_password_file);
-            AdoptionOrder order{addition, wish, request.choices, !request.no_files, request.dry_run};
+            AdoptionOptions const desired = adoption_options(addition.subject, request.primary, request.root_password_file);
+            AdoptionOrder order{addition, desired, request.choices, !request.no_files, request.dry_run};
             if (auto const code = adopt_database(options, order)) return *code;
             addition = std::move(order.addition);
             if (addition.subject == "redis") complete_from_installed_redis(addition);

@@ -38,7 +38,7 @@ void offer_node_actions(Performer& performer, NodeDuties const& duties) {
                        HasDiskKey, RequireQuotas>([duties](PackedAction const& action) { return duties.perform(action); });
     performer.delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
                        MeasureData, InspectDataTarget, PrepareData, CopyDataBack, DiscardCopyBack, UncoverData, ReleaseJobs,
-                       PreviewEquipment, Equip, ReloadUnitFiles, ChangeUnits>(
+                       PreviewRequirements, ProvisionPeer, ReloadUnitFiles, ChangeUnits>(
         [duties](PackedAction const& action) { return duties.perform_long(action, false); });
     performer.delegate<RetireData, StartReleasedUnit, ReleaseContainers>(
         [duties](PackedAction const& action) { return duties.perform_long(action, true); });

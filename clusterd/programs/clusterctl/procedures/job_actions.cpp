@@ -43,7 +43,7 @@ MirrorReply ask_mirror_job(MirrorRequest const& request) {
 
 void offer_job_actions(procedures::Performer& performer) {
     using namespace procedures;
-    performer.delegate<LookAtData, MeasureData, InspectDataTarget, PreviewEquipment, PreviewContainers>(
+    performer.delegate<LookAtData, MeasureData, InspectDataTarget, PreviewRequirements, PreviewContainers>(
         [](PackedAction const& action) { return reply_or_stop(answer_of_job("data", pack(action))); });
     performer.offer<ReadMirror>([](auto const& given) { return ask_mirror_job({MirrorStep::look, {.name = given.mirror}}); });
     performer.offer<InspectMirrorRoom>([](auto const& given) { ask_mirror_job({MirrorStep::inspect_room, given.record}); });

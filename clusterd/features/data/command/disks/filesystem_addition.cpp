@@ -16,7 +16,7 @@
 namespace clusterd::tool {
 namespace {
 
-struct FilesystemWishes : MirrorConsent {
+struct FilesystemOptions : MirrorConsent {
     std::string device, mount, group, format, protection, mount_options;
     bool quota = false;
 };
@@ -29,9 +29,9 @@ std::string random_filesystem_uuid() {
 
 class FilesystemPlanner {
 public:
-    FilesystemPlanner(DaemonPair& pair, MirrorSurvey const& survey, FilesystemWishes const& wishes)
-        : pair_(pair), survey_(survey), spec_(survey.active.spec), wishes_(wishes), filesystem_(plan_.filesystem) {
-        filesystem_.mount = plain_mount_point(wishes.mount);
+    FilesystemPlanner(DaemonPair& pair, MirrorSurvey const& survey, FilesystemOptions const& requested)
+        : pair_(pair), survey_(survey), spec_(survey.active.spec), requested_(requested), filesystem_(plan_.filesystem) {
+        filesystem_.mount = plain_mount_point(requested.mount);
         plan_.source = pair.nodes[0]->name;
         plan_.target = pair.nodes[1]->name;
         plan_.revision = survey.status.origin.revision;
@@ -39,10 +39,10 @@ public:
     }
 
     int run() {
-        means_.source = examine(plan_.source, wishes_.device);
+        means_.source = examine(plan_.source, requested_.device);
         if (means_.source.bytes == 0)
             throw mirror_refusal(
-                fmt::format("{} does not exist on {}, or is not a disk. 'lsblk' lists the disks", wishes_.device, plan_.source));
+                fmt::format("{} does not exist on {}, or is not a disk. 'lsblk' lists the disks", requested_.device, plan_.source));
         if (is_there_already()) return pair_.finish(filesystem_.mount + " is already a filesystem of the cluster. Nothing to do.");
         if (survey_.status.confirm_until != 0)
             throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
@@ -55,7 +55,7 @@ public:
         check_mount_points();
         procedures::Procedure const procedure = filesystem_procedure(plan_, means_);
         show(procedure);
-        if (wishes_.dry_run)
+        if (requested_.dry_run)
             return pair_.finish_dry_run(procedure,
                                         {{"device", filesystem_.device}, {"protection", protection_}, {"xml", edit_.xml}});
         obtain_consent();
@@ -98,11 +98,11 @@ private:
 
     void require_same_settings(GroupSpec const& group, ResourceSpec const& resource) const {
         std::string const device = Attributes(resource.attributes).text("device");
-        bool const is_same_disk = device == wishes_.device || std::ranges::count(means_.source.names, device) > 0;
+        bool const is_same_disk = device == requested_.device || std::ranges::count(means_.source.names, device) > 0;
         bool const is_same =
-            is_same_disk && (wishes_.group.empty() || wishes_.group == group.name) &&
-            (wishes_.mount_options.empty() || wishes_.mount_options == Attributes(resource.attributes).text("options"));
-        if (is_same && (!wishes_.quota || Attributes(resource.attributes).text("quota") == "yes")) return;
+            is_same_disk && (requested_.group.empty() || requested_.group == group.name) &&
+            (requested_.mount_options.empty() || requested_.mount_options == Attributes(resource.attributes).text("options"));
+        if (is_same && (!requested_.quota || Attributes(resource.attributes).text("quota") == "yes")) return;
         throw mirror_refusal(
             fmt::format("{} is already the resource {} in the group {}, with other settings. To change it, use 'clusterctl {}'",
                         filesystem_.mount, resource.name, group.name, is_same ? "quota on " + resource.name : "edit"));
@@ -111,8 +111,9 @@ private:
     void find_on_target() {
         procedures::SharedDisk const& own = means_.source;
         procedures::Texts names = own.names;
-        bool const is_lasting = std::ranges::count(names, wishes_.device) > 0;
-        names.insert(is_lasting && wishes_.device.starts_with("/dev/disk/by-id/") ? names.begin() : names.end(), wishes_.device);
+        bool const is_lasting = std::ranges::count(names, requested_.device) > 0;
+        names.insert(is_lasting && requested_.device.starts_with("/dev/disk/by-id/") ? names.begin() : names.end(),
+                     requested_.device);
         std::string other_disk;
         for (std::string const& name : names) {
             means_.target = examine(plan_.target, name);
@@ -153,25 +154,25 @@ private:
 
     void check_contents() {
         procedures::Texts const& contents = means_.source.contents;
-        filesystem_.type = contents.empty() ? wishes_.format : contents.front();
+        filesystem_.type = contents.empty() ? requested_.format : contents.front();
         bool const is_usable =
             contents.size() == 1 && (filesystem_.type == "ext4" || filesystem_.type == "xfs" || filesystem_.type == "ext3");
         if (contents != means_.target.contents)
             throw mirror_refusal(
                 fmt::format("{} has other contents on {}, so it is not one shared disk", filesystem_.device, plan_.target));
-        if (contents.empty() && wishes_.format.empty())
+        if (contents.empty() && requested_.format.empty())
             throw mirror_refusal(contents_text() + ". To create a filesystem, add --format ext4 or --format xfs");
-        if (is_usable && !wishes_.format.empty())
+        if (is_usable && !requested_.format.empty())
             throw mirror_refusal(contents_text() +
                                  ", and --format never erases a disk. To use that filesystem, leave out --format");
         if (!contents.empty() && !is_usable)
             throw mirror_refusal(contents_text() +
                                  ". Give a blank disk or partition, or one with ext4, xfs or ext3. This command never erases data");
         if (contents.empty()) means_.new_uuid = random_filesystem_uuid();
-        filesystem_.options = wishes_.mount_options;
+        filesystem_.options = requested_.mount_options;
         for (procedures::SharedDisk const* const disk : {&means_.source, &means_.target})
             if (filesystem_.options.empty()) filesystem_.options = disk->options;
-        if (wishes_.quota) require_quotas(pair_, filesystem_.type);
+        if (requested_.quota) require_quotas(pair_, filesystem_.type);
     }
 
     void choose_protection() {
@@ -179,7 +180,7 @@ private:
             means_.source.reservation_obstacle.empty() ? means_.target.reservation_obstacle : means_.source.reservation_obstacle;
         auto const has_fence = [this](NodeIndex node) { return std::ranges::count(spec_.fences, node, &FenceSpec::node) > 0; };
         bool const can_fence = has_fence(NodeIndex::a) && has_fence(NodeIndex::b);
-        protection_ = wishes_.protection;
+        protection_ = requested_.protection;
         if (protection_ == "reservation" && !unreservable.empty()) throw mirror_refusal(unreservable + ". Leave out --protection");
         if (protection_ == "fence" && !can_fence) throw mirror_refusal("--protection fence needs a fence device for each node");
         if (protection_.empty()) protection_ = unreservable.empty() ? "reservation" : can_fence ? "fence" : "permit";
@@ -194,24 +195,24 @@ private:
                 "is "
                 "paused and then resumes, both can write, and damage the filesystem.";
         }
-        if (wishes_.protection.empty() && !unreservable.empty())
+        if (requested_.protection.empty() && !unreservable.empty())
             protection_text_ += fmt::format(" Nothing stronger works, because {}{}.", unreservable,
                                             can_fence ? "" : ", and the cluster has no fence devices");
     }
 
     void write_configuration() {
-        if (!outer_.group.empty() && !wishes_.group.empty() && wishes_.group != outer_.group)
+        if (!outer_.group.empty() && !requested_.group.empty() && requested_.group != outer_.group)
             throw mirror_refusal(
                 fmt::format("{} is on {}, so it must be in the group {}", filesystem_.mount, outer_.resource, outer_.group));
         editing::Addition addition;
         addition.kind = editing::Addition::Kind::filesystem;
         addition.subject = filesystem_.mount;
-        addition.group = outer_.group.empty() ? wishes_.group : outer_.group;
+        addition.group = outer_.group.empty() ? requested_.group : outer_.group;
         addition.depends = outer_.resource;
         addition.preferred = plan_.source;
         addition.attributes = {{"device", filesystem_.device}, {"type", filesystem_.type}};
         if (!filesystem_.options.empty()) addition.attributes.emplace_back("options", filesystem_.options);
-        if (wishes_.quota) addition.attributes.emplace_back("quota", "yes");
+        if (requested_.quota) addition.attributes.emplace_back("quota", "yes");
         addition.disk = {{"device", filesystem_.device},
                          {"uuid", means_.new_uuid.empty() ? means_.source.uuid : means_.new_uuid},
                          {"protection", protection_}};
@@ -261,7 +262,7 @@ private:
     }
 
     void obtain_consent() const {
-        if (protection_ != "permit" || !wishes_.protection.empty()) return pair_.confirm();
+        if (protection_ != "permit" || !requested_.protection.empty()) return pair_.confirm();
         if (!pair_.dialog.asks())
             throw mirror_refusal("only the permit would protect the disk. To accept that, add --protection permit");
         if (!pair_.dialog.ask_yes_or_no("Accept that risk, and make these changes?"))
@@ -275,7 +276,7 @@ private:
     DaemonPair& pair_;
     MirrorSurvey const& survey_;
     Spec const& spec_;
-    FilesystemWishes const& wishes_;
+    FilesystemOptions const& requested_;
     procedures::FilesystemAddition plan_;
     procedures::DiskMount& filesystem_;
     procedures::FilesystemMeans means_;
@@ -285,39 +286,42 @@ private:
     procedures::Texts notes_;
 };
 
-int add_filesystem(Options const& options, FilesystemWishes const& wishes) {
-    for (std::string const& path : {wishes.device, wishes.mount})
+int add_filesystem(Options const& options, FilesystemOptions const& requested) {
+    for (std::string const& path : {requested.device, requested.mount})
         if (!path.starts_with('/') || plain_mount_point(path).empty())
             throw Stop{exit_usage,
                        fmt::format("'{}': expected an absolute path, as in 'add filesystem /dev/sdb --mount /srv/files'", path)};
-    if (!wishes.format.empty() && wishes.format != "ext4" && wishes.format != "xfs")
+    if (!requested.format.empty() && requested.format != "ext4" && requested.format != "xfs")
         throw Stop{exit_usage, "--format must be ext4 or xfs"};
-    if (std::string const& kind = wishes.protection; !kind.empty() && kind != "reservation" && kind != "fence" && kind != "permit")
+    if (std::string const& kind = requested.protection;
+        !kind.empty() && kind != "reservation" && kind != "fence" && kind != "permit")
         throw Stop{exit_usage, "--protection must be reservation, fence or permit"};
-    DaemonPair pair(options, wishes.yes);
+    DaemonPair pair(options, requested.yes);
     if (!pair.stores_journals())
         throw mirror_refusal("this command needs root on one of the nodes, and both nodes up with this version of clusterd");
-    MirrorSurvey const survey = survey_mirrors(pair, wishes);
-    return FilesystemPlanner(pair, survey, wishes).run();
+    MirrorSurvey const survey = survey_mirrors(pair, requested);
+    return FilesystemPlanner(pair, survey, requested).run();
 }
 
 }  // namespace
 
 void add_filesystem_addition(Syntax const& add, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<FilesystemWishes>();
+    auto const requested = std::make_shared<FilesystemOptions>();
     Syntax const verb = add.add_subcommand("filesystem", "Add a filesystem on a disk that both nodes are connected to");
-    verb.add_option("DEVICE", wishes->device, "The disk or partition, by any of its names on this node, such as /dev/sdb")
+    verb.add_option("DEVICE", requested->device, "The disk or partition, by any of its names on this node, such as /dev/sdb")
         .required();
-    verb.add_option("--mount", wishes->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
-    verb.add_option("--group", wishes->group, "The group. It is created unless it exists").type_name("NAME");
-    verb.add_option("--format", wishes->format, "Create an ext4 or xfs filesystem. The disk must be blank").type_name("TYPE");
-    verb.add_option("--protection", wishes->protection, "reservation, fence or permit (default: the strongest that works)")
+    verb.add_option("--mount", requested->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
+    verb.add_option("--group", requested->group, "The group. It is created unless it exists").type_name("NAME");
+    verb.add_option("--format", requested->format, "Create an ext4 or xfs filesystem. The disk must be blank").type_name("TYPE");
+    verb.add_option("--protection", requested->protection, "reservation, fence or permit (default: the strongest that works)")
         .type_name("PROTECTION");
-    verb.add_option("--options", wishes->mount_options, "The mount options (default: those in /etc/fstab, or of the present mount)")
+    verb.add_option("--options", requested->mount_options,
+                    "The mount options (default: those in /etc/fstab, or of the present mount)")
         .type_name("LIST");
-    verb.add_flag("--quota", wishes->quota, "Enforce the quotas of users and groups");
-    wishes->add_flags(verb);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return add_filesystem(options, *wishes); }; });
+    verb.add_flag("--quota", requested->quota, "Enforce the quotas of users and groups");
+    requested->add_flags(verb);
+    verb.callback(
+        [&options, &chosen, requested] { chosen = [&options, requested] { return add_filesystem(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

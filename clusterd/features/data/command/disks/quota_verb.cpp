@@ -13,7 +13,7 @@
 namespace clusterd::tool {
 namespace {
 
-struct QuotaWishes : MirrorConsent {
+struct QuotaOptions : MirrorConsent {
     std::string subject;
 };
 
@@ -67,12 +67,12 @@ void require_enforcement(Status const& status, std::string const& name) {
                 throw Stop{exit_failed, resource.report.message};
 }
 
-int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on) {
-    DaemonPair pair(options, wishes.yes);
+int switch_quotas(Options const& options, QuotaOptions const& requested, bool is_on) {
+    DaemonPair pair(options, requested.yes);
     if (!pair.stores_journals())
         throw mirror_refusal("this command needs root on one of the nodes, and both nodes up with this version of clusterd");
-    MirrorSurvey const survey = survey_mirrors(pair, wishes);
-    Found const found = filesystem_for_quotas(survey.active.spec, wishes.subject);
+    MirrorSurvey const survey = survey_mirrors(pair, requested);
+    Found const found = filesystem_for_quotas(survey.active.spec, requested.subject);
     Attributes const attributes(found.resource->attributes);
     std::string const& name = found.resource->name;
     std::string const mount = attributes.text("mount");
@@ -87,7 +87,7 @@ int switch_quotas(Options const& options, QuotaWishes const& wishes, bool is_on)
     if (is_on) require_quotas(pair, attributes.text("type"));
     pair.say(fmt::format("{} will be mounted again {} quotas. This restarts {}.", mount, is_on ? "with" : "without",
                          listed(with_dependents(*found.group, name))));
-    if (wishes.dry_run) return pair.finish_dry_run({}, {{"xml", file.xml}});
+    if (requested.dry_run) return pair.finish_dry_run({}, {{"xml", file.xml}});
     pair.confirm();
     pair.apply(file.xml, survey.active.xml);
     if (!is_on) return pair.finish(fmt::format("The quotas on {} are off. The limits stay on the disk.", mount));
@@ -106,17 +106,17 @@ void require_quotas(procedures::MachinePair& pair, std::string const& type) {
 }
 
 void add_quota(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<QuotaWishes>();
+    auto const requested = std::make_shared<QuotaOptions>();
     Syntax const quota = app.add_subcommand("quota", "Turn the quotas of users and groups on a shared disk or a mirror on or off");
     quota.require_subcommand();
     for (bool const is_on : {true, false}) {
         Syntax const verb = is_on ? quota.add_subcommand("on", "Enforce quotas, on whichever node has the filesystem")
                                   : quota.add_subcommand("off", "Stop enforcing quotas, and keep the limits");
-        verb.add_option("PATH|NAME", wishes->subject, "A filesystem or a data directory, by its name or by a path in it")
+        verb.add_option("PATH|NAME", requested->subject, "A filesystem or a data directory, by its name or by a path in it")
             .required();
-        wishes->add_flags(verb);
-        verb.callback([&options, &chosen, wishes, is_on] {
-            chosen = [&options, wishes, is_on] { return switch_quotas(options, *wishes, is_on); };
+        requested->add_flags(verb);
+        verb.callback([&options, &chosen, requested, is_on] {
+            chosen = [&options, requested, is_on] { return switch_quotas(options, *requested, is_on); };
         });
     }
 }

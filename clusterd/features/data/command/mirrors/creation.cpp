@@ -27,16 +27,16 @@ namespace {
 
 class MirrorCreation {
 public:
-    MirrorCreation(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes)
-        : wishes_(wishes),
+    MirrorCreation(DaemonPair& pair, MirrorSurvey const& survey, MirrorOptions const& requested)
+        : requested_(requested),
           pair_(pair),
           survey_(survey),
           self_(survey_.status.self),
           source_(self_),
-          type_(wishes.type.empty() ? "ext4" : wishes.type) {
-        record_.disk = wishes.disk;
-        record_.peer_disk = wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk;
-        record_.mount = plain_mount_point(wishes.mount);
+          type_(requested.type.empty() ? "ext4" : requested.type) {
+        record_.disk = requested.disk;
+        record_.peer_disk = requested.peer_disk.empty() ? requested.disk : requested.peer_disk;
+        record_.mount = plain_mount_point(requested.mount);
     }
 
     MirrorPlan plan() {
@@ -46,7 +46,7 @@ public:
         choose_link();
         for (NodeIndex const node : {self_, other(self_)}) inspect(node);
         check_contents();
-        if (wishes_.quota) require_quotas(pair_, type_);
+        if (requested_.quota) require_quotas(pair_, type_);
         choose_size();
         write_configuration();
         procedures::MirrorAddition const addition{record_.name,
@@ -63,17 +63,18 @@ public:
 
 private:
     MirrorRecord record_of(NodeIndex node) const { return node == self_ ? record_ : record_.for_peer(); }
-    bool keeps(NodeIndex node) const { return wishes_.keep_data && node == self_; }
-    bool must_shrink() const { return wishes_.keep_data && disks_[at(self_)].filesystem_bytes > bytes_; }
+    bool keeps(NodeIndex node) const { return requested_.keep_data && node == self_; }
+    bool must_shrink() const { return requested_.keep_data && disks_[at(self_)].filesystem_bytes > bytes_; }
     std::string describe(NodeIndex node) const {
         return disk_contents_text(record_of(node).disk, survey_.name(node), disks_[at(node)]);
     }
 
     void choose_identity() {
-        std::string const stem = wishes_.name.empty() ? editing::name_for_directory(record_.mount) : wishes_.name;
+        std::string const stem = requested_.name.empty() ? editing::name_for_directory(record_.mount) : requested_.name;
         std::array const seen{pair_.node(survey_.name(self_)).perform(procedures::ReadMirror{stem}),
                               pair_.node(survey_.name(other(self_))).perform(procedures::ReadMirror{stem})};
-        if ((seen[0].record || seen[1].record) && wishes_.file_bytes == 0 && group_of_mirror(survey_.active.spec, stem) == nullptr)
+        if ((seen[0].record || seen[1].record) && requested_.file_bytes == 0 &&
+            group_of_mirror(survey_.active.spec, stem) == nullptr)
             throw mirror_refusal(fmt::format(
                 "an earlier mirror named {0} still has its disks. Run 'clusterctl mirror release {0}', or choose another --name",
                 stem));
@@ -87,11 +88,11 @@ private:
         };
         record_.name = stem;
         for (int suffix = 2; is_taken(record_.name); ++suffix) record_.name = fmt::format("{}-{}", stem, suffix);
-        if (wishes_.file_bytes != 0) record_.keep_in_files(wishes_.file_bytes);
+        if (requested_.file_bytes != 0) record_.keep_in_files(requested_.file_bytes);
         while (is_used(&MirrorReply::used_numbers, record_.number)) ++record_.number;
-        if (is_used(&MirrorReply::used_ports, wishes_.port))
+        if (is_used(&MirrorReply::used_ports, requested_.port))
             throw mirror_refusal("another mirror uses that port. Choose another --port");
-        record_.port = static_cast<std::uint16_t>(wishes_.port == 0 ? 7789 : wishes_.port);
+        record_.port = static_cast<std::uint16_t>(requested_.port == 0 ? 7789 : requested_.port);
         while (is_used(&MirrorReply::used_ports, record_.port)) ++record_.port;
         std::random_device random("/dev/urandom");
         record_.id = fmt::format("{:08x}{:08x}", random(), random());
@@ -102,19 +103,19 @@ private:
         auto const& nodes = survey_.active.spec.nodes;
         for (std::size_t index = 0; index < nodes[0].links.size(); ++index) {
             record_.link = {nodes[at(self_)].links.at(index).address, nodes[at(other(self_))].links.at(index).address};
-            if (wishes_.link.empty() || wishes_.link == record_.link.own || wishes_.link == record_.link.peer) return;
+            if (requested_.link.empty() || requested_.link == record_.link.own || requested_.link == record_.link.peer) return;
         }
-        throw mirror_refusal(wishes_.link + " is not the address of a link. 'clusterctl show config' lists the links");
+        throw mirror_refusal(requested_.link + " is not the address of a link. 'clusterctl show config' lists the links");
     }
 
     void inspect(NodeIndex node) {
-        disks_[at(node)] =
-            pair_.node(survey_.name(node)).perform(procedures::InspectMirrorDisk{record_of(node), wishes_.keep_data ? "" : type_});
+        disks_[at(node)] = pair_.node(survey_.name(node))
+                               .perform(procedures::InspectMirrorDisk{record_of(node), requested_.keep_data ? "" : type_});
     }
 
     void check_contents() {
-        if (wishes_.keep_data) {
-            if (wishes_.may_erase(survey_.name(self_)))
+        if (requested_.keep_data) {
+            if (requested_.may_erase(survey_.name(self_)))
                 throw Stop{exit_usage,
                            fmt::format("--keep-data keeps the disk of {0}, and --erase {0} would destroy it. Give only one of them",
                                        survey_.name(self_))};
@@ -126,9 +127,9 @@ private:
         }
         std::vector<std::string> objections;
         for (NodeIndex const node : {self_, other(self_)}) {
-            if (disks_[at(node)].contents.empty() || keeps(node) || wishes_.may_erase(survey_.name(node))) continue;
+            if (disks_[at(node)].contents.empty() || keeps(node) || requested_.may_erase(survey_.name(node))) continue;
             objections.push_back(describe(node) + ".");
-            if (disks_[at(node)].filesystem_bytes > 0 && !wishes_.keep_data)
+            if (disks_[at(node)].filesystem_bytes > 0 && !requested_.keep_data)
                 objections.push_back(
                     fmt::format("  To keep that data and mirror it, run the command on {} with --keep-data.", survey_.name(node)));
             objections.push_back(fmt::format("  To destroy that data, add --erase {}.", survey_.name(node)));
@@ -169,11 +170,11 @@ private:
         editing::Addition addition;
         addition.kind = editing::Addition::Kind::mirror;
         addition.subject = record_.mount;
-        addition.group = wishes_.group;
+        addition.group = requested_.group;
         addition.attributes = {{"device", fmt::format("/dev/drbd{}", record_.number)}, {"type", type_}};
         // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
         if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
-        if (wishes_.quota) addition.attributes.emplace_back("quota", "yes");
+        if (requested_.quota) addition.attributes.emplace_back("quota", "yes");
         addition.drbd = record_.name;
         addition.preferred = survey_.name(self_);
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
@@ -199,7 +200,7 @@ private:
             source_ = running.owner.value_or(self_);
             for (ResourceStatus const& resource : running.resources) added_.erase(resource.name);
         }
-        if (wishes_.keep_data && source_ != self_)
+        if (requested_.keep_data && source_ != self_)
             throw mirror_refusal(fmt::format("the data is on {0}, but the group {1} is not. First run 'clusterctl move {1} {0}'",
                                              survey_.name(self_), group_));
     }
@@ -236,7 +237,7 @@ private:
         return means;
     }
 
-    MirrorWishes const& wishes_;
+    MirrorOptions const& requested_;
     DaemonPair& pair_;
     MirrorSurvey const& survey_;
     NodeIndex const self_;
@@ -252,13 +253,14 @@ private:
     std::set<std::string> new_dependents_;
 };
 
-bool mirror_exists_already(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
+bool mirror_exists_already(DaemonPair& pair, MirrorSurvey const& survey, MirrorOptions const& requested) {
     for (GroupSpec const& group : survey.active.spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             if (!resource.traits.mirrored) continue;
             auto const known = pair.nodes[0]->perform(procedures::ReadMirror{resource.attributes.at("drbd")}).record;
-            if (!known || known->mount != plain_mount_point(wishes.mount)) continue;
-            if (known->disk == wishes.disk && known->peer_disk == (wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk))
+            if (!known || known->mount != plain_mount_point(requested.mount)) continue;
+            if (known->disk == requested.disk &&
+                known->peer_disk == (requested.peer_disk.empty() ? requested.disk : requested.peer_disk))
                 return true;
             throw mirror_refusal(fmt::format("{} is already on the mirror {}. To replace a disk, use 'clusterctl mirror restore'",
                                              known->mount, known->name));
@@ -273,23 +275,25 @@ void show_mirror_plan(DaemonPair& pair, MirrorPlan const& plan) {
     show_new_lines(pair, plan.edit);
 }
 
-int create_mirror(Options const& options, MirrorWishes const& wishes) {
-    for (std::string const& path : {wishes.disk, wishes.mount, wishes.peer_disk.empty() ? wishes.disk : wishes.peer_disk})
+int create_mirror(Options const& options, MirrorOptions const& requested) {
+    for (std::string const& path :
+         {requested.disk, requested.mount, requested.peer_disk.empty() ? requested.disk : requested.peer_disk})
         if (!path.starts_with('/') || path.size() < 2)
             throw Stop{exit_usage,
                        fmt::format("'{}': expected an absolute path, as in 'add mirror /dev/vdb --mount /srv/files'", path)};
-    if (!wishes.type.empty() && wishes.type != "ext4" && wishes.type != "xfs") throw Stop{exit_usage, "--type must be ext4 or xfs"};
-    if (auto const wrong = check_name(wishes.name); wrong && !wishes.name.empty())
+    if (!requested.type.empty() && requested.type != "ext4" && requested.type != "xfs")
+        throw Stop{exit_usage, "--type must be ext4 or xfs"};
+    if (auto const wrong = check_name(requested.name); wrong && !requested.name.empty())
         throw Stop{exit_usage, "--name: " + wrong->message};
-    DaemonPair pair(options, wishes.yes);
-    MirrorSurvey const survey = survey_mirrors(pair, wishes);
+    DaemonPair pair(options, requested.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, requested);
     if (survey.completed && survey.completed->kind == "add mirror")
         await_mount(pair, procedures::unpack<procedures::MirrorAddition>(survey.completed->plan).resources, options.timeout);
-    if (mirror_exists_already(pair, survey, wishes))
-        return pair.finish(plain_mount_point(wishes.mount) + " is already on this mirror. Nothing to do.");
-    MirrorPlan plan = plan_mirror(pair, survey, wishes);
+    if (mirror_exists_already(pair, survey, requested))
+        return pair.finish(plain_mount_point(requested.mount) + " is already on this mirror. Nothing to do.");
+    MirrorPlan plan = plan_mirror(pair, survey, requested);
     show_mirror_plan(pair, plan);
-    if (wishes.dry_run) return pair.finish_dry_run(plan.procedure, {{"xml", plan.edit.xml}});
+    if (requested.dry_run) return pair.finish_dry_run(plan.procedure, {{"xml", plan.edit.xml}});
     pair.confirm();
     run_procedure(pair, plan.procedure);
     // The procedure has waited, but it also keeps a mirror that is not mounted in time.
@@ -313,30 +317,31 @@ void show_new_lines(DaemonPair& pair, editing::Edit const& edit) {
     for (std::string const& note : edit.notes) pair.say(note);
 }
 
-MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes) {
-    return MirrorCreation(pair, survey, wishes).plan();
+MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorOptions const& requested) {
+    return MirrorCreation(pair, survey, requested).plan();
 }
 
 void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<MirrorWishes>();
+    auto const requested = std::make_shared<MirrorOptions>();
     Syntax const verb = add.add_subcommand("mirror", "Add a filesystem that DRBD mirrors between a spare disk in each node");
-    verb.add_option("DISK", wishes->disk, "The disk, partition or logical volume, such as /dev/vdb").required();
-    verb.add_option("--mount", wishes->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
-    verb.add_option("--peer-disk", wishes->peer_disk, "The other node's disk (default: the same path)").type_name("PATH");
-    auto const keep =
-        verb.add_flag("--keep-data", wishes->keep_data, "Keep the filesystem on this node's disk, and copy it to the other node");
-    wishes->add_erase_option(verb);
-    verb.add_option("--type", wishes->type, "The new filesystem: ext4 (default) or xfs").type_name("NAME").excludes(keep);
-    verb.add_option("--group", wishes->group, "The group. It is created unless it exists").type_name("NAME");
-    verb.add_option("--name", wishes->name, "The mirror's name (default: the last part of the mount point)").type_name("NAME");
-    verb.add_option("--link", wishes->link, "An address of the link that carries the data (default: the first link)")
+    verb.add_option("DISK", requested->disk, "The disk, partition or logical volume, such as /dev/vdb").required();
+    verb.add_option("--mount", requested->mount, "The mount point. It is created unless it exists").required().type_name("PATH");
+    verb.add_option("--peer-disk", requested->peer_disk, "The other node's disk (default: the same path)").type_name("PATH");
+    auto const keep = verb.add_flag("--keep-data", requested->keep_data,
+                                    "Keep the filesystem on this node's disk, and copy it to the other node");
+    requested->add_erase_option(verb);
+    verb.add_option("--type", requested->type, "The new filesystem: ext4 (default) or xfs").type_name("NAME").excludes(keep);
+    verb.add_option("--group", requested->group, "The group. It is created unless it exists").type_name("NAME");
+    verb.add_option("--name", requested->name, "The mirror's name (default: the last part of the mount point)").type_name("NAME");
+    verb.add_option("--link", requested->link, "An address of the link that carries the data (default: the first link)")
         .type_name("ADDRESS");
-    verb.add_option("--port", wishes->port, "DRBD's TCP port (default: the first unused port from 7789)")
+    verb.add_option("--port", requested->port, "DRBD's TCP port (default: the first unused port from 7789)")
         .type_name("PORT")
         .range(1, 65535);
-    verb.add_flag("--quota", wishes->quota, "Enforce the quotas of users and groups");
-    wishes->add_flags(verb);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return create_mirror(options, *wishes); }; });
+    verb.add_flag("--quota", requested->quota, "Enforce the quotas of users and groups");
+    requested->add_flags(verb);
+    verb.callback(
+        [&options, &chosen, requested] { chosen = [&options, requested] { return create_mirror(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

@@ -6,7 +6,7 @@
 
 namespace clusterd::tool {
 
-struct MirrorWishes : MirrorConsent {
+struct MirrorOptions : MirrorConsent {
     std::string disk;
     std::string peer_disk;
     std::string mount;
@@ -34,6 +34,6 @@ std::string plain_mount_point(std::string const& path);
 void show_new_lines(DaemonPair& pair, editing::Edit const& edit);
 
 // It checks both nodes, and changes nothing.
-MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorWishes const& wishes);
+MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorOptions const& requested);
 
 }  // namespace clusterd::tool

@@ -34,13 +34,13 @@ std::int64_t volume_size_for(std::int64_t data_bytes) {
     return rounded_up(std::max(2 * data_bytes + gibibyte / 4, gibibyte), gibibyte);
 }
 
-VolumePlan plan_volume(DaemonPair& pair, VolumeWishes const& wishes) {
-    if (wishes.bytes < smallest_volume) throw Stop{exit_usage, "a mirrored volume needs a --size of at least 32M"};
-    MirrorWishes mirror;
+VolumePlan plan_volume(DaemonPair& pair, VolumeOptions const& requested) {
+    if (requested.bytes < smallest_volume) throw Stop{exit_usage, "a mirrored volume needs a --size of at least 32M"};
+    MirrorOptions mirror;
     mirror.dry_run = true;  // No unfinished procedure is continued.
-    mirror.group = wishes.group;
-    mirror.name = wishes.group.empty() ? "volume" : wishes.group.substr(0, 40) + "-volume";
-    mirror.file_bytes = rounded_up(wishes.bytes, mirror_file_unit);
+    mirror.group = requested.group;
+    mirror.name = requested.group.empty() ? "volume" : requested.group.substr(0, 40) + "-volume";
+    mirror.file_bytes = rounded_up(requested.bytes, mirror_file_unit);
     MirrorSurvey const survey = survey_mirrors(pair, mirror);
     for (auto const& node : pair.nodes) require_mirror_files(*node);
     MirrorPlan plan = plan_mirror(pair, survey, mirror);

@@ -13,7 +13,7 @@ std::string obstacle_to_volume(procedures::MachinePair& pair);
 // A size that leaves room for the growth of so much data.
 std::int64_t volume_size_for(std::int64_t data_bytes);
 
-struct VolumeWishes {
+struct VolumeOptions {
     std::string group;       // It is created unless it exists.
     std::int64_t bytes = 0;  // The size of each node's file.
 };
@@ -28,6 +28,6 @@ struct VolumePlan {
 };
 
 // Checks both nodes, including their free space, and changes nothing. No procedure may be unfinished (settle_addition).
-VolumePlan plan_volume(DaemonPair& pair, VolumeWishes const& wishes);
+VolumePlan plan_volume(DaemonPair& pair, VolumeOptions const& requested);
 
 }  // namespace clusterd::tool

@@ -10,7 +10,7 @@
 namespace clusterd::tool {
 namespace {
 
-struct GrowthWishes : MirrorConsent {
+struct GrowthOptions : MirrorConsent {
     std::string name;
     std::string size;
 };
@@ -25,19 +25,19 @@ std::string growth_result(DaemonPair& pair, procedures::StorageGrowth const& pla
                        disk_size_text(sizes.available));
 }
 
-int grow_storage(Options const& options, GrowthWishes const& wishes) {
-    auto const file_bytes = wishes.size.empty() ? Result<std::int64_t>(0) : parse_size(wishes.size);
-    if (!file_bytes) throw Stop{exit_usage, fmt::format("--size '{}': {}", wishes.size, file_bytes.error())};
-    DaemonPair pair(options, wishes.yes);
+int grow_storage(Options const& options, GrowthOptions const& requested) {
+    auto const file_bytes = requested.size.empty() ? Result<std::int64_t>(0) : parse_size(requested.size);
+    if (!file_bytes) throw Stop{exit_usage, fmt::format("--size '{}': {}", requested.size, file_bytes.error())};
+    DaemonPair pair(options, requested.yes);
     if (!pair.stores_journals())
         throw mirror_refusal("this command needs root on one of the nodes, and both nodes up with this version of clusterd");
-    MirrorSurvey const cluster = survey_mirrors(pair, wishes);
+    MirrorSurvey const cluster = survey_mirrors(pair, requested);
     auto const survey =
-        survey_growth(pair, procedures::storage_named(cluster.active.spec, cluster.status, wishes.name), *file_bytes);
+        survey_growth(pair, procedures::storage_named(cluster.active.spec, cluster.status, requested.name), *file_bytes);
     if (!survey.without_growth.empty()) return pair.finish("Nothing to do. " + survey.without_growth);
     procedures::Procedure const procedure = growth_procedure(survey.plan);
     pair.list(changes_of(procedure));
-    if (wishes.dry_run) return pair.finish_dry_run(procedure);
+    if (requested.dry_run) return pair.finish_dry_run(procedure);
     pair.confirm();
     run_procedure(pair, procedure);
     return pair.finish(growth_result(pair, survey.plan));
@@ -46,14 +46,14 @@ int grow_storage(Options const& options, GrowthWishes const& wishes) {
 }  // namespace
 
 void add_grow(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<GrowthWishes>();
+    auto const requested = std::make_shared<GrowthOptions>();
     Syntax const verb = app.add_subcommand("grow", "Enlarge a mirror or a shared filesystem while it is in use");
-    verb.add_option("RESOURCE", wishes->name, "The name of a data directory, a filesystem or a mirror").required();
-    verb.add_option("--size", wishes->size,
+    verb.add_option("RESOURCE", requested->name, "The name of a data directory, a filesystem or a mirror").required();
+    verb.add_option("--size", requested->size,
                     "The new size of a mirror in files, such as 20G. Other storage fills its enlarged disks")
         .type_name("SIZE");
-    wishes->add_flags(verb);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return grow_storage(options, *wishes); }; });
+    requested->add_flags(verb);
+    verb.callback([&options, &chosen, requested] { chosen = [&options, requested] { return grow_storage(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

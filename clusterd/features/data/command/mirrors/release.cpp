@@ -10,7 +10,7 @@
 namespace clusterd::tool {
 namespace {
 
-struct ReleaseWishes : MirrorConsent {
+struct ReleaseOptions : MirrorConsent {
     std::string name;
 };
 
@@ -33,10 +33,10 @@ MirrorOverwrite release_file(DaemonPair& pair, std::string const& node, MirrorRe
     return current ? MirrorOverwrite::metadata : MirrorOverwrite::nothing;
 }
 
-int release_mirror(Options const& options, ReleaseWishes const& wishes) {
-    DaemonPair pair(options, wishes.yes);
-    MirrorSurvey const survey = survey_mirrors(pair, wishes);
-    std::string const name = survey.drbd_name(wishes.name);
+int release_mirror(Options const& options, ReleaseOptions const& requested) {
+    DaemonPair pair(options, requested.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, requested);
+    std::string const name = survey.drbd_name(requested.name);
     if (GroupSpec const* const group = group_of_mirror(survey.active.spec, name))
         throw mirror_refusal(
             fmt::format("the group {} uses the mirror {}. First remove it with 'clusterctl remove'", group->name, name));
@@ -48,13 +48,13 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
     for (NodeIndex const node : {survey.status.self, other(survey.status.self)}) {
         // After a reboot, only this tells the state of the copy.
         auto const start = [&] { pair.node(survey.name(node)).perform(procedures::StartMirror{name}); };
-        if (auto const failure = wishes.dry_run ? std::nullopt : pair.attempt(start))
+        if (auto const failure = requested.dry_run ? std::nullopt : pair.attempt(start))
             pair.say("The mirror does not start: " + failure->message);
         MirrorReply const seen = pair.node(survey.name(node)).perform(procedures::ReadMirror{name});
         if (!seen.record) continue;
         // An incomplete copy looks like a good filesystem. Its metadata stays, so that `add mirror --keep-data` refuses it.
         bool const current = (seen.disk_state == "UpToDate" || seen.disk_state == "Consistent") && !survey.is_outdated(node, name);
-        bool const erases = wishes.may_erase(survey.name(node));
+        bool const erases = requested.may_erase(survey.name(node));
         if (erases && !seen.record->file_bytes) throw Stop{exit_usage, "--erase only deletes the files of a mirror, and not disks"};
         if (seen.record->file_bytes && !seen.has_file.value_or(false)) {
             pair.say(fmt::format("{} on {} is missing.", seen.record->disk, survey.name(node)));
@@ -73,7 +73,7 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
         return pair.finish("The disks are released.");
     if (plan.halves.empty())
         throw mirror_refusal(fmt::format("'clusterctl add mirror' has made no mirror named {}. See /etc/drbd.d", name));
-    if (wishes.dry_run) return pair.finish_dry_run(release_procedure(plan));
+    if (requested.dry_run) return pair.finish_dry_run(release_procedure(plan));
     pair.confirm();
     run_procedure(pair, release_procedure(plan));
     return pair.finish("The disks are released.");
@@ -82,14 +82,15 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
 }  // namespace
 
 void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<ReleaseWishes>();
+    auto const requested = std::make_shared<ReleaseOptions>();
     Syntax const verb =
         mirror.add_subcommand("release", "Free the disks of a mirror that was removed from the configuration. The data is kept");
-    verb.add_option("NAME", wishes->name, "The name of the DRBD resource").required();
-    verb.add_option("--erase", wishes->erase, "Delete the named node's file of a mirror in files; can be repeated")
+    verb.add_option("NAME", requested->name, "The name of the DRBD resource").required();
+    verb.add_option("--erase", requested->erase, "Delete the named node's file of a mirror in files; can be repeated")
         .type_name("NODE");
-    wishes->add_flags(verb);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return release_mirror(options, *wishes); }; });
+    requested->add_flags(verb);
+    verb.callback(
+        [&options, &chosen, requested] { chosen = [&options, requested] { return release_mirror(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

@@ -11,15 +11,15 @@
 namespace clusterd::tool {
 namespace {
 
-struct RestoreWishes : MirrorConsent {
+struct RestoreOptions : MirrorConsent {
     std::string name;
     std::string disk;
 };
 
 class MirrorRestore {
 public:
-    MirrorRestore(DaemonPair& pair, MirrorSurvey const& survey, RestoreWishes const& wishes, std::string const& name)
-        : pair_(pair), survey_(survey), wishes_(wishes), name_(name), target_(survey.status.self) {
+    MirrorRestore(DaemonPair& pair, MirrorSurvey const& survey, RestoreOptions const& requested, std::string const& name)
+        : pair_(pair), survey_(survey), requested_(requested), name_(name), target_(survey.status.self) {
         for (NodeIndex const node : {target_, other(target_)})
             seen_[at(node)] = pair.node(survey.name(node)).perform(procedures::ReadMirror{name});
         if (has_disk(target_)) target_ = other(target_);
@@ -48,7 +48,7 @@ public:
             record.file_bytes && disk.contents.empty()
                 ? fmt::format("{} ({}) is created on {}", record.disk, disk_size_text(disk.bytes), survey_.name(target_))
                 : disk_contents_text(record.disk, survey_.name(target_), disk);
-        bool const returns = disk.mirror_id == record.id && !wishes_.may_erase(survey_.name(target_));
+        bool const returns = disk.mirror_id == record.id && !requested_.may_erase(survey_.name(target_));
         if (returns) {
             pair_.say(fmt::format("{}. It belongs to the mirror {}, and keeps its data.", described, name_));
         } else {
@@ -63,7 +63,7 @@ public:
 
 private:
     void connect(MirrorRecord const& record, std::optional<procedures::PrepareMirror> const& half) const {
-        if (wishes_.dry_run) return;
+        if (requested_.dry_run) return;
         pair_.confirm();
         run_procedure(pair_, restoration_procedure({name_, survey_.name(target_)}, half));
         await_mirror_connection(pair_, survey_.name(target_), record, pair_.options.timeout);
@@ -111,58 +111,59 @@ private:
             throw mirror_refusal(fmt::format("{}, but is {} KiB too small.{}", described, missing / 1024, other_disk_advice()));
         if (disk.sector_bytes > survivor().disk.sector_bytes)
             throw mirror_refusal(fmt::format("{}, but has larger sectors than the mirror.{}", described, other_disk_advice()));
-        if (!disk.contents.empty() && !wishes_.may_erase(survey_.name(target_)))
+        if (!disk.contents.empty() && !requested_.may_erase(survey_.name(target_)))
             throw mirror_refusal(fmt::format("{}.\n  To destroy that data, run 'clusterctl mirror restore {}' with --erase {}{}",
                                              described, name_, survey_.name(target_), other_disk_advice()));
     }
 
     DaemonPair& pair_;
     MirrorSurvey const& survey_;
-    RestoreWishes const& wishes_;
+    RestoreOptions const& requested_;
     std::string const name_;
     NodeIndex target_;
     std::array<MirrorReply, 2> seen_;
 };
 
-int restore_mirrors(Options const& options, RestoreWishes const& wishes) {
-    if (!wishes.disk.empty() && !wishes.disk.starts_with('/'))
+int restore_mirrors(Options const& options, RestoreOptions const& requested) {
+    if (!requested.disk.empty() && !requested.disk.starts_with('/'))
         throw Stop{exit_usage, "--disk needs an absolute path, such as /dev/vdb"};
-    DaemonPair pair(options, wishes.yes);
-    MirrorSurvey const survey = survey_mirrors(pair, wishes);
-    std::string const wanted = survey.drbd_name(wishes.name);
+    DaemonPair pair(options, requested.yes);
+    MirrorSurvey const survey = survey_mirrors(pair, requested);
+    std::string const wanted = survey.drbd_name(requested.name);
     std::vector<std::string> names;
     for (GroupSpec const& group : survey.active.spec.groups)
         for (ResourceSpec const& resource : group.resources)
             if (resource.traits.mirrored && (wanted.empty() || wanted == resource.attributes.at("drbd")))
                 names.push_back(resource.attributes.at("drbd"));
     if (names.empty()) throw mirror_refusal("the configuration has no such mirror. See 'clusterctl show config'");
-    if (names.size() > 1 && (!wishes.disk.empty() || !wishes.erase.empty()))
+    if (names.size() > 1 && (!requested.disk.empty() || !requested.erase.empty()))
         throw Stop{exit_usage, fmt::format("--disk and --erase need the name of one mirror: {}", fmt::join(names, ", "))};
     std::vector<std::string> refusals;
     for (std::string const& name : names) {
         try {
-            MirrorRestore(pair, survey, wishes, name).run(wishes.disk);
+            MirrorRestore(pair, survey, requested, name).run(requested.disk);
         } catch (Stop const& stop) {
             if (stop.code != exit_refused) throw;
             refusals.push_back(stop.message);
         }
     }
     if (!refusals.empty()) throw Stop{exit_refused, fmt::format("{}", fmt::join(refusals, "\n"))};
-    return pair.finish(wishes.dry_run ? "This was a dry run. Nothing was changed."
-                                      : "'clusterctl status' shows whether DRBD is still synchronising.");
+    return pair.finish(requested.dry_run ? "This was a dry run. Nothing was changed."
+                                         : "'clusterctl status' shows whether DRBD is still synchronising.");
 }
 
 }  // namespace
 
 void add_mirror_restore(Syntax const& mirror, Options const& options, Chosen& chosen) {
-    auto const wishes = std::make_shared<RestoreWishes>();
+    auto const requested = std::make_shared<RestoreOptions>();
     Syntax const verb =
         mirror.add_subcommand("restore", "Rebuild the missing half of a mirror after a disk or a node was replaced");
-    verb.add_option("NAME", wishes->name, "The mirror (default: all mirrors)");
-    verb.add_option("--disk", wishes->disk, "The new disk (default: the path of the old disk)").type_name("PATH");
-    wishes->add_erase_option(verb);
-    wishes->add_flags(verb);
-    verb.callback([&options, &chosen, wishes] { chosen = [&options, wishes] { return restore_mirrors(options, *wishes); }; });
+    verb.add_option("NAME", requested->name, "The mirror (default: all mirrors)");
+    verb.add_option("--disk", requested->disk, "The new disk (default: the path of the old disk)").type_name("PATH");
+    requested->add_erase_option(verb);
+    requested->add_flags(verb);
+    verb.callback(
+        [&options, &chosen, requested] { chosen = [&options, requested] { return restore_mirrors(options, *requested); }; });
 }
 
 }  // namespace clusterd::tool

@@ -47,11 +47,11 @@ void judge_answer(Verdicts& verdicts, Service const& service, Question const& qu
 }
 
 // The nodes may trust different authorities, so each has its own merit "verified".
-void judge_merits(Verdicts& verdicts, Service const& service, Question const& question) {
+void judge_tls_properties(Verdicts& verdicts, Service const& service, Question const& question) {
     Credentials credentials = question.credentials;
     for (auto* const list : {&credentials.merits, &credentials.flaws})
         std::ranges::replace(*list, std::string("verified"), "verified-on-" + verdicts.node);
-    std::string const key = merits_key(question);
+    std::string const key = tls_properties_key(question);
     std::string ever = verdicts.notes.get(key);
     std::string present;
     for (std::string const& merit : credentials.merits) {
@@ -59,7 +59,7 @@ void judge_merits(Verdicts& verdicts, Service const& service, Question const& qu
         if ((" " + ever).find(" " + merit + " ") == std::string::npos) ever += merit + " ";
     }
     verdicts.notes.set(key, ever);
-    if (std::string const loss = lost_merit_text(credentials, ever); !loss.empty())
+    if (std::string const loss = tls_regression_text(credentials, ever); !loss.empty())
         suspect_service(verdicts, key, Cause::answer_changed, service, request_text(question) + " " + loss,
                         "Give the server its certificate with the full chain, and reload it.")
             .accepted = present + " ";
@@ -87,7 +87,7 @@ void judge_answers(Verdicts& verdicts, Service const& service, std::vector<Quest
     for (Question const& question : answered) {
         if (question.asker != Asker::owner) continue;
         if (!is_unreachable || question.answer.grade != Grade::unreachable) judge_answer(verdicts, service, question);
-        if (!is_unused_default(question, answered)) judge_merits(verdicts, service, question);
+        if (!is_unused_default(question, answered)) judge_tls_properties(verdicts, service, question);
     }
     // Another address matters only while the owner's own answers are as usual. The verdicts on ports cover a missing connection.
     for (Asker const asker : {Asker::standby, Asker::outsider}) {
@@ -108,7 +108,7 @@ void judge_certificates(Verdicts& verdicts, Service const& service, std::vector<
         // A short-lived certificate is usually renewed when a third of its life is left.
         std::int64_t const notice = std::min(two_weeks, (until - question.credentials.valid_from) / 5);
         bool const expired = until <= unix_time;
-        verdicts.notes.set("unexpired, " + merits_key(question), expired ? "" : "yes");  // For trials.
+        verdicts.notes.set("unexpired, " + tls_properties_key(question), expired ? "" : "yes");  // For trials.
         std::string const key = fmt::format("certificate: {} {} {}", service.group, until, expired ? "expired" : "expiring");
         if (!verdicts.notes.is_open(key, expired || until - unix_time < notice)) continue;
         Suspicion& found =

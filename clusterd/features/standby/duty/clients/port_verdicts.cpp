@@ -53,8 +53,8 @@ bool is_for_clients(Port const& port, std::vector<Port> const& all) {
     return port.listening ? is_public || !group_is_reached : is_public && !group_is_reached;
 }
 
-bool is_redirected(Knock const& knock, Port const& port) {
-    return knock.arrived_at != 0 && knock.arrived_at != port.number;
+bool is_redirected(PortProbe const& probe, Port const& port) {
+    return probe.arrived_at != 0 && probe.arrived_at != port.number;
 }
 
 std::string redirect_advice(std::string const& node) {
@@ -102,12 +102,12 @@ bool judge_reach(Verdicts& verdicts, Port const& port, std::vector<Port> const& 
     return true;
 }
 
-bool is_admitted(Knock const& knock, Port const& port) {
-    return knock.response == Response::open || (knock.arrived && (port.udp || knock.response == Response::reset));
+bool is_admitted(PortProbe const& probe, Port const& port) {
+    return probe.response == Response::open || (probe.arrived && (port.udp || probe.response == Response::reset));
 }
 
-bool is_blocked(Knock const& knock, Port const& port) {
-    return knock.response != Response::not_sent && !is_admitted(knock, port);
+bool is_blocked(PortProbe const& probe, Port const& port) {
+    return probe.response != Response::not_sent && !is_admitted(probe, port);
 }
 
 // Returns whether a node's firewall shuts out remote clients that it has admitted before. Shutting out the rest of the world is

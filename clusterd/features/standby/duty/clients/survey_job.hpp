@@ -1,5 +1,5 @@
 // The process that performs this node's steps, for its own rounds and for the peer's. It must last through a round, because it
-// collects the other node's knocks between two steps.
+// collects the other node's probes between two steps.
 #pragma once
 
 #include "clusterd/duties/duty.hpp"

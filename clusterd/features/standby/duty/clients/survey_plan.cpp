@@ -27,7 +27,7 @@ AddressList floating_addresses_of(GroupSpec const& group, std::string const& nod
     return addresses;
 }
 
-// A database logs each refused login, and MariaDB blocks a host that abandons handshakes. A knock causes neither.
+// A database logs each refused login, and MariaDB blocks a host that abandons handshakes. A probe causes neither.
 bool may_repeat(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "tcp") return !given.text("send").empty() && given.number("port", 0) != 3306;

@@ -21,7 +21,7 @@ struct Verdicts {
 std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const& ports);
 // Adds the TCP ports on which the servers have served clients before, so that a port that has vanished is missed.
 void add_remembered_ports(Survey& survey, Notes const& notes);
-// Whether a knock did not pass the standby's firewall, so that the next round should compare it with the owner's.
+// Whether a probe did not pass the standby's firewall, so that the next round should compare it with the owner's.
 bool needs_control(Port const& port);
 
 // `answered` has the last answer to each question that the service is still asked.

@@ -3,8 +3,8 @@
 
 #include "clusterd/features/standby/job/clients/asking.hpp"
 #include "clusterd/features/standby/job/clients/back_ends.hpp"
-#include "clusterd/features/standby/job/clients/knocker.hpp"
 #include "clusterd/features/standby/job/clients/own_network.hpp"
+#include "clusterd/features/standby/job/clients/port_prober.hpp"
 #include "clusterd/features/standby/job/clients/remote_clients.hpp"
 #include "clusterd/features/standby/job/clients/requests.hpp"
 #include "clusterd/features/standby/job/clients/served_ports.hpp"
@@ -20,91 +20,91 @@
 namespace clusterd::clients {
 namespace {
 
-constexpr std::chrono::seconds time_for_requests(5);  // In each step. The remaining ports only get their knocks.
+constexpr std::chrono::seconds time_for_requests(5);  // In each step. The remaining ports only get their probes.
 
-struct KnockPath {
+struct ProbePath {
     std::uint32_t number;
-    Knock Port::* result;
+    PortProbe Port::* result;
     std::string Port::* from;
     std::string Port::* to;
 };
-using KnockPaths = std::array<KnockPath, 2>;
-constexpr KnockPaths paths_of_standby{{{0, &Port::to_floating, &Port::standby_address, &Port::address},
+using ProbePaths = std::array<ProbePath, 2>;
+constexpr ProbePaths paths_of_standby{{{0, &Port::to_floating, &Port::standby_address, &Port::address},
                                        {1, &Port::to_owner, &Port::standby_address, &Port::owner_address}}};
-constexpr KnockPaths paths_of_owner{{{2, &Port::to_standby, &Port::owner_address, &Port::standby_address},
+constexpr ProbePaths paths_of_owner{{{2, &Port::to_standby, &Port::owner_address, &Port::standby_address},
                                      {3, &Port::as_stranger, &Port::address, &Port::standby_address}}};
 
-std::uint32_t knock_id(Survey const& survey, Port const& port, KnockPath const& path) {
+std::uint32_t probe_id(Survey const& survey, Port const& port, ProbePath const& path) {
     static_assert(most_ports <= 256);
     return std::uint32_t{survey.round} << 10U | static_cast<std::uint32_t>(&port - survey.ports.data()) << 2U | path.number;
 }
 
 // A port without a socket is served through NAT or IPVS, whose rules the standby does not have yet.
-bool is_worth_a_knock(Survey const& survey, Port const& port, KnockPath const& path) {
+bool is_worth_a_probe(Survey const& survey, Port const& port, ProbePath const& path) {
     if ((port.*path.to).empty()) return false;
     if (path.result == &Port::to_floating) return true;
     return port.listening && !(port.*path.from).empty() && (path.result != &Port::to_owner || survey.with_control);
 }
 
-void knock_along(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
-    std::vector<Knocker::Order> orders;
+void probe_along(ProbePaths const& paths, Survey& survey, PortProber& prober) {
+    std::vector<PortProber::Order> orders;
     for (Port const& port : survey.ports)
-        for (KnockPath const& path : paths)
-            if (is_worth_a_knock(survey, port, path))
-                orders.push_back({knock_id(survey, port, path), port.*path.from, port.*path.to, port.number, port.udp});
-    knocker.knock(orders);
+        for (ProbePath const& path : paths)
+            if (is_worth_a_probe(survey, port, path))
+                orders.push_back({probe_id(survey, port, path), port.*path.from, port.*path.to, port.number, port.udp});
+    prober.probe(orders);
     for (Port& port : survey.ports)
-        for (KnockPath const& path : paths) (port.*path.result).response = knocker.response(knock_id(survey, port, path));
+        for (ProbePath const& path : paths) (port.*path.result).response = prober.response(probe_id(survey, port, path));
 }
 
-void count_arrivals(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
-    knocker.receive();
+void count_arrivals(ProbePaths const& paths, Survey& survey, PortProber& prober) {
+    prober.receive();
     for (Port& port : survey.ports)
-        for (KnockPath const& path : paths) {
-            Knock& knock = port.*path.result;
-            knock.arrived_at = knocker.arrival_port(knock_id(survey, port, path));
-            knock.arrived = knock.arrived_at != 0;
+        for (ProbePath const& path : paths) {
+            PortProbe& probe = port.*path.result;
+            probe.arrived_at = prober.arrival_port(probe_id(survey, port, path));
+            probe.arrived = probe.arrived_at != 0;
         }
 }
 
-// The first address of a client's /24 stands in for the client, so that no rate limit or ban counts a knock against a real one.
-// The result is empty if a knock from the peer's address fails too, because the source is then not the reason.
-std::vector<Admission> admissions(Network const& network, Knocker::Order const& from_peer, Knocker& knocker) {
+// The first address of a client's /24 stands in for the client, so that no rate limit or ban counts a probe against a real one.
+// The result is empty if a probe from the peer's address fails too, because the source is then not the reason.
+std::vector<Admission> admissions(Network const& network, PortProber::Order const& from_peer, PortProber& prober) {
     std::set<std::string> clients(network.clients.begin(), network.clients.end());
     clients.insert(any_client);
     std::vector<Admission> results;
-    Knocker::Order order = from_peer;
+    PortProber::Order order = from_peer;
     for (std::string const& client : clients) {
         if (client.find(':') != std::string::npos) continue;
         ++order.id;
         order.from = client.substr(0, client.rfind('.')) + ".0";
-        if (auto const result = knocker.rehearse(order)) results.emplace_back(*result).client = client;
+        if (auto const result = prober.test_own_firewall(order)) results.emplace_back(*result).client = client;
     }
-    if (!std::ranges::all_of(results, &Admission::reply) && !knocker.rehearse(from_peer).value_or(Admission{}).reply)
+    if (!std::ranges::all_of(results, &Admission::reply) && !prober.test_own_firewall(from_peer).value_or(Admission{}).reply)
         results.clear();
     return results;
 }
 
-void rehearse_remote_clients(Survey& survey, bool as_owner, Knocker& knocker) {
-    constexpr std::uint32_t first_id = 1U << 18U, most_rehearsed_ports = 8;
+void test_remote_clients(Survey& survey, bool as_owner, PortProber& prober) {
+    constexpr std::uint32_t first_id = 1U << 18U, most_tested_ports = 8;
     auto const has_router = [](Routing const& routing) { return !routing.v6 && !routing.gateways.empty(); };
     if (std::ranges::none_of(survey.network.routing, has_router)) return;
     std::uint32_t count = 0;
     for (Port& port : survey.ports) {
         if (!port.listening || port.to_floating.response != Response::open || port.address.find(':') != std::string::npos) continue;
-        if (port.owner_address.empty() || port.standby_address.empty() || ++count > most_rehearsed_ports) continue;
+        if (port.owner_address.empty() || port.standby_address.empty() || ++count > most_tested_ports) continue;
         std::uint32_t const id = first_id | count << 8U;
         if (as_owner)
-            port.owner_admits = admissions(survey.network, {id, port.standby_address, port.address, port.number}, knocker);
+            port.owner_admits = admissions(survey.network, {id, port.standby_address, port.address, port.number}, prober);
         else
-            port.standby_admits = admissions(survey.network, {id, port.owner_address, port.standby_address, port.number}, knocker);
+            port.standby_admits = admissions(survey.network, {id, port.owner_address, port.standby_address, port.number}, prober);
     }
 }
 
-void prepare_knocks(Survey& survey, OwnAddresses const& own, std::string Port::* own_address, Knocker& knocker) {
+void prepare_probes(Survey& survey, OwnAddresses const& own, std::string Port::* own_address, PortProber& prober) {
     for (Port& port : survey.ports) {
         if (port.address.empty()) continue;
-        knocker.watch(port.address.find(':') != std::string::npos, port.udp);
+        prober.watch(port.address.find(':') != std::string::npos, port.udp);
         if (auto const found = own.beside(port.address)) port.*own_address = format_address(found->address);
     }
 }
@@ -151,7 +151,7 @@ void inquire_as_standby(Survey& survey) {
     ask_all(questions, boot_now() + time_for_requests);
 }
 
-void look_as_owner(Survey& survey, Knocker& knocker) {
+void look_as_owner(Survey& survey, PortProber& prober) {
     OwnAddresses const own(survey.network.floating);
     examine_network(survey.network, own);
     examine_remote_clients(survey.network, own);
@@ -162,12 +162,12 @@ void look_as_owner(Survey& survey, Knocker& knocker) {
         if (boot_now() < end) request_as_owner(port);
     if (auto& inquiry = survey.inquiry)
         side_by_side({[&] { inquire_as_owner(*inquiry, own); }, [&] { approach_as_owner(inquiry->back_ends, survey.network); }});
-    prepare_knocks(survey, own, &Port::owner_address, knocker);
+    prepare_probes(survey, own, &Port::owner_address, prober);
 }
 
-void visit_as_standby(Survey& survey, Knocker& knocker) {
-    prepare_knocks(survey, OwnAddresses(survey.network.floating), &Port::standby_address, knocker);
-    knock_along(paths_of_standby, survey, knocker);
+void visit_as_standby(Survey& survey, PortProber& prober) {
+    prepare_probes(survey, OwnAddresses(survey.network.floating), &Port::standby_address, prober);
+    probe_along(paths_of_standby, survey, prober);
     Instant const end = boot_now() + time_for_requests;
     for (Port& port : survey.ports) {
         bool const may_answer = port.to_floating.response == (port.udp ? Response::none : Response::open);
@@ -192,25 +192,25 @@ void store_notes(Survey& survey) {
 
 void run_clients_job(JobChannel& channel) {
     ::setenv("RES_OPTIONS", "timeout:2 attempts:1", 1);  // A name server that is down must not outlast the step.
-    for (Knocker knocker;;) {
+    for (PortProber prober;;) {
         auto survey = parse_survey(channel.receive());
         if (!survey) throw std::runtime_error(survey.error());
         switch (survey->step) {
             case Step::look:
-                look_as_owner(*survey, knocker);
+                look_as_owner(*survey, prober);
                 break;
             case Step::visit:
-                visit_as_standby(*survey, knocker);
+                visit_as_standby(*survey, prober);
                 break;
             case Step::knock:
-                knock_along(paths_of_owner, *survey, knocker);
-                count_arrivals(paths_of_standby, *survey, knocker);
-                rehearse_remote_clients(*survey, true, knocker);
+                probe_along(paths_of_owner, *survey, prober);
+                count_arrivals(paths_of_standby, *survey, prober);
+                test_remote_clients(*survey, true, prober);
                 if (survey->inquiry) compare_requests(survey->inquiry->back_ends);
                 break;
             case Step::count:
-                count_arrivals(paths_of_owner, *survey, knocker);
-                rehearse_remote_clients(*survey, false, knocker);
+                count_arrivals(paths_of_owner, *survey, prober);
+                test_remote_clients(*survey, false, prober);
                 break;
             case Step::store:
                 store_notes(*survey);

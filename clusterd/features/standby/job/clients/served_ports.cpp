@@ -99,7 +99,7 @@ void complete_ports(Survey& survey) {
     if (survey.ports.empty() && survey.servers.empty()) return;
     auto const tcp = net::listening_sockets();
     auto const udp = net::listening_sockets(true);
-    // A DNS server ignores a knock. Other UDP servers might log it.
+    // A DNS server ignores a probe. Other UDP servers might log it.
     auto name_servers = udp;
     std::erase_if(name_servers, [](net::SocketEntry const& socket) { return socket.port != dns_port; });
     std::map<std::string, Cgroups> cgroups;

@@ -30,7 +30,7 @@ std::vector<Question> questions_for_trial(std::vector<Note> const& notes, std::s
 
 bool has_newly_expired(Question const& question, std::vector<Note> const& notes) {
     std::int64_t const until = question.credentials.valid_until;
-    return until != 0 && until <= std::time(nullptr) && !noted(notes, "unexpired, " + merits_key(question)).empty();
+    return until != 0 && until <= std::time(nullptr) && !noted(notes, "unexpired, " + tls_properties_key(question)).empty();
 }
 
 }  // namespace
@@ -55,7 +55,8 @@ std::vector<WorseAnswer> worse_answers(std::vector<Note> const& notes, std::stri
         if (rank_of(grade) < rank_of(usual[index].answer.grade))
             worse.push_back({fmt::format("{} gets {} instead of {}", request_text(now), now.answer.text, usual[index].answer.text),
                              !is_own_fault});
-        else if (std::string const loss = lost_merit_text(now.credentials, noted(notes, merits_key(now))); !loss.empty())
+        else if (std::string const loss = tls_regression_text(now.credentials, noted(notes, tls_properties_key(now)));
+                 !loss.empty())
             worse.push_back({request_text(now) + " " + loss, false});
         else if (has_newly_expired(now, notes))
             worse.push_back({request_text(now) + " gets a certificate that has expired", false});

@@ -32,7 +32,7 @@ class GroupStateSurvey {
 public:
     GroupStateSurvey(ParseResult const& configuration, Spec const& spec, GroupSpec const& group) : spec_(spec), group_(group) {
         for (ExpectedDifference const& each : configuration.telling.expected)
-            if (each.in.starts_with("state:")) wishes_.without.push_back(each.in.substr(6));
+            if (each.in.starts_with("state:")) requested_.without.push_back(each.in.substr(6));
         // Each node has its own state of a resource that runs on both.
         for (ResourceSpec const& each : group.resources) {
             Attributes const given(each.attributes);
@@ -43,33 +43,33 @@ public:
             if (!behind.empty() && (main_ == nullptr || (given.text("unit").ends_with(".service") && !is_protectable())))
                 main_ = &each;
         }
-        wishes_.unreplicated = {units_.begin(), units_.end()};
-        wishes_.group = group.name;
+        requested_.unreplicated = {units_.begin(), units_.end()};
+        requested_.group = group.name;
         for (ResourceSpec const& each : group.resources)
-            if (each.type == "file-share") wishes_.shared.push_back(each.attributes.at("path"));
+            if (each.type == "file-share") requested_.shared.push_back(each.attributes.at("path"));
     }
 
-    void add_to(StateReport& report, Scene const& scene, std::vector<SeenWrite> const& writes) {
+    void add_to(StateReport& report, MachineInventory const& inventory, std::vector<SeenWrite> const& writes) {
         add_volumes_to(report);
         add_servers_to(report);
         if (main_ == nullptr) return;
         for (SeenWrite const& write : writes)
-            if (write.group == group_.name) wishes_.written.push_back(write.path);
-        Facts const facts = observe_state(scene, units_, wishes_, spec_);
+            if (write.group == group_.name) requested_.written.push_back(write.path);
+        Facts const facts = observe_state(inventory, units_, requested_, spec_);
         procedures::WatchedGroup watched{
-            .name = group_.name, .users = {facts.users.begin(), facts.users.end()}, .settled = wishes_.without};
+            .name = group_.name, .users = {facts.users.begin(), facts.users.end()}, .settled = requested_.without};
         for (LeftBehind const& each : state_among(facts, spec_, group_.name)) {
-            if (!lies_in(each.name, wishes_.without))
+            if (!lies_in(each.name, requested_.without))
                 report.states.push_back({group_.name, main_->name, each.name, each.reason, command_for(each.name, facts)});
             watched.settled.push_back(each.name);
         }
         for (std::string const& path : facts.named_after_host)
-            if (!lies_in(path, wishes_.without))
+            if (!lies_in(path, requested_.without))
                 report.states.push_back({group_.name, main_->name, path,
                                          "it has this node's name, so the service may start empty on the other node", ""});
         add_settings_to(report, facts);
         add_jobs_to(report, facts);
-        for (std::string const& file : wishes_.written) watched.settled.push_back(root_of_path(file));
+        for (std::string const& file : requested_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
             for (FilesSpec const& files : group.files) watched.settled.push_back(files.path);
@@ -88,7 +88,7 @@ public:
     // An idle application may show no sign of these.
     void add_risks_to(StateReport& report, std::vector<SeenWrite> const& risks) const {
         Texts settled = places_that_follow(spec_);
-        settled.insert(settled.end(), wishes_.without.begin(), wishes_.without.end());
+        settled.insert(settled.end(), requested_.without.begin(), requested_.without.end());
         for (procedures::UnprotectedState const& each : report.states) settled.push_back(each.name);
         for (auto const& [group, name] : risks) {
             bool const remains = name.starts_with('/') ? ::access(name.c_str(), F_OK) == 0 : group_of_unit(spec_, name) != &group_;
@@ -108,21 +108,21 @@ private:
         if (named == nullptr) return;
         std::string const command = join_words({"clusterctl", "protect", Attributes(named->attributes).text("unit", group_.name)});
         for (LeftBehind const& each : volumes_left_behind(units_, spec_, group_.name)) {
-            if (lies_in(each.name, wishes_.without)) continue;
+            if (lies_in(each.name, requested_.without)) continue;
             report.states.push_back({group_.name, named->name, each.name, each.reason, command});
-            wishes_.without.push_back(each.name);
+            requested_.without.push_back(each.name);
         }
     }
 
     void add_settings_to(StateReport& report, Facts const& facts) const {
         for (LeftBehind const& each : separations_among(facts, places_that_follow(spec_)))
-            if (!lies_in(each.name, wishes_.without))
+            if (!lies_in(each.name, requested_.without))
                 report.states.push_back({group_.name, main_->name, each.name, each.reason, ""});
         for (ServerSetting const& each : facts.settings)
-            if (!lies_in(each.name, wishes_.without))
+            if (!lies_in(each.name, requested_.without))
                 report.states.push_back(
                     {group_.name, main_->name, each.name, each.text, command_for("", facts), !each.is_required});
-        if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, wishes_)); !names.empty())
+        if (Texts const names = editing::unsynced_filesystems(group_, paths_to_sync(facts, requested_)); !names.empty())
             report.states.push_back({group_.name, main_->name, sync_setting,
                                      "Mount " + listed(names) + " with the option sync, so that a failover loses no saved file",
                                      command_for("", facts), true});
@@ -140,7 +140,7 @@ private:
             bool const has_guard = text.find("is-owner") != std::string::npos || text.find("cron-shell") != std::string::npos;
             bool const is_known = std::ranges::count(report.states, job.name, &procedures::UnprotectedState::name) > 0;
             if (has_guard || is_known || !job.package.empty() || group_of_unit(spec_, job.name) != nullptr ||
-                lies_in(job.name, wishes_.without))
+                lies_in(job.name, requested_.without))
                 continue;
             report.states.push_back({group_.name, main_->name, job.name,
                                      "it is a job that uses the group's data, but runs only on this node", command_for("", facts)});
@@ -152,7 +152,7 @@ private:
         for (ResourceSpec const& each : group_.resources) {
             Texts const units = editing::server_units_of(each);
             auto const is_settled = [this](std::string const& unit) {
-                return group_of_unit(spec_, unit) != nullptr || lies_in(unit, wishes_.without);
+                return group_of_unit(spec_, unit) != nullptr || lies_in(unit, requested_.without);
             };
             if (units.empty() || std::ranges::any_of(units, is_settled)) continue;
             char const* const state = each.type == "print-queue" ? "waiting jobs and queue settings"
@@ -161,7 +161,7 @@ private:
                                           : "records of clients and their locks";
             report.states.push_back({group_.name, each.name, units.front(), std::string("each node's server has its own ") + state,
                                      "clusterctl protect " + stem_of_unit(units.front())});
-            wishes_.without.push_back(units.front());
+            requested_.without.push_back(units.front());
         }
     }
 
@@ -182,20 +182,20 @@ private:
     GroupSpec const& group_;
     ResourceSpec const* main_ = nullptr;  // The findings name it.
     Texts units_;
-    Wishes wishes_;
+    ProtectOptions requested_;
 };
 
 StateReport survey_state(procedures::StateOrder const& order) try {
     ParseResult const parsed = parse_config(order.xml, "the active configuration", Standing::counts);
     if (!parsed.spec) return {.error = "cluster-agent cannot read the active configuration"};
     auto const writes = add_seen_writes(order.state_directory, order.writes);
-    Scene const scene = look_at_machine(1);
+    MachineInventory const inventory = look_at_machine(1);
     StateReport report{.watch = {.mounts = places_that_follow(*parsed.spec)}};
     for (std::string const& name : order.groups) {
         GroupSpec const* const group = find_group(*parsed.spec, name);
         if (group == nullptr) continue;
         GroupStateSurvey survey(parsed, *parsed.spec, *group);
-        survey.add_to(report, scene, writes);
+        survey.add_to(report, inventory, writes);
         survey.add_risks_to(report, planned_risks(order.state_directory));
     }
     return report;

@@ -13,7 +13,7 @@ namespace clusterd::clients {
 BOOST_DESCRIBE_ENUM(Step, look, visit, knock, count, store)
 BOOST_DESCRIBE_ENUM(Claim, listener, local_check, resource_type, check)
 BOOST_DESCRIBE_ENUM(Response, not_sent, none, reset, open)
-BOOST_DESCRIBE_STRUCT(Knock, (), (response, arrived, arrived_at))
+BOOST_DESCRIBE_STRUCT(PortProbe, (), (response, arrived, arrived_at))
 BOOST_DESCRIBE_STRUCT(Admission, (), (client, request, reply))
 BOOST_DESCRIBE_ENUM(WayKind, gateway, elsewhere, direct, discarded, missing)
 BOOST_DESCRIBE_STRUCT(Way, (), (client, kind, as_owner, route, static_gateway))

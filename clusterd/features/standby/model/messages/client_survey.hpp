@@ -32,9 +32,9 @@ enum class Step : std::uint8_t {
 // Why a port is thought to be for clients, from the weakest reason to the strongest.
 enum class Claim : std::uint8_t { listener, local_check, resource_type, check };
 
-// A knock is a single SYN or datagram, which opens no connection.
+// A probe is a single SYN or datagram, which opens no connection.
 enum class Response : std::uint8_t { not_sent, none, reset, open };
-struct Knock {
+struct PortProbe {
     Response response = Response::not_sent;
     bool arrived = false;  // It passed the receiver's firewall.
     int arrived_at = 0;    // The port, which a NAT rule may have changed.
@@ -56,7 +56,7 @@ struct Port {
     int number = 0;
     bool udp = false;
     Claim claim = Claim::listener;
-    std::string check = {};  // The type of the check to run, or empty if a knock is enough.
+    std::string check = {};  // The type of the check to run, or empty if a probe is enough.
     std::vector<CheckAttribute> attributes = {};
 
     std::string owner_address = {}, standby_address = {};  // The nodes' own addresses in the floating address's subnet, if any.
@@ -65,8 +65,8 @@ struct Port {
     int owner_status = 0, standby_status = 0;              // The HTTP status that each node got, or 0.
     std::int64_t valid_from = 0, valid_until = 0;          // Unused, but a peer of 0.3.0 requires them.
     std::string failure = {};                              // Why the check failed on the standby.
-    Knock to_floating = {}, to_owner = {};                 // Sent by the standby.
-    Knock to_standby = {}, as_stranger = {};               // Sent by the owner, from its own and from the floating address.
+    PortProbe to_floating = {}, to_owner = {};             // Sent by the standby.
+    PortProbe to_standby = {}, as_stranger = {};           // Sent by the owner, from its own and from the floating address.
     std::vector<Admission> owner_admits = {}, standby_admits = {};
     std::int64_t page_size = -1;  // It is known only for a plain GET.
     int outsider_status = 0;      // Unused, but a peer of 0.3.0 requires it.
@@ -153,9 +153,9 @@ struct Note {
 
 struct Survey {
     Step step = Step::look;
-    std::uint8_t round = 0;          // It tells this round's knocks from those of others.
+    std::uint8_t round = 0;          // It tells this round's probes from those of others.
     bool with_certificates = false;  // Unused, but a peer of 0.3.0 requires it.
-    bool with_control = false;       // The standby also knocks at the owner's own address.
+    bool with_control = false;       // The standby also probes at the owner's own address.
     std::vector<Server> servers = {};
     std::vector<Port> ports = {};
     Network network = {};

@@ -36,7 +36,7 @@ std::string answer_key(Question const& question, std::string const& standby) {
     return fmt::format("answer{}: {} {} {}", asker, port_words(question), question.dialect, question.name);
 }
 
-std::string merits_key(Question const& question) {
+std::string tls_properties_key(Question const& question) {
     return fmt::format("merits: {} {}", port_words(question), question.name);
 }
 
@@ -87,7 +87,7 @@ std::string request_text(Question const& question) {
     return fmt::format("a client{} on {}", has_name ? " of " + question.name : "", port);
 }
 
-std::string lost_merit_text(Credentials const& now, std::string const& merits) {
+std::string tls_regression_text(Credentials const& now, std::string const& merits) {
     auto const is_lost = [&](std::string_view kind) {
         return std::ranges::any_of(now.flaws, [&](std::string const& flaw) {
             return flaw.starts_with(kind) && (" " + merits).find(" " + flaw + " ") != std::string::npos;

@@ -16,7 +16,7 @@ std::string dialect_key(Question const& question);
 // Each node that asks as the standby has its own usual answer.
 std::string answer_key(Question const& question, std::string const& standby = {});
 // The note with all merits that the server's TLS has had, each followed by a blank.
-std::string merits_key(Question const& question);
+std::string tls_properties_key(Question const& question);
 
 // The owner's questions that have a note, each with its usual answer.
 std::vector<Question> usual_questions(std::vector<Note> const& notes, std::string const& resource);
@@ -29,6 +29,6 @@ int rank_of(Grade grade);
 // For messages, as in "GET https://shop.test/".
 std::string request_text(Question const& question);
 // The first of the noted `merits` that is missing now, as in "lacks its intermediate certificate", or an empty text.
-std::string lost_merit_text(Credentials const& now, std::string const& merits);
+std::string tls_regression_text(Credentials const& now, std::string const& merits);
 
 }  // namespace clusterd::clients

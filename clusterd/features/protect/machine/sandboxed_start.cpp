@@ -1,4 +1,4 @@
-#include "clusterd/features/protect/machine/rehearsal.hpp"
+#include "clusterd/features/protect/machine/sandboxed_start.hpp"
 
 #include "clusterd/platform/os/run_child.hpp"
 
@@ -7,8 +7,8 @@
 
 namespace clusterd::applications {
 
-procedures::RehearsedStart rehearse_start(procedures::Texts const& units, std::string const& address,
-                                          procedures::Texts const& hidden) {
+procedures::SandboxedStart start_in_sandbox(procedures::Texts const& units, std::string const& address,
+                                            procedures::Texts const& hidden) {
     std::error_code error;
     auto const here = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
     std::string program = here / "cluster-agent";
@@ -17,7 +17,7 @@ procedures::RehearsedStart rehearse_start(procedures::Texts const& units, std::s
         {.argv = {program, "--rehearse", procedures::pack(units), address, procedures::pack(hidden)}},
         {.timeout = std::chrono::seconds(90), .max_output = procedures::longest_action_line, .errors = os::ErrorOutput::discarded});
     if (!run || !run->success()) return {.obstacle = program + " has failed"};
-    return procedures::unpack<procedures::RehearsedStart>(run->output);
+    return procedures::unpack<procedures::SandboxedStart>(run->output);
 }
 
 }  // namespace clusterd::applications

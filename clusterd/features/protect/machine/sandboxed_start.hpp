@@ -6,7 +6,7 @@
 namespace clusterd::applications {
 
 // The sandbox has `address` unless that is empty, and lacks the filesystems at `hidden`. It blocks for a minute at most.
-procedures::RehearsedStart rehearse_start(procedures::Texts const& units, std::string const& address,
-                                          procedures::Texts const& hidden);
+procedures::SandboxedStart start_in_sandbox(procedures::Texts const& units, std::string const& address,
+                                            procedures::Texts const& hidden);
 
 }  // namespace clusterd::applications

@@ -1,4 +1,4 @@
-#include "clusterd/features/protect/job/equipment.hpp"
+#include "clusterd/features/protect/job/requirements.hpp"
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/job/needed_places.hpp"
@@ -56,8 +56,8 @@ Texts missing_memberships(NeededAccount const& account) {
     return missing;
 }
 
-PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
-    PreviewEquipment::Reply preview = preview_packages(action.equipment.packages);
+PreviewRequirements::Reply preview_requirements(PreviewRequirements const& action) {
+    PreviewRequirements::Reply preview = preview_packages(action.equipment.packages);
     for (NeededAccount const& account : action.equipment.accounts)
         if (!account_exists(account) && std::ranges::count(preview.accounts, account.name) == 0)
             preview.accounts.push_back(account.name);
@@ -72,11 +72,11 @@ PreviewEquipment::Reply preview_equipment(PreviewEquipment const& action) {
     return preview;
 }
 
-void equip_node(Equip const& action) {
+void provision_node(ProvisionPeer const& action) {
     // A daemon that a test or the demo has started must leave the machine alone.
     if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
         throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
-    Equipment const& equipment = action.equipment;
+    PeerRequirements const& equipment = action.equipment;
     for (NeededAccount const& account : equipment.accounts)
         if (!account_exists(account)) create_account(account);
     install_packages(equipment);
@@ -99,9 +99,9 @@ void equip_node(Equip const& action) {
 
 }  // namespace
 
-void offer_equipment_actions(Performer& performer) {
-    performer.offer<PreviewEquipment>(preview_equipment);
-    performer.offer<Equip>(equip_node);
+void offer_requirement_actions(Performer& performer) {
+    performer.offer<PreviewRequirements>(preview_requirements);
+    performer.offer<ProvisionPeer>(provision_node);
     performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
     performer.offer<ReloadUnitFiles>(
         [](ReloadUnitFiles const&) { value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout)); });

@@ -6,6 +6,6 @@
 namespace clusterd::procedures {
 
 // The actions of wire/actions/applications.hpp, and ReleaseJobs.
-void offer_equipment_actions(Performer& performer);
+void offer_requirement_actions(Performer& performer);
 
 }  // namespace clusterd::procedures

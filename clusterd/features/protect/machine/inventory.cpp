@@ -1,4 +1,4 @@
-#include "clusterd/features/protect/machine/scene.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
@@ -7,16 +7,16 @@
 
 namespace clusterd::applications {
 
-Scene look_at_machine(int looks) {
-    Scene scene{.sockets = machine::read_socket_tables(),
-                .packages = machine::package_manager().installed(),
-                .profiles = machine::load_profiles().profiles};
+MachineInventory look_at_machine(int looks) {
+    MachineInventory inventory{.sockets = machine::read_socket_tables(),
+                               .packages = machine::package_manager().installed(),
+                               .profiles = machine::load_profiles().profiles};
     for (int look = 0; look < looks; ++look) {
         if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(250));
         machine::describe_running_services(
-            scene.services, {.status = true, .invocation = true, .open_files = true, .sockets = true, .mapped_files = true});
+            inventory.services, {.status = true, .invocation = true, .open_files = true, .sockets = true, .mapped_files = true});
     }
-    return scene;
+    return inventory;
 }
 
 bool is_shared_server(std::string const& unit) {

@@ -1,5 +1,5 @@
-// See knocker.hpp. A knock's id is in its sequence number, or in the payload of its datagram.
-#include "clusterd/features/standby/job/clients/knocker.hpp"
+// A probe's id is in its sequence number, or in the payload of its datagram.
+#include "clusterd/features/standby/job/clients/port_prober.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -18,28 +18,28 @@
 namespace clusterd::clients {
 namespace {
 
-constexpr std::uint32_t knock_mark = 0xc1d00000, knock_mark_mask = 0xfff00000;
+constexpr std::uint32_t probe_mark = 0xc1d00000, probe_mark_mask = 0xfff00000;
 constexpr std::uint32_t sequence_offset = 4, flags_offset = 13;
 constexpr std::uint32_t acknowledgement_offset = 8;  // The payload of a datagram has the same offset.
 
 // The lowest bit stays free, because a response acknowledges the sequence number plus one.
 std::uint32_t marked(std::uint32_t id) {
-    return htonl(knock_mark | id << 1U);
+    return htonl(probe_mark | id << 1U);
 }
 
 // Keeps the clients' traffic in the kernel. Only an IPv4 socket receives the IP header.
-void pass_only_knocks(int fd, bool v6, bool udp) {
+void pass_only_probes(int fd, bool v6, bool udp) {
     auto code = std::to_array<sock_filter>({
         v6 ? sock_filter{BPF_LDX | BPF_IMM, 0, 0, 0} : sock_filter{BPF_LDX | BPF_B | BPF_MSH, 0, 0, 0},
         {BPF_JMP | BPF_JA, 0, 0, udp ? 5U : 0U},
         {BPF_LD | BPF_B | BPF_IND, 0, 0, flags_offset},
         {BPF_JMP | BPF_JSET | BPF_K, 0, 7, TH_SYN | TH_RST},
         {BPF_LD | BPF_W | BPF_IND, 0, 0, sequence_offset},
-        {BPF_ALU | BPF_AND | BPF_K, 0, 0, knock_mark_mask},
-        {BPF_JMP | BPF_JEQ | BPF_K, 3, 0, knock_mark},
+        {BPF_ALU | BPF_AND | BPF_K, 0, 0, probe_mark_mask},
+        {BPF_JMP | BPF_JEQ | BPF_K, 3, 0, probe_mark},
         {BPF_LD | BPF_W | BPF_IND, 0, 0, acknowledgement_offset},
-        {BPF_ALU | BPF_AND | BPF_K, 0, 0, knock_mark_mask},
-        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, knock_mark},
+        {BPF_ALU | BPF_AND | BPF_K, 0, 0, probe_mark_mask},
+        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, probe_mark},
         {BPF_RET | BPF_K, 0, 0, 0xffff},
         {BPF_RET | BPF_K, 0, 0, 0},
     });
@@ -47,8 +47,8 @@ void pass_only_knocks(int fd, bool v6, bool udp) {
     (void)::setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-struct KnockEnd {
-    KnockEnd(std::string const& address, int port) {
+struct ProbeEndpoint {
+    ProbeEndpoint(std::string const& address, int port) {
         Endpoint const parsed = endpoint(address, 1);
         std::memcpy(&v6, &parsed.address, sizeof v6);
         v6.sin6_port = htons(static_cast<std::uint16_t>(port));  // Both families have the port in the same place.
@@ -68,7 +68,7 @@ struct KnockEnd {
     sockaddr_in6 v6{};
 };
 
-tcphdr syn_of(Knocker::Order const& order, KnockEnd const& from, KnockEnd const& to, bool is_reply = false) {
+tcphdr syn_of(PortProber::Order const& order, ProbeEndpoint const& from, ProbeEndpoint const& to, bool is_reply = false) {
     tcphdr syn{};
     syn.th_sport = from.v6.sin6_port;
     syn.th_dport = htons(static_cast<std::uint16_t>(order.port));
@@ -92,9 +92,9 @@ tcphdr syn_of(Knocker::Order const& order, KnockEnd const& from, KnockEnd const&
 }
 
 // False if this node's own routes or firewall do not let the packet out.
-bool send_knock(Knocker::Order const& order) {
-    KnockEnd from(order.from, 0);
-    KnockEnd to(order.to, order.udp ? order.port : 0);
+bool send_probe(PortProber::Order const& order) {
+    ProbeEndpoint from(order.from, 0);
+    ProbeEndpoint to(order.to, order.udp ? order.port : 0);
     int const family = to.v6.sin6_family;
     UniqueFd const sender(
         ::socket(family, (order.udp ? SOCK_DGRAM : SOCK_RAW) | SOCK_CLOEXEC, order.udp ? IPPROTO_UDP : IPPROTO_TCP));
@@ -111,9 +111,9 @@ bool send_knock(Knocker::Order const& order) {
 
 // The kernel routes the packet as a multicast to all hosts, whatever its header says. It loops a copy back through the interface's
 // input rules, and drops the original because its TTL is 0. TCP ignores such a copy, and no rule that rejects it sends an error.
-bool loop_back(Knocker::Order const& order, int client_port, bool is_reply) {
-    KnockEnd const client(order.from, client_port);
-    KnockEnd const server(order.to, 0);
+bool loop_back(PortProber::Order const& order, int client_port, bool is_reply) {
+    ProbeEndpoint const client(order.from, client_port);
+    ProbeEndpoint const server(order.to, 0);
     struct {
         iphdr ip;
         tcphdr tcp;
@@ -134,8 +134,8 @@ bool loop_back(Knocker::Order const& order, int client_port, bool is_reply) {
 
 }  // namespace
 
-std::optional<Admission> Knocker::rehearse(Order const& order) {
-    // A new port keeps connection tracking from taking the knock for part of an earlier one. Linux's clients use lower ports.
+std::optional<Admission> PortProber::test_own_firewall(Order const& order) {
+    // A new port keeps connection tracking from taking the probe for part of an earlier one. Linux's clients use lower ports.
     int const client_port = 61000 + static_cast<int>(boot_now().ns / 1000 % 4500);
     arrived_.erase(order.id);
     if (!loop_back(order, client_port, false)) return std::nullopt;
@@ -147,26 +147,26 @@ std::optional<Admission> Knocker::rehearse(Order const& order) {
     return Admission{.request = true, .reply = loop_back(order, client_port, true)};
 }
 
-void Knocker::watch(bool v6, bool udp) {
+void PortProber::watch(bool v6, bool udp) {
     UniqueFd& socket = sockets_[{v6, udp}];
     if (socket) return;
     socket = UniqueFd(::socket(v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, udp ? IPPROTO_UDP : IPPROTO_TCP));
     if (!socket) throw std::system_error(errno, std::generic_category(), "cannot open a raw socket");
-    pass_only_knocks(socket.get(), v6, udp);
-    int const room = 4 << 20;  // The peer's knocks wait here until the next step.
+    pass_only_probes(socket.get(), v6, udp);
+    int const room = 4 << 20;  // The peer's probes wait here until the next step.
     (void)::setsockopt(socket.get(), SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof room);
 }
 
-void Knocker::knock(std::vector<Order> const& orders) {
+void PortProber::probe(std::vector<Order> const& orders) {
     for (Order const& order : orders) responses_.erase(order.id);
     for (int attempt = 0; attempt < 3; ++attempt) {
         for (Order const& order : orders)
-            if (response(order.id) <= Response::none && send_knock(order)) responses_[order.id] = Response::none;
+            if (response(order.id) <= Response::none && send_probe(order)) responses_[order.id] = Response::none;
         await_responses(orders);
     }
 }
 
-void Knocker::await_responses(std::vector<Order> const& orders) {
+void PortProber::await_responses(std::vector<Order> const& orders) {
     std::vector<pollfd> inputs;
     for (auto const& [kind, socket] : sockets_) inputs.push_back({socket.get(), POLLIN, 0});
     Instant const deadline = boot_now() + std::chrono::milliseconds(400);
@@ -177,7 +177,7 @@ void Knocker::await_responses(std::vector<Order> const& orders) {
     }
 }
 
-void Knocker::receive() {
+void PortProber::receive() {
     for (auto const& [kind, socket] : sockets_) {
         std::array<char, 128> packet{};
         for (ssize_t size = 0; (size = ::recv(socket.get(), packet.data(), packet.size(), 0)) > 0;) {
@@ -188,20 +188,20 @@ void Knocker::receive() {
     }
 }
 
-void Knocker::take(std::string_view segment, bool udp) {
+void PortProber::take(std::string_view segment, bool udp) {
     tcphdr header{};
     std::memcpy(&header, segment.data(), std::min(segment.size(), sizeof header));
     bool const is_response = !udp && (header.th_flags & TH_ACK) != 0;
     std::uint32_t const number = ntohl(udp || is_response ? header.th_ack : header.th_seq);
-    if ((number & knock_mark_mask) != knock_mark) return;
-    std::uint32_t const id = (number & ~knock_mark_mask) >> 1U;
+    if ((number & probe_mark_mask) != probe_mark) return;
+    std::uint32_t const id = (number & ~probe_mark_mask) >> 1U;
     if (is_response)
         responses_[id] = (header.th_flags & TH_SYN) != 0 ? Response::open : Response::reset;
     else
         arrived_[id] = ntohs(header.th_dport);
 }
 
-Response Knocker::response(std::uint32_t id) const {
+Response PortProber::response(std::uint32_t id) const {
     auto const found = responses_.find(id);
     return found == responses_.end() ? Response::not_sent : found->second;
 }

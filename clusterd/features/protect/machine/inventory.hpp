@@ -9,7 +9,7 @@
 
 namespace clusterd::applications {
 
-struct Scene {
+struct MachineInventory {
     machine::ServiceDescriptions services = {};
     machine::SocketTables sockets = {};
     std::map<std::string, machine::Package> packages = {};
@@ -17,7 +17,7 @@ struct Scene {
 };
 
 // It looks at the processes several times, to catch more of the files that they open briefly.
-Scene look_at_machine(int looks);
+MachineInventory look_at_machine(int looks);
 
 // Every machine runs its own, for all its programs.
 bool is_shared_server(std::string const& unit);

@@ -1,5 +1,5 @@
 // See rehearsal.hpp.
-#include "clusterd/features/standby/job/trial/rehearsal.hpp"
+#include "clusterd/features/standby/job/trial/sandboxed_start.hpp"
 
 #include "clusterd/features/standby/job/trial/file_recorder.hpp"
 #include "clusterd/features/standby/job/trial/sandbox.hpp"
@@ -17,7 +17,7 @@
 namespace clusterd::trial {
 namespace {
 
-using procedures::RehearsedStart;
+using procedures::SandboxedStart;
 using procedures::Texts;
 
 // The units that they require stay stopped, because those units' files would count as the application's.
@@ -29,14 +29,14 @@ bool change_units(std::string const& verb, Texts const& units, Duration patience
     return run.get().code == 0;
 }
 
-RehearsedStart start_and_stop(Texts const& units, std::size_t most_watches) {
+SandboxedStart start_and_stop(Texts const& units, std::size_t most_watches) {
     // A unit of the cluster has a condition that only its driver can meet.
     for (char const* const base : {"/etc", "/run"})
         for (std::string const& file : machine::paths_matching(fmt::format("{}/systemd/system/*.d/zzz-clusterd-owner-*", base)))
             std::filesystem::remove(file);
     auto const systemd = await_systemd();
     FileRecorder recorder(most_watches);
-    RehearsedStart start;
+    SandboxedStart start;
     start.has_started = change_units("start", units, std::chrono::seconds(20), recorder);
     // systemd calls a simple service started before its program has read anything.
     for (int rounds = 0; rounds < 8 && recorder.listen(std::chrono::milliseconds(1500));) ++rounds;
@@ -49,7 +49,7 @@ RehearsedStart start_and_stop(Texts const& units, std::size_t most_watches) {
 
 }  // namespace
 
-int print_rehearsal(std::string const& units, std::string const& address, std::string const& hidden) try {
+int print_sandboxed_start(std::string const& units, std::string const& address, std::string const& hidden) try {
     using procedures::pack;
     (void)std::signal(SIGPIPE, SIG_IGN);
     SandboxPlan plan{
@@ -65,7 +65,7 @@ int print_rehearsal(std::string const& units, std::string const& address, std::s
         return pack(start_and_stop(names, most_watches));
     };
     auto const result = run_in_sandbox(plan, work, -1, nullptr);
-    fmt::print("{}\n", result ? *result : pack(RehearsedStart{.obstacle = result.error()}));
+    fmt::print("{}\n", result ? *result : pack(SandboxedStart{.obstacle = result.error()}));
     return 0;
 } catch (procedures::Stop const& stop) {
     fmt::print(stderr, "cluster-agent: {}\n", stop.message);
