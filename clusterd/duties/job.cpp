@@ -1,4 +1,3 @@
-// See job.hpp.
 #include "clusterd/duties/job.hpp"
 
 #include "clusterd/platform/loop/io_thread.hpp"

@@ -1,4 +1,3 @@
-// See scheduler.hpp.
 #include "clusterd/duties/scheduler.hpp"
 
 #include "clusterd/duties/background_pause.hpp"

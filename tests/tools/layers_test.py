@@ -127,7 +127,7 @@ class Layers(unittest.TestCase):
         self.assertTrue(violation("agents/tcp.cpp", "resources/driver.hpp"))
         self.assertTrue(violation("clusterd/adapters/gate/gate.cpp", "../link/link.hpp"))
         self.assertTrue(violation("clusterd/features/data/model/growth.cpp", "clusterd/platform/os/files.hpp"))
-        self.assertTrue(violation("clusterd/features/data/duty/space_duty.cpp", "clusterd/features/data/job/space_job.hpp"))
+        self.assertTrue(violation("clusterd/features/data/duty/space_duty.cpp", "clusterd/features/data/job/jobs.hpp"))
         self.assertTrue(violation("clusterd/features/data/job/space_job.cpp", "clusterd/features/protect/job/packages.hpp"))
         self.assertIsNone(violation("agents/tcp.cpp", "clusterd/platform/net/connection.hpp"))
 

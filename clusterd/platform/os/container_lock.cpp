@@ -1,6 +1,7 @@
 #include "clusterd/platform/os/container_lock.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
@@ -15,11 +16,6 @@ namespace {
 std::string run_dir_of_this_daemon() {
     char const* const given = std::getenv("CLUSTERD_RUN_DIR");
     return given != nullptr ? given : "/run/clusterd";
-}
-
-// A daemon that a test or the demo has started must leave the machine's systemd alone.
-bool is_part_of_clusterd_service() {
-    return unit_files::read_text("/proc/self/cgroup").find("/clusterd.service") != std::string::npos;
 }
 
 std::string path_in_unit_file(std::filesystem::path const& path) {
@@ -57,7 +53,7 @@ void ContainerLock::remove_drop_ins_except(std::string const& scope) const {
 }
 
 Result<Done> ContainerLock::install(std::string const& engine, std::string const& id, Instant deadline) const {
-    if (!is_part_of_clusterd_service()) return Done{};
+    if (!os::is_system_service()) return Done{};
     std::string const scope = fmt::format("{}-{}.scope", engine == "podman" ? "libpod" : "docker", id);
     std::string const text = drop_in_text();
     Result<Done> written = Done{};
@@ -76,11 +72,11 @@ Result<Done> ContainerLock::install(std::string const& engine, std::string const
 }
 
 void ContainerLock::open() const {
-    if (is_part_of_clusterd_service()) unit_files::create_marker(launch_marker_);
+    if (os::is_system_service()) unit_files::create_marker(launch_marker_);
 }
 
 void ContainerLock::close() const {
-    if (is_part_of_clusterd_service()) ::unlink(launch_marker_.c_str());
+    if (os::is_system_service()) ::unlink(launch_marker_.c_str());
 }
 
 bool ContainerLock::is_in_maintenance() const {

@@ -1,4 +1,3 @@
-// See mail.hpp.
 #include "clusterd/programs/agent/mail.hpp"
 
 #include "agents/text.hpp"

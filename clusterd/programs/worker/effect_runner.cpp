@@ -1,4 +1,3 @@
-// See effect_runner.hpp.
 #include "clusterd/programs/worker/effect_runner.hpp"
 
 #include <variant>

@@ -1,4 +1,3 @@
-// See event_queue.hpp.
 #include "clusterd/programs/worker/event_queue.hpp"
 
 #include <algorithm>

@@ -1,8 +1,7 @@
-#include "clusterd/features/data/duty/accounts_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/machine/accounts/selection.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "config/types.hpp"

@@ -1,9 +1,7 @@
-// See mirror_duty.hpp.
-#include "clusterd/features/data/duty/mirror_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/duty/mirror_positions.hpp"
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
 #include "clusterd/platform/os/clock.hpp"

@@ -1,4 +1,3 @@
-// See mirror_positions.hpp.
 #include "clusterd/features/data/duty/mirror_positions.hpp"
 
 #include "clusterd/core/model/mirrors.hpp"

@@ -1,4 +1,3 @@
-// See space_duty.hpp.
 #include "clusterd/features/data/duty/space_duty.hpp"
 
 #include "clusterd/core/model/cause.hpp"

@@ -1,8 +1,7 @@
-#include "clusterd/features/data/duty/storage_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/model/messages/storage_watch.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data_layout.hpp"

@@ -1,11 +1,11 @@
-#include "clusterd/features/data/job/accounts_job.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/machine/accounts/account_files.hpp"
 #include "clusterd/features/data/machine/accounts/applying.hpp"
 #include "clusterd/features/data/machine/accounts/record_files.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 
 #include <fmt/format.h>
@@ -30,9 +30,7 @@ constexpr std::size_t most_account_problems = 6, most_named_commands = 5;
 
 // Empty after a success.
 std::string failure_of_tool(Texts words) {
-    // A daemon that a test or the demo has started must leave the machine alone.
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
-        return "clusterd does not run as clusterd.service";
+    if (!os::is_system_service()) return "clusterd does not run as clusterd.service";
     std::string const program = machine::program_path(words[0]);
     if (program.empty()) return words[0] + " is not installed";
     auto const ran = os::run_child({.argv = std::move(words), .program = program, .own_process_group = true},

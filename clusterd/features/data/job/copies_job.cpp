@@ -1,5 +1,4 @@
-#include "clusterd/features/data/job/copies_job.hpp"
-
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/machine/copies/group_keeper.hpp"
 #include "clusterd/features/data/machine/copies/model/parcel_lines.hpp"
 

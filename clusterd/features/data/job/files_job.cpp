@@ -1,5 +1,4 @@
-#include "clusterd/features/data/job/files_job.hpp"
-
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/machine/files/running/set_keeper.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 

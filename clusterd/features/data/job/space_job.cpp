@@ -1,5 +1,4 @@
-#include "clusterd/features/data/job/space_job.hpp"
-
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/model/messages/space.hpp"
 
 #include <sys/stat.h>

@@ -1,5 +1,4 @@
-#include "clusterd/features/data/job/storage_job.hpp"
-
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/storage_probes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 

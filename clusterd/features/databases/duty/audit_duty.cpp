@@ -1,10 +1,9 @@
-#include "clusterd/features/databases/duty/audit_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/scheduler.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/features/databases/model/database_findings.hpp"
 
 #include <fmt/format.h>

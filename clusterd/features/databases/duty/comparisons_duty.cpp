@@ -1,7 +1,7 @@
-// make_comparisons_duty() of server_duties.hpp. The decision stores the results, so this duty has nothing to remember.
+// The decision stores the results, so this duty has nothing to remember.
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/comparison_status.hpp"
-#include "clusterd/features/databases/duty/server_duties.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "config/attributes.hpp"
 
 #include <algorithm>

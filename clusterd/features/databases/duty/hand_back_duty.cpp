@@ -1,9 +1,8 @@
-#include "clusterd/features/databases/duty/hand_back_duty.hpp"
-
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/databases/duty/adoption_file.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 

@@ -1,10 +1,9 @@
-// See server_duties.hpp.
 #include "clusterd/adapters/metrics/server.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/role_endpoints.hpp"
-#include "clusterd/features/databases/duty/server_duties.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See server_duties.hpp.
 #include "clusterd/adapters/hosts/hosts.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
@@ -6,7 +5,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/features/databases/duty/server_duties.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/wire/json_fields.hpp"

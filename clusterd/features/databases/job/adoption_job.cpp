@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/data.hpp"
 #include "clusterd/wire/adopted_server.hpp"
@@ -17,15 +18,10 @@
 namespace clusterd {
 namespace {
 
-// A daemon that a test or the demo has started must leave the machine's own servers alone.
-bool runs_in_clusterd_service() {
-    return machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") != std::string::npos;
-}
-
 void answer_about_servers(JobChannel& channel, std::string (*perform)(std::string const&), std::string const& refusal) {
     ::umask(022);
     std::string const request = channel.receive();
-    if (!runs_in_clusterd_service()) return channel.send(refusal);
+    if (!os::is_system_service()) return channel.send(refusal);
     // The step of an interrupted command may still be running, and must end before its undo or its repetition begins.
     UniqueFd const lock(::open("/run/clusterd/servers.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (lock) ::flock(lock.get(), LOCK_EX);
@@ -55,7 +51,7 @@ void start_released_unit(std::string const& unit) {
 
 void offer_hand_back_actions(procedures::Performer& performer) {
     performer.offer<procedures::StartReleasedUnit>([](auto const& action) {
-        if (!runs_in_clusterd_service()) throw std::runtime_error("clusterd does not run as clusterd.service");
+        if (!os::is_system_service()) throw std::runtime_error("clusterd does not run as clusterd.service");
         start_released_unit(action.unit);
     });
 }

@@ -1,6 +1,5 @@
-#include "clusterd/features/databases/job/audit_job.hpp"
-
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/databases/machine/audit/audit.hpp"
 #include "config/attributes.hpp"
 #include "config/parse.hpp"

@@ -1,6 +1,5 @@
-#include "clusterd/features/databases/job/reload_job.hpp"
-
 #include "clusterd/features/data/machine/files/running/programs.hpp"
+#include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/json_fields.hpp"

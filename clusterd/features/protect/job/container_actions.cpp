@@ -9,6 +9,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -58,8 +59,7 @@ std::optional<PresentContainer> present_container(HandedContainer const& contain
 
 // A daemon that a test or the demo has started must leave the machine's containers alone.
 void require_system_daemon() {
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
-        throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
+    if (!os::is_system_service()) throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
 }
 
 void disable_former_unit(std::string const& unit) {

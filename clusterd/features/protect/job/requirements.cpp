@@ -7,6 +7,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
@@ -73,9 +74,7 @@ PreviewRequirements::Reply preview_requirements(PreviewRequirements const& actio
 }
 
 void provision_node(ProvisionPeer const& action) {
-    // A daemon that a test or the demo has started must leave the machine alone.
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
-        throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
+    if (!os::is_system_service()) throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
     PeerRequirements const& equipment = action.equipment;
     for (NeededAccount const& account : equipment.accounts)
         if (!account_exists(account)) create_account(account);

@@ -1,4 +1,3 @@
-// See answers.hpp.
 #include "clusterd/features/setup/command/answers.hpp"
 
 #include "clusterd/core/model/text.hpp"

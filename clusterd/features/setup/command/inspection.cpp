@@ -1,4 +1,3 @@
-// See inspection.hpp.
 #include "clusterd/features/setup/command/inspection.hpp"
 
 #include "clusterd/adapters/quorum/signatures.hpp"

@@ -1,4 +1,3 @@
-// See network_probes.hpp.
 #include "clusterd/features/setup/command/network_probes.hpp"
 
 #include "clusterd/core/model/text.hpp"

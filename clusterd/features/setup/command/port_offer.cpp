@@ -1,4 +1,3 @@
-// See port_offer.hpp.
 #include "clusterd/features/setup/command/port_offer.hpp"
 
 #include "clusterd/features/setup/command/replacement.hpp"

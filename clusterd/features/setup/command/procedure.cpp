@@ -1,4 +1,3 @@
-// See procedure.hpp.
 #include "clusterd/features/setup/command/procedure.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See replacement_rules.hpp.
 #include "clusterd/features/setup/command/replacement_rules.hpp"
 
 #include "clusterd/core/model/third_vote.hpp"

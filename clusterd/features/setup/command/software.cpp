@@ -1,4 +1,3 @@
-// See software.hpp.
 #include "clusterd/features/setup/command/software.hpp"
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"

@@ -1,4 +1,3 @@
-// See unit_inspection.hpp.
 #include "clusterd/features/setup/command/unit_inspection.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See host_firewall.hpp.
 #include "clusterd/features/setup/machine/host_firewall.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See clients_verb.hpp.
 #include "clusterd/features/standby/command/clients_verb.hpp"
 
 #include "clusterd/diagnosis/status.hpp"

@@ -1,4 +1,3 @@
-// See trial_run.hpp.
 #include "clusterd/features/standby/command/trial_run.hpp"
 
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"

@@ -1,9 +1,8 @@
-#include "clusterd/features/standby/duty/compare_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/background_pause.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/model/machine_differences.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"

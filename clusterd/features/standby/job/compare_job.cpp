@@ -1,5 +1,4 @@
-#include "clusterd/features/standby/job/compare_job.hpp"
-
+#include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/survey.hpp"
 #include "config/parse.hpp"

@@ -1,4 +1,3 @@
-// See following.hpp.
 #include "clusterd/features/update/command/following.hpp"
 
 #include "clusterd/diagnosis/status.hpp"

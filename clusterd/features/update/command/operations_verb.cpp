@@ -1,4 +1,3 @@
-// See operations_verb.hpp.
 #include "clusterd/features/update/command/operations_verb.hpp"
 
 #include "clusterd/features/update/command/following.hpp"

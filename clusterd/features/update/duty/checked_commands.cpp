@@ -1,10 +1,10 @@
-// make_checked_commands_duty() of move_duties.hpp. It works on the node on which the command was given.
+// This duty works on the node on which the command was given.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
+#include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/duty/evidence_checks.hpp"
-#include "clusterd/features/update/duty/move_duties.hpp"
 #include "clusterd/features/update/model/proof.hpp"
 #include "clusterd/wire/trial.hpp"
 

@@ -1,4 +1,3 @@
-// See evidence_checks.hpp.
 #include "clusterd/features/update/duty/evidence_checks.hpp"
 
 #include "clusterd/core/model/cause.hpp"

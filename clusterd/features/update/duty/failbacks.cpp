@@ -1,9 +1,9 @@
-// make_failbacks_duty() of move_duties.hpp. It works on both nodes, because either may become the leader.
+// This duty works on both nodes, because either may become the leader.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
+#include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/duty/evidence_checks.hpp"
-#include "clusterd/features/update/duty/move_duties.hpp"
 #include "config/attributes.hpp"
 
 #include <algorithm>

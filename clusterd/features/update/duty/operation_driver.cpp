@@ -1,4 +1,3 @@
-// See operation_driver.hpp.
 #include "clusterd/features/update/duty/operation_driver.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

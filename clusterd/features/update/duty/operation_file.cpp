@@ -1,4 +1,3 @@
-// See operation_file.hpp.
 #include "clusterd/features/update/duty/operation_file.hpp"
 
 #include "clusterd/platform/os/files.hpp"

@@ -1,10 +1,8 @@
-// See operations_duty.hpp.
-#include "clusterd/features/update/duty/operations_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/duty/evidence_checks.hpp"
 #include "clusterd/features/update/duty/operation_driver.hpp"
 #include "clusterd/features/update/model/plans.hpp"

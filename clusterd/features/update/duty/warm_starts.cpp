@@ -1,8 +1,7 @@
-// make_warm_starts_duty() of move_duties.hpp.
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
-#include "clusterd/features/update/duty/move_duties.hpp"
+#include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/duty/nonlocal_bind.hpp"
 #include "clusterd/features/update/model/proof.hpp"
 

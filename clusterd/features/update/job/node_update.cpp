@@ -1,9 +1,9 @@
-// See node_update.hpp.
 #include "clusterd/features/update/job/node_update.hpp"
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 
@@ -92,9 +92,7 @@ TaskResult run_update_script(JobOrder const& order) {
 }  // namespace
 
 TaskResult update_this_node(JobOrder const& order) {
-    if (auto const cgroups = os::read_file("/proc/self/cgroup", 1U << 16U);
-        !cgroups || cgroups->find("/clusterd.service") == std::string::npos)
-        return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
+    if (!os::is_system_service()) return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
     if (order.kind != StepKind::reboot) return run_update_script(order);
     if (machine::package_manager().is_at_work()) return {State::failed, "another program is installing packages"};
     auto const done = order.reboot ? systemctl::order({"reboot"}, systemd_timeout)

@@ -1,4 +1,3 @@
-// See operation_job.hpp.
 #include "clusterd/features/update/job/operation_job.hpp"
 
 #include "clusterd/features/update/job/node_update.hpp"

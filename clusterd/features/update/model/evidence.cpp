@@ -1,4 +1,3 @@
-// See evidence.hpp.
 #include "clusterd/features/update/model/evidence.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See plans.hpp.
 #include "clusterd/features/update/model/plans.hpp"
 
 #include "clusterd/core/model/copy_upkeep.hpp"

@@ -1,4 +1,3 @@
-// See proof.hpp.
 #include "clusterd/features/update/model/proof.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See record.hpp.
 #include "clusterd/features/update/model/record.hpp"
 
 #include <algorithm>

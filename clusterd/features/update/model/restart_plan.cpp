@@ -1,4 +1,3 @@
-// See restart_plan.hpp.
 #include "clusterd/features/update/model/restart_plan.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See runner.hpp.
 #include "clusterd/features/update/model/runner.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

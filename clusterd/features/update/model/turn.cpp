@@ -1,4 +1,3 @@
-// See turn.hpp.
 #include "clusterd/features/update/model/turn.hpp"
 
 #include "clusterd/core/model/copy_upkeep.hpp"

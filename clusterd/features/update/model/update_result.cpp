@@ -1,4 +1,3 @@
-// See update_result.hpp.
 #include "clusterd/features/update/model/update_result.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See view.hpp.
 #include "clusterd/features/update/model/view.hpp"
 
 #include "clusterd/core/model/cause.hpp"

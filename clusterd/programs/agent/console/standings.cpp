@@ -9,6 +9,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 
 #include <fmt/format.h>
@@ -155,9 +156,7 @@ void record_console_roles(ConsoleSetup const& setup, std::string const& state_di
 void run_standings(JobChannel& channel) {
     auto const order = procedures::unpack<procedures::ConsoleUsersOrder>(channel.receive());
     procedures::ConsoleUsersReport report;
-    // A daemon that a test or the demo has started must leave the machine alone.
-    if (machine::text_of_file("/proc/self/cgroup").find("/clusterd.service") == std::string::npos)
-        return channel.send(pack(report));
+    if (!os::is_system_service()) return channel.send(pack(report));
     Texts const watched{"/etc/passwd", "/etc/shadow", "/etc/group", os::administrators_file};
     std::uint32_t stamp = 0;
     for (std::string const& path : watched) stamp += machine::stamp_of(path);

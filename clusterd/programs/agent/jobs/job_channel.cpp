@@ -1,4 +1,3 @@
-// See job_channel.hpp.
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 
 #include <fmt/format.h>

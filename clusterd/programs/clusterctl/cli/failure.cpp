@@ -1,4 +1,3 @@
-// See failure.hpp.
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 
 #include "clusterd/programs/clusterctl/text/output.hpp"

@@ -1,4 +1,3 @@
-// See habits.hpp.
 #include "clusterd/programs/clusterctl/cli/habits.hpp"
 
 #include <fmt/format.h>

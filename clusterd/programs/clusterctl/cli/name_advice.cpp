@@ -1,4 +1,3 @@
-// See name_advice.hpp.
 #include "clusterd/programs/clusterctl/cli/name_advice.hpp"
 
 #include "clusterd/diagnosis/glossary.hpp"

@@ -1,4 +1,3 @@
-// See usage.hpp.
 #include "clusterd/programs/clusterctl/cli/usage.hpp"
 
 #include "clusterd/programs/clusterctl/cli/habits.hpp"

@@ -1,4 +1,3 @@
-// See ask_duty.hpp.
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 
 #include "clusterd/wire/api.hpp"

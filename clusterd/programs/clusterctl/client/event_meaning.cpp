@@ -1,4 +1,3 @@
-// See event_meaning.hpp.
 #include "clusterd/programs/clusterctl/client/event_meaning.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See legacy_wording.hpp.
 #include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 
 namespace clusterd::tool::legacy {

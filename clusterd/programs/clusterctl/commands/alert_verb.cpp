@@ -1,4 +1,3 @@
-// See alert_verb.hpp.
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
 
 #include "clusterd/diagnosis/status.hpp"

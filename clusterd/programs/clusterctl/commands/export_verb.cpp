@@ -1,4 +1,3 @@
-// See export_verb.hpp.
 #include "clusterd/programs/clusterctl/commands/export_verb.hpp"
 
 #include "clusterd/platform/os/files.hpp"

@@ -1,4 +1,3 @@
-// See input_file.hpp.
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 
 #include "clusterd/platform/os/unique_fd.hpp"

@@ -1,4 +1,3 @@
-// See node_report.hpp.
 #include "clusterd/programs/clusterctl/commands/node_report.hpp"
 
 #include "clusterd/diagnosis/status.hpp"

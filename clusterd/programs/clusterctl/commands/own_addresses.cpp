@@ -1,4 +1,3 @@
-// See own_addresses.hpp.
 #include "clusterd/programs/clusterctl/commands/own_addresses.hpp"
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"

@@ -1,4 +1,3 @@
-// See tar_archive.hpp.
 #include "clusterd/programs/clusterctl/commands/tar_archive.hpp"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See channel.hpp.
 #include "clusterd/programs/clusterctl/procedures/channel.hpp"
 
 #include "clusterd/features/setup/command/remote/messages.hpp"

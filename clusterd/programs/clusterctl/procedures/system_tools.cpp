@@ -1,4 +1,3 @@
-// See system_tools.hpp.
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See dialog.hpp.
 #include "clusterd/programs/clusterctl/text/dialog.hpp"
 
 #include "clusterd/core/model/text.hpp"

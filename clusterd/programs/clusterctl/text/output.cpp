@@ -1,4 +1,3 @@
-// See output.hpp.
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 

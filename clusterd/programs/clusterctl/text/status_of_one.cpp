@@ -1,4 +1,3 @@
-// See status_of_one.hpp.
 #include "clusterd/programs/clusterctl/text/status_of_one.hpp"
 
 #include "clusterd/diagnosis/status.hpp"

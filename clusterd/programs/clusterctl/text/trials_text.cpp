@@ -1,4 +1,3 @@
-// See trials_text.hpp.
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 
 #include "clusterd/diagnosis/takeover_evidence.hpp"

@@ -1,4 +1,3 @@
-// See metrics_service.hpp.
 #include "clusterd/programs/worker/api/metrics_service.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See plan_service.hpp.
 #include "clusterd/programs/worker/api/plan_service.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See status_report.hpp.
 #include "clusterd/programs/worker/api/status_report.hpp"
 
 #include "clusterd/adapters/gate/pace.hpp"

@@ -1,4 +1,3 @@
-// See worker_api.hpp.
 #include "clusterd/programs/worker/api/worker_api.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

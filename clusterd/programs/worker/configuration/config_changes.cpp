@@ -1,4 +1,3 @@
-// See config_changes.hpp.
 #include "clusterd/programs/worker/configuration/config_changes.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

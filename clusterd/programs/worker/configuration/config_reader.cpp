@@ -1,4 +1,3 @@
-// See config_reader.hpp.
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 
 #include "clusterd/wire/config_hash.hpp"

@@ -1,4 +1,3 @@
-// See local_network.hpp.
 #include "clusterd/programs/worker/configuration/local_network.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See revision_keeper.hpp.
 #include "clusterd/programs/worker/configuration/revision_keeper.hpp"
 
 #include "clusterd/adapters/link/replica.hpp"

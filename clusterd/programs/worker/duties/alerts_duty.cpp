@@ -1,4 +1,3 @@
-// See alerts_duty.hpp.
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 
 #include "clusterd/core/node/node.hpp"

@@ -1,4 +1,3 @@
-// See duties.hpp.
 #include "clusterd/programs/worker/duties/duties.hpp"
 
 #include "clusterd/core/model/cause.hpp"

@@ -1,4 +1,3 @@
-// See remains.hpp.
 #include "clusterd/programs/worker/farewell/remains.hpp"
 
 #include "clusterd/platform/os/clock.hpp"

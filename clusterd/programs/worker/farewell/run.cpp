@@ -1,4 +1,3 @@
-// See run.hpp.
 #include "clusterd/programs/worker/farewell/run.hpp"
 
 #include "clusterd/adapters/link/link.hpp"

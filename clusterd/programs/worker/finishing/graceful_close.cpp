@@ -1,4 +1,3 @@
-// See graceful_close.hpp.
 #include "clusterd/programs/worker/finishing/graceful_close.hpp"
 
 #include "clusterd/core/model/names.hpp"

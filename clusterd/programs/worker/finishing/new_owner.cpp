@@ -1,4 +1,3 @@
-// See new_owner.hpp.
 #include "clusterd/programs/worker/finishing/new_owner.hpp"
 
 #include "clusterd/adapters/connections/connection_keeper.hpp"

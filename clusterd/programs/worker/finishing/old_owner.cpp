@@ -1,4 +1,3 @@
-// See old_owner.hpp.
 #include "clusterd/programs/worker/finishing/old_owner.hpp"
 
 #include "clusterd/adapters/connections/connection_keeper.hpp"

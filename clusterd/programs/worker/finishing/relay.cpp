@@ -1,4 +1,3 @@
-// See relay.hpp.
 #include "clusterd/programs/worker/finishing/relay.hpp"
 
 #include "clusterd/adapters/gate/nft.hpp"

@@ -1,4 +1,3 @@
-// See reset_counts.hpp.
 #include "clusterd/programs/worker/finishing/reset_counts.hpp"
 
 #include "clusterd/adapters/connections/connection_keeper.hpp"

@@ -1,4 +1,3 @@
-// See event_recorder.hpp.
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 
 #include "clusterd/diagnosis/event_kinds.hpp"

@@ -1,4 +1,3 @@
-// See client_connections.hpp.
 #include "clusterd/programs/worker/peer/client_connections.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

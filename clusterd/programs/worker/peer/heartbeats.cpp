@@ -1,4 +1,3 @@
-// See heartbeats.hpp.
 #include "clusterd/programs/worker/peer/heartbeats.hpp"
 
 #include "clusterd/core/membership/cue.hpp"

@@ -1,4 +1,3 @@
-// See mixed_versions.hpp.
 #include "clusterd/programs/worker/peer/mixed_versions.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

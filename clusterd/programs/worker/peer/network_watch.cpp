@@ -1,4 +1,3 @@
-// See network_watch.hpp.
 #include "clusterd/programs/worker/peer/network_watch.hpp"
 
 #include <utility>

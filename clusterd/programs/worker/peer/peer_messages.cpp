@@ -1,4 +1,3 @@
-// See peer_messages.hpp.
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 
 #include "config/first_format.hpp"

@@ -1,4 +1,3 @@
-// See enforcement.hpp.
 #include "clusterd/programs/worker/permit/enforcement.hpp"
 
 #include "clusterd/adapters/gate/pace.hpp"

@@ -1,4 +1,3 @@
-// See gates_duty.hpp.
 #include "clusterd/programs/worker/permit/gates_duty.hpp"
 
 #include "clusterd/core/model/cause.hpp"

@@ -1,4 +1,3 @@
-// See guard_state.hpp.
 #include "clusterd/programs/worker/permit/guard_state.hpp"
 
 #include <utility>

@@ -1,4 +1,3 @@
-// See watchdog.hpp.
 #include "clusterd/programs/worker/permit/watchdog.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See floating_addresses.hpp.
 #include "clusterd/programs/worker/standby/floating_addresses.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See machine_changes.hpp.
 #include "clusterd/programs/worker/standby/machine_changes.hpp"
 
 #include "clusterd/platform/machine/stamp.hpp"

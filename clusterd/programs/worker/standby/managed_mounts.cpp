@@ -1,4 +1,3 @@
-// See managed_mounts.hpp.
 #include "clusterd/programs/worker/standby/managed_mounts.hpp"
 
 #include "clusterd/core/model/protection.hpp"

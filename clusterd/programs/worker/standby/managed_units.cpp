@@ -1,4 +1,3 @@
-// See managed_units.hpp.
 #include "clusterd/programs/worker/standby/managed_units.hpp"
 
 #include "clusterd/core/model/warm.hpp"

@@ -1,4 +1,3 @@
-// See stray_addresses.hpp.
 #include "clusterd/programs/worker/standby/stray_addresses.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,4 +1,3 @@
-// See takeover_rules.hpp.
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 
 #include "clusterd/core/model/cause.hpp"

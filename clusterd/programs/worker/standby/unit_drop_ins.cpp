@@ -1,4 +1,3 @@
-// See unit_drop_ins.hpp.
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
 
 #include "clusterd/platform/os/unit_files.hpp"

@@ -1,4 +1,3 @@
-// See distrusted_devices.hpp.
 #include "clusterd/programs/worker/votes/distrusted_devices.hpp"
 
 #include "clusterd/platform/os/unique_fd.hpp"

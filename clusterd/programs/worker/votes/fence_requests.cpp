@@ -1,4 +1,3 @@
-// See fence_requests.hpp.
 #include "clusterd/programs/worker/votes/fence_requests.hpp"
 
 #include <fmt/format.h>

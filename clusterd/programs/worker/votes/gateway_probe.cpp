@@ -1,4 +1,3 @@
-// See gateway_probe.hpp.
 #include "clusterd/programs/worker/votes/gateway_probe.hpp"
 
 #include "clusterd/core/model/third_vote.hpp"

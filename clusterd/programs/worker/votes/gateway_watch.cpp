@@ -1,4 +1,3 @@
-// See gateway_watch.hpp.
 #include "clusterd/programs/worker/votes/gateway_watch.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

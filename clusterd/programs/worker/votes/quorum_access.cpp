@@ -1,4 +1,3 @@
-// See quorum_access.hpp.
 #include "clusterd/programs/worker/votes/quorum_access.hpp"
 
 #include "clusterd/adapters/quorum/witness.hpp"

@@ -1,4 +1,3 @@
-// See unfencing.hpp.
 #include "clusterd/programs/worker/votes/unfencing.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

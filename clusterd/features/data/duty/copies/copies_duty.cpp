@@ -1,5 +1,3 @@
-#include "clusterd/features/data/duty/copies/copies_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
@@ -7,6 +5,7 @@
 #include "clusterd/features/data/duty/copies/directory_use.hpp"
 #include "clusterd/features/data/duty/copies/job_orders.hpp"
 #include "clusterd/features/data/duty/copies/peer_positions.hpp"
+#include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/update/duty/operation_driver.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "config/attributes.hpp"

@@ -1,7 +1,6 @@
-#include "clusterd/features/data/duty/files/files_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/duty/files/file_users.hpp"
 #include "clusterd/features/data/duty/files/handovers.hpp"
 #include "clusterd/features/data/duty/files/recent_copies.hpp"

@@ -1,4 +1,3 @@
-// See backing_disk.hpp.
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 
 #include "clusterd/core/model/text.hpp"

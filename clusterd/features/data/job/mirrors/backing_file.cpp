@@ -1,4 +1,3 @@
-// See backing_file.hpp.
 #include "clusterd/features/data/job/mirrors/backing_file.hpp"
 
 #include "clusterd/core/model/text.hpp"

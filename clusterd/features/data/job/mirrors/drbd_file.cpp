@@ -1,4 +1,3 @@
-// See drbd_file.hpp.
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See growth_actions.hpp.
 #include "clusterd/features/data/job/mirrors/growth_actions.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,7 +1,5 @@
-// See mirror_job.hpp.
-#include "clusterd/features/data/job/mirrors/mirror_job.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/backing_file.hpp"
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"

@@ -1,4 +1,3 @@
-// See position_job.hpp.
 #include "clusterd/features/data/job/mirrors/position_job.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See preconditions.hpp.
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See storage_tools.hpp.
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 
 #include "clusterd/core/model/text.hpp"

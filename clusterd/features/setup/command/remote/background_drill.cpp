@@ -1,4 +1,3 @@
-// See background_drill.hpp.
 #include "clusterd/features/setup/command/remote/background_drill.hpp"
 
 #include "clusterd/platform/os/files.hpp"

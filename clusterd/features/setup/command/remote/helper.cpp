@@ -1,4 +1,3 @@
-// See helper.hpp.
 #include "clusterd/features/setup/command/remote/helper.hpp"
 
 #include "clusterd/adapters/actions/journal_file.hpp"

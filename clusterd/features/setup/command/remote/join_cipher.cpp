@@ -1,4 +1,3 @@
-// See join_cipher.hpp.
 #include "clusterd/features/setup/command/remote/join_cipher.hpp"
 
 #include "clusterd/core/model/text.hpp"

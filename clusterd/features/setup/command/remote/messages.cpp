@@ -1,4 +1,3 @@
-// See messages.hpp.
 #include "clusterd/features/setup/command/remote/messages.hpp"
 
 #include "clusterd/operations/procedures/performer.hpp"

@@ -1,4 +1,3 @@
-// See pacemaker_state.hpp.
 #include "clusterd/features/setup/model/cutover/pacemaker_state.hpp"
 
 #include <tinyxml2.h>

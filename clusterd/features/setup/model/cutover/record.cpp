@@ -1,4 +1,3 @@
-// See record.hpp.
 #include "clusterd/features/setup/model/cutover/record.hpp"
 
 #include "clusterd/wire/json_struct.hpp"

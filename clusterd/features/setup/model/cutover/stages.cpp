@@ -1,4 +1,3 @@
-// See stages.hpp.
 #include "clusterd/features/setup/model/cutover/stages.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See back_end_watch.hpp.
 #include "clusterd/features/standby/duty/clients/back_end_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"

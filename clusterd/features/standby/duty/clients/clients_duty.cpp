@@ -1,6 +1,3 @@
-// See clients_duty.hpp.
-#include "clusterd/features/standby/duty/clients/clients_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/background_pause.hpp"
@@ -10,6 +7,7 @@
 #include "clusterd/features/standby/duty/clients/inquirer.hpp"
 #include "clusterd/features/standby/duty/clients/survey_job.hpp"
 #include "clusterd/features/standby/duty/clients/verdicts.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 
 #include <algorithm>
 

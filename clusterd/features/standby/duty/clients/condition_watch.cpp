@@ -1,4 +1,3 @@
-// See condition_watch.hpp.
 #include "clusterd/features/standby/duty/clients/condition_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"

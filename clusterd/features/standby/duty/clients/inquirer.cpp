@@ -1,4 +1,3 @@
-// See inquirer.hpp.
 #include "clusterd/features/standby/duty/clients/inquirer.hpp"
 
 #include "clusterd/core/model/cause.hpp"

@@ -1,10 +1,8 @@
-// See loss_duty.hpp.
-#include "clusterd/features/standby/duty/clients/loss_duty.hpp"
-
 #include "clusterd/core/membership/cue.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/standby/duty/clients/heartbeat_loss.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 
 #include <fmt/format.h>
 

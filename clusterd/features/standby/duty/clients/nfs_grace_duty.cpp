@@ -1,7 +1,6 @@
-#include "clusterd/features/standby/duty/clients/nfs_grace_duty.hpp"
-
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "config/nfs_server.hpp"
 

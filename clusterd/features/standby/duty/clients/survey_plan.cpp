@@ -1,4 +1,3 @@
-// See survey_plan.hpp.
 #include "clusterd/features/standby/duty/clients/survey_plan.hpp"
 
 #include "config/attributes.hpp"

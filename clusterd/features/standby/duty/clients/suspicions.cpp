@@ -1,4 +1,3 @@
-// See suspicions.hpp.
 #include "clusterd/features/standby/duty/clients/suspicions.hpp"
 
 #include "clusterd/features/standby/model/messages/usual_answers.hpp"

@@ -1,9 +1,8 @@
-#include "clusterd/features/standby/duty/clients/udp_duty.hpp"
-
 #include "clusterd/adapters/gate/udp_replies.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/udp_ports.hpp"
 

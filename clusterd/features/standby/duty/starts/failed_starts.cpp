@@ -3,7 +3,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/stored_document.hpp"
-#include "clusterd/features/standby/duty/starts/start_duties.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/duty/starts/start_ledger.hpp"
 
 #include <fmt/format.h>

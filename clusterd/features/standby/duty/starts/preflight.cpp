@@ -1,7 +1,7 @@
 // Passes a proposed configuration to a job on each node, and inspects the standby again when a configuration has become active.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/features/standby/duty/starts/start_duties.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 

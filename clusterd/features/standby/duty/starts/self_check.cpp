@@ -4,7 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/node/node.hpp"
-#include "clusterd/features/standby/duty/starts/start_duties.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/peer/key_change.hpp"

@@ -1,4 +1,3 @@
-// See start_ledger.hpp.
 #include "clusterd/features/standby/duty/starts/start_ledger.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"

@@ -1,8 +1,7 @@
-#include "clusterd/features/standby/duty/state/standby_writes_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/resource_types/data.hpp"
 

@@ -1,10 +1,9 @@
-// See state_duty.hpp.
-#include "clusterd/features/standby/duty/state/state_duty.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/attributes.hpp"
 #include "config/text/words.hpp"
@@ -30,12 +29,6 @@ constexpr std::size_t most_state_findings = 10;
 bool is_watched_type(ResourceSpec const& resource) {
     return resource.type == "service" || resource.type == "process" || resource.type == "container" ||
            resource.type == "file-share" || resource.type == "print-queue";
-}
-
-// The programs of a daemon that a test or the demo has started are not told apart by their cgroups.
-bool runs_as_system_service() {
-    auto const memberships = os::read_file("/proc/self/cgroup", 65536);
-    return memberships && memberships->find("/clusterd.service") != std::string::npos;
 }
 
 class StateDuty final : public Duty {
@@ -212,7 +205,7 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    bool const is_active_ = runs_as_system_service();
+    bool const is_active_ = os::is_system_service();
     Hash configuration_{};
     Texts groups_;
     std::vector<SeenWrite> writes_;  // No survey has stored them yet.

@@ -1,4 +1,3 @@
-// See name_watch.hpp.
 #include "clusterd/features/standby/duty/trials/name_watch.hpp"
 
 #include "clusterd/platform/net/dns_client.hpp"

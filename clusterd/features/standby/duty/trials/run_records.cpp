@@ -1,4 +1,3 @@
-// See run_records.hpp.
 #include "clusterd/features/standby/duty/trials/run_records.hpp"
 
 #include "clusterd/wire/config_hash.hpp"

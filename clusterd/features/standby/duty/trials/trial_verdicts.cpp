@@ -1,4 +1,3 @@
-// See trial_verdicts.hpp.
 #include "clusterd/features/standby/duty/trials/trial_verdicts.hpp"
 
 #include <fmt/format.h>

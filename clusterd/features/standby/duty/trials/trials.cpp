@@ -1,12 +1,10 @@
-// See trials.hpp.
-#include "clusterd/features/standby/duty/trials/trials.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/duties/stored_document.hpp"
+#include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/duty/trials/name_watch.hpp"
 #include "clusterd/features/standby/duty/trials/run_records.hpp"
 #include "clusterd/features/standby/duty/trials/trial_verdicts.hpp"

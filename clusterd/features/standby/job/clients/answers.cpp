@@ -1,4 +1,3 @@
-// See answers.hpp.
 #include "clusterd/features/standby/job/clients/answers.hpp"
 
 #include "agents/text.hpp"

@@ -1,4 +1,3 @@
-// See asking.hpp.
 #include "clusterd/features/standby/job/clients/asking.hpp"
 
 #include "clusterd/features/standby/job/clients/answers.hpp"

@@ -1,4 +1,3 @@
-// See back_ends.hpp.
 #include "clusterd/features/standby/job/clients/back_ends.hpp"
 
 #include "clusterd/core/model/text.hpp"

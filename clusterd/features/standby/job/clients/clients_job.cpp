@@ -1,6 +1,3 @@
-// See clients_job.hpp.
-#include "clusterd/features/standby/job/clients/clients_job.hpp"
-
 #include "clusterd/features/standby/job/clients/asking.hpp"
 #include "clusterd/features/standby/job/clients/back_ends.hpp"
 #include "clusterd/features/standby/job/clients/own_network.hpp"
@@ -8,6 +5,7 @@
 #include "clusterd/features/standby/job/clients/remote_clients.hpp"
 #include "clusterd/features/standby/job/clients/requests.hpp"
 #include "clusterd/features/standby/job/clients/served_ports.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 

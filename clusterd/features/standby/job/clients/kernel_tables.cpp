@@ -1,4 +1,3 @@
-// See kernel_tables.hpp.
 #include "clusterd/features/standby/job/clients/kernel_tables.hpp"
 
 #include "clusterd/platform/net/netlink_monitor.hpp"

@@ -1,4 +1,3 @@
-// See mentions.hpp.
 #include "clusterd/features/standby/job/clients/mentions.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See own_network.hpp.
 #include "clusterd/features/standby/job/clients/own_network.hpp"
 
 #include "clusterd/features/standby/job/clients/kernel_tables.hpp"

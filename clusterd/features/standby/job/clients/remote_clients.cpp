@@ -1,4 +1,3 @@
-// See remote_clients.hpp.
 #include "clusterd/features/standby/job/clients/remote_clients.hpp"
 
 #include "clusterd/features/standby/job/clients/kernel_tables.hpp"

@@ -1,4 +1,3 @@
-// See requests.hpp.
 #include "clusterd/features/standby/job/clients/requests.hpp"
 
 #include "agents/plain_http.hpp"

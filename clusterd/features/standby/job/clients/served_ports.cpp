@@ -1,4 +1,3 @@
-// See served_ports.hpp.
 #include "clusterd/features/standby/job/clients/served_ports.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See service_reading.hpp.
 #include "clusterd/features/standby/job/clients/service_reading.hpp"
 
 #include "clusterd/features/standby/job/clients/mentions.hpp"

@@ -1,4 +1,3 @@
-// See tls_client.hpp.
 #include "clusterd/features/standby/job/clients/tls_client.hpp"
 
 #include "clusterd/features/standby/job/clients/mentions.hpp"

@@ -1,4 +1,3 @@
-// See trial_questions.hpp.
 #include "clusterd/features/standby/job/clients/trial_questions.hpp"
 
 #include "clusterd/core/model/text.hpp"

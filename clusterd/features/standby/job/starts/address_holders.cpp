@@ -1,4 +1,3 @@
-// See address_holders.hpp.
 #include "clusterd/features/standby/job/starts/address_holders.hpp"
 
 #include "clusterd/platform/net/neighbours.hpp"

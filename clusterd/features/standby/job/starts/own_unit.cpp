@@ -3,6 +3,7 @@
 #include "clusterd/features/standby/job/starts/unit_settings.hpp"
 #include "clusterd/platform/machine/service/description.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "config/node_name.hpp"
@@ -97,7 +98,7 @@ void check_own_settings(SystemdManager& systemd, SelfCheckResult& result) {
 }  // namespace
 
 void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result) {
-    if (read_inspected_file("/proc/self/cgroup").value_or("").find("/clusterd.service") == std::string::npos) return;
+    if (!os::is_system_service()) return;
     check_own_node_name(request, result);
     check_next_boot(request, result);
     auto const systemd = SystemdManager::connect(boot_now() + std::chrono::seconds(5));

@@ -1,4 +1,3 @@
-// See unit_settings.hpp.
 #include "clusterd/features/standby/job/starts/unit_settings.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See closed_files.hpp.
 #include "clusterd/features/standby/job/state/closed_files.hpp"
 
 #include "clusterd/features/protect/machine/places.hpp"

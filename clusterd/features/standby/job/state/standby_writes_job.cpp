@@ -1,5 +1,5 @@
 #include "clusterd/features/protect/machine/newest_write.hpp"
-#include "clusterd/features/standby/job/state/state_jobs.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
 
 #include <sys/resource.h>
 

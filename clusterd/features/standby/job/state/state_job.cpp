@@ -7,7 +7,7 @@
 #include "clusterd/features/protect/machine/seen_writes.hpp"
 #include "clusterd/features/protect/machine/separations.hpp"
 #include "clusterd/features/protect/machine/state.hpp"
-#include "clusterd/features/standby/job/state/state_jobs.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "config/attributes.hpp"

@@ -1,4 +1,3 @@
-// See attempt.hpp.
 #include "clusterd/features/standby/job/trial/attempt.hpp"
 
 #include "agents/agent.hpp"

@@ -1,4 +1,3 @@
-// See excuses.hpp.
 #include "clusterd/features/standby/job/trial/excuses.hpp"
 
 #include "agents/text.hpp"

@@ -1,4 +1,3 @@
-// See file_recorder.hpp.
 #include "clusterd/features/standby/job/trial/file_recorder.hpp"
 
 #include "clusterd/features/protect/machine/places.hpp"

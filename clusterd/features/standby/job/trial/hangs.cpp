@@ -1,4 +1,3 @@
-// See hangs.hpp.
 #include "clusterd/features/standby/job/trial/hangs.hpp"
 
 #include "agents/text.hpp"

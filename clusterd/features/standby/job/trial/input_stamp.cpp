@@ -1,4 +1,3 @@
-// See input_stamp.hpp.
 #include "clusterd/features/standby/job/trial/input_stamp.hpp"
 
 #include "clusterd/features/standby/job/trial/sandbox_network.hpp"

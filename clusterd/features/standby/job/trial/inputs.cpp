@@ -1,4 +1,3 @@
-// See inputs.hpp.
 #include "clusterd/features/standby/job/trial/inputs.hpp"
 
 #include "clusterd/features/standby/job/trial/input_stamp.hpp"

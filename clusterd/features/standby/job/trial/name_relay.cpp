@@ -1,4 +1,3 @@
-// See name_relay.hpp.
 #include "clusterd/features/standby/job/trial/name_relay.hpp"
 
 #include "clusterd/features/standby/job/trial/sandbox_network.hpp"

@@ -1,4 +1,3 @@
-// See sandbox.hpp.
 #include "clusterd/features/standby/job/trial/sandbox.hpp"
 
 #include "clusterd/features/standby/job/trial/sandbox_cgroup.hpp"

@@ -1,4 +1,3 @@
-// See sandbox_cgroup.hpp.
 #include "clusterd/features/standby/job/trial/sandbox_cgroup.hpp"
 
 #include "clusterd/features/standby/job/trial/steps.hpp"

@@ -1,4 +1,3 @@
-// See sandbox_guard.hpp.
 #include "clusterd/features/standby/job/trial/sandbox_guard.hpp"
 
 #include "clusterd/features/standby/job/trial/sandbox_cgroup.hpp"

@@ -1,4 +1,3 @@
-// See sandbox_network.hpp.
 #include "clusterd/features/standby/job/trial/sandbox_network.hpp"
 
 #include "clusterd/features/standby/job/trial/steps.hpp"

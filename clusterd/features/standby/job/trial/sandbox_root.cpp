@@ -1,4 +1,3 @@
-// See sandbox_root.hpp.
 #include "clusterd/features/standby/job/trial/sandbox_root.hpp"
 
 #include "clusterd/features/standby/job/trial/steps.hpp"

@@ -1,4 +1,3 @@
-// See sandbox_systemd.hpp.
 #include "clusterd/features/standby/job/trial/sandbox_systemd.hpp"
 
 #include "clusterd/features/standby/job/trial/steps.hpp"

@@ -1,4 +1,3 @@
-// See rehearsal.hpp.
 #include "clusterd/features/standby/job/trial/sandboxed_start.hpp"
 
 #include "clusterd/features/standby/job/trial/file_recorder.hpp"

@@ -1,9 +1,7 @@
-// See trial_job.hpp.
-#include "clusterd/features/standby/job/trial/trial_job.hpp"
-
 #include "agents/text.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/standby/job/clients/trial_questions.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/features/standby/job/trial/attempt.hpp"
 #include "clusterd/features/standby/job/trial/input_stamp.hpp"
 #include "clusterd/features/standby/job/trial/inputs.hpp"

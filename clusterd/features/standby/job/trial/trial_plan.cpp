@@ -1,4 +1,3 @@
-// See trial_plan.hpp.
 #include "clusterd/features/standby/job/trial/trial_plan.hpp"
 
 #include "clusterd/core/model/names.hpp"

@@ -1,4 +1,3 @@
-// See client_survey.hpp.
 #include "clusterd/features/standby/model/messages/client_survey.hpp"
 
 #include "clusterd/core/model/text.hpp"

@@ -1,4 +1,3 @@
-// See start_checks.hpp.
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
 
 #include "clusterd/wire/json_struct.hpp"

@@ -1,4 +1,3 @@
-// See usual_answers.hpp.
 #include "clusterd/features/standby/model/messages/usual_answers.hpp"
 
 #include <fmt/format.h>

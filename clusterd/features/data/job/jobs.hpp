@@ -1,0 +1,30 @@
+// The jobs of the feature data. all_jobs.cpp gives them their names.
+#pragma once
+
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+
+namespace clusterd {
+
+// The job that keeps files equal. It runs a SetKeeper for each set, and is replaced when the sets change.
+void run_files_job(JobChannel& channel);
+
+// The job "mirror": it performs one step of messages/mirror_step.hpp on this node.
+void run_mirror_job(JobChannel& channel);
+
+// Measures the free space of filesystems (features/data/duty/space_duty.hpp).
+void run_space_job(JobChannel& channel);
+
+// The job "storage" (messages/storage_watch.hpp). Each place has a thread, which may hang. The main thread touches no disk.
+void run_storage_job(JobChannel& channel);
+
+namespace accounts {
+// The job "accounts": it watches the local accounts, keeps the record, and applies it (messages/accounts.hpp).
+void run_accounts_job(JobChannel& channel);
+}  // namespace accounts
+
+namespace copying {
+// The job `copies`, which sends and receives the moments of all <data storage="copy"> for the duty of the same name.
+void run_copies_job(JobChannel& channel);
+}  // namespace copying
+
+}  // namespace clusterd
