@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Checks that no #include of the product runs upward or sideways through the layers, that no two types have one name, and that the
-harness of the system tests imports no scenario."""
+"""Checks that no #include of the product runs upward or sideways through the layers, that each job has one mechanism, that no
+two types have one name, and that the harness of the system tests imports no scenario."""
 import ast
 import collections
 import pathlib
@@ -46,6 +46,37 @@ PROGRAMS = {"duty": "clusterd/programs/worker", "job": "clusterd/programs/agent"
 PART = re.compile(rf"clusterd/features/({'|'.join(FEATURES)})/({'|'.join(PROGRAMS)})/")
 # The duty interface refers to the worker's options, whose file stays where the first release has it.
 EXCEPTIONS = {("clusterd/duties/duty.hpp", "clusterd/programs/worker/options.hpp")}
+# Each job has one mechanism. Only the files with these endings may contain what a second one would contain.
+ONE_OF = {
+    "runs a tool": (r"os::run_child\(", (
+        "mirrors/mirror_actions.cpp", "accounts_job.cpp", "storage_tools.cpp", "running/programs.cpp", "databases/machine/programs.cpp",
+        "preparation.cpp", "machine/sandboxed_start.cpp", "restart_test.cpp", "agent/alert.cpp", "check_verb.cpp",
+        "direct_cluster.cpp", "inspection_tools.cpp", "mariadb/settings.cpp")),
+    "runs systemctl": (r'"systemctl"[,)}]', (
+        "os/systemctl.cpp", "machine_steps.hpp", "from_keepalived.cpp", "from_pacemaker.cpp", "cutover/takeover.cpp", "way_back.cpp",
+        "keepalived_stops.cpp")),
+    "reads a unit's commands and files": (r'"(EnvironmentFiles|DropInPaths)"|argv\[\]="', ("service/description.cpp",)),
+    "lists a cgroup": (r'"[^"\n]*cgroup\.procs"', (
+        "service/processes.cpp", "guard/cgroup.cpp", "guard/spawn.cpp", "sandbox_cgroup.cpp", "service_activity.cpp")),
+    "lists sockets": (r'NETLINK_SOCK_DIAG|"[^"\n]*/net/(tcp|udp)6?"', ("net/sockets.cpp", "socket_table.cpp", "bound_sockets.hpp")),
+    "carries actions": (r'jobs_?\.run\("(procedure|data|adoption|unit|mirror)"|\baction_routes\b', (
+        "procedure_duty.cpp", "mirror_duty.cpp", "hand_back_duty.cpp")),
+    "watches files": (r"inotify_init|inotify_event", ("os/inotify.hpp",)),
+    "reads extended attributes": (r"listxattr", ("os/extended_attributes.hpp",)),
+    "copies a tree with cp": (r'\{"cp",|; cp -', ("saved_tree.cpp", "postgres/rebuild.cpp")),
+    "writes JSON as text": (r"""json_text\(|rfind\('\}'\)|\{\{\\?"\w+\\?":""", (
+        "wire/api.cpp", "wire/api.hpp", "json_builder.cpp", "diagnosis/status.cpp", "role_endpoints.cpp")),
+    "runs apt-get or dnf": (
+        r'\{"(apt-get|dnf)",|(^|[;&|({]|\b(exec|patiently|then|else|if))\s*(apt-get|dnf) +(-|install|upgrade|update)|DEBIAN_FRONTEND',
+        ("packaging/package-manager", "packaging/build-release", "packaging/install-deps")),
+    "reads a file server's settings": (r'"server_scope"|"serveralias"|bool samba_includes', (
+        "server_settings.cpp", "configuration_walk.cpp", "configuration_walk.hpp")),
+}
+
+
+def second_mechanisms(path, text):
+    return [f"{path} {job}" for job, (sign, allowed) in ONE_OF.items()
+            if not path.endswith(allowed) and re.search(sign, text, re.MULTILINE)]
 
 
 def module_of(path):
@@ -105,6 +136,19 @@ class Layers(unittest.TestCase):
                     for included in re.findall(r'^#\s*include "([^"]+)"', (ROOT / path).read_text(), re.MULTILINE)]
         self.assertGreater(len(includes), 500)
         self.assertEqual([found for found in (violation(*pair) for pair in includes) if found], [])
+
+    def test_each_job_has_one_mechanism(self):
+        """docs/internals/map.md names the one to use."""
+        scripts = [str(path.relative_to(ROOT)) for path in (ROOT / "packaging").rglob("*")
+                   if path.is_file() and path.read_bytes().startswith(b"#!")]
+        self.assertEqual([found for path in (*product_files(), *scripts)
+                          for found in second_mechanisms(path, (ROOT / path).read_text())], [])
+
+    def test_a_second_mechanism_is_found(self):
+        samples = ("os::run_child(a)", '{"systemctl", "start"}', 'unit["DropInPaths"]', 'path + "/cgroup.procs"', '"/proc/net/tcp"',
+                   'jobs.run("data", line)', "inotify_init1(0)", "llistxattr(path)", '{"cp", "-a"}', "text.rfind('}')",
+                   "apt-get install x", 'name == "server_scope"')
+        self.assertEqual([second_mechanisms("new.cpp", sample) for sample in samples], [[f"new.cpp {job}"] for job in ONE_OF])
 
     def test_no_type_is_defined_twice(self):
         """The linker merges the inline functions of two such types without a warning, and the program crashes."""
