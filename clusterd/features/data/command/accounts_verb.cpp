@@ -1,6 +1,5 @@
-#include "clusterd/features/data/command/accounts_verb.hpp"
-
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/data/machine/accounts/account_files.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/operations/procedures/performer.hpp"

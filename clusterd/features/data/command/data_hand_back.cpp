@@ -5,7 +5,6 @@
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/data/model/data_steps.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
-#include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "config/attributes.hpp"
 #include "config/parse.hpp"
 #include "config/resource_types/data.hpp"

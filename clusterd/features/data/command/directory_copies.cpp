@@ -1,7 +1,6 @@
-#include "clusterd/features/data/command/directory_copies.hpp"
-
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/update/command/following.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"

@@ -1,5 +1,4 @@
-#include "clusterd/features/data/job/data_actions.hpp"
-
+#include "clusterd/features/data/job/jobs.hpp"
 #include "resources/data/data_home.hpp"
 #include "resources/data/data_survey.hpp"
 

@@ -1,6 +1,7 @@
 // The jobs of the feature data. all_jobs.cpp gives them their names.
 #pragma once
 
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 
 namespace clusterd {
@@ -26,5 +27,20 @@ namespace copying {
 // The job `copies`, which sends and receives the moments of all <data storage="copy"> for the duty of the same name.
 void run_copies_job(JobChannel& channel);
 }  // namespace copying
+
+namespace procedures {
+// Performs the actions of wire/actions/data.hpp on directories.
+void offer_data_actions(Performer& performer);
+}  // namespace procedures
+
+namespace disks {
+// This node's part of `clusterctl add filesystem` (features/data/model/messages/shared_disks.hpp).
+void offer_disk_actions(procedures::Performer& performer);
+}  // namespace disks
+
+namespace mirrors {
+// This node's side of the actions in features/data/model/messages/growth.hpp.
+void offer_growth_actions(procedures::Performer& performer);
+}  // namespace mirrors
 
 }  // namespace clusterd

@@ -25,7 +25,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
-#include <utility>
 
 namespace clusterd::tool {
 namespace {

@@ -1,5 +1,4 @@
-#include "clusterd/features/databases/command/database_actions.hpp"
-
+#include "clusterd/features/databases/command/commands.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "clusterd/wire/actions/databases.hpp"
 

@@ -1,7 +1,6 @@
-#include "clusterd/features/databases/command/unit_orders.hpp"
-
 #include "clusterd/adapters/actions/units.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/databases/command/commands.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemctl.hpp"

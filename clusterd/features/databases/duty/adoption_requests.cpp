@@ -1,6 +1,5 @@
-#include "clusterd/features/databases/duty/adoption_requests.hpp"
-
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/wire/database_step.hpp"
 #include "config/attributes.hpp"
 

@@ -1,6 +1,7 @@
 // The duties of the feature databases. all_duties.cpp gives them their names.
 #pragma once
 
+#include "clusterd/duties/action_order.hpp"
 #include "clusterd/duties/duty.hpp"
 
 namespace clusterd {
@@ -26,5 +27,8 @@ std::unique_ptr<Duty> make_servers_duty(DutyContext const& context, DutyPost& po
 std::unique_ptr<Duty> make_role_ports_duty(DutyContext const& context, DutyPost& post);
 // Orders the comparisons of `compare-every`, and adds the result of any comparison to the status.
 std::unique_ptr<Duty> make_comparisons_duty(DutyContext const& context, DutyPost& post);
+
+// The steps of wire/database_step.hpp, which the duty "procedure" carries.
+ActionOrder order_database_step(DutyContext const& context, std::string const& body);
 
 }  // namespace clusterd

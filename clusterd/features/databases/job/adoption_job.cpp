@@ -1,11 +1,8 @@
-#include "clusterd/features/databases/job/adoption_job.hpp"
-
+#include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/databases/machine/server_units.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/data.hpp"

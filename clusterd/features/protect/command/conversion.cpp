@@ -7,7 +7,6 @@
 #include "config/edit/dependencies.hpp"
 #include "config/edit/habits.hpp"
 #include "config/edit/xml_text.hpp"
-#include "config/resource_types/data.hpp"
 
 #include <algorithm>
 

@@ -6,7 +6,6 @@
 #include "clusterd/features/protect/machine/state.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
-#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/actions/additions.hpp"
 #include "config/file_sets.hpp"
 

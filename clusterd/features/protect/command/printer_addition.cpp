@@ -1,8 +1,7 @@
-#include "clusterd/features/protect/command/printer_addition.hpp"
-
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
+#include "clusterd/features/protect/command/commands.hpp"
 #include "clusterd/features/protect/command/server_first.hpp"
 #include "clusterd/features/protect/command/survey.hpp"
 #include "clusterd/platform/os/run_program.hpp"

@@ -8,7 +8,6 @@
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -7,7 +7,6 @@
 #include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
 #include "config/edit/sync_mounts.hpp"

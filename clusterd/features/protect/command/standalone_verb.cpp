@@ -1,6 +1,5 @@
-#include "clusterd/features/protect/command/standalone_verb.hpp"
-
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/protect/command/commands.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"

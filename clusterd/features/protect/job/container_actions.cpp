@@ -1,6 +1,5 @@
-#include "clusterd/features/protect/job/container_actions.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/job/actions.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/daemon/socket_client.hpp"
 #include "clusterd/platform/machine/container_engine.hpp"

@@ -1,6 +1,5 @@
-#include "clusterd/features/protect/job/requirements.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/job/actions.hpp"
 #include "clusterd/features/protect/job/needed_places.hpp"
 #include "clusterd/features/protect/job/packages.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"

@@ -6,8 +6,6 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
 
-#include <algorithm>
-
 namespace clusterd::applications {
 namespace {
 

@@ -1,5 +1,4 @@
 // A second run of setup, which finds the running cluster and a node that was reinstalled. It changes nothing. See session.hpp.
-#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/setup/command/inspection.hpp"
 #include "clusterd/features/setup/command/network_probes.hpp"
 #include "clusterd/features/setup/command/replacement.hpp"

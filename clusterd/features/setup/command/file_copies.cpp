@@ -1,7 +1,6 @@
 #include "clusterd/features/setup/command/file_copies.hpp"
 
 #include "clusterd/features/setup/command/plan_output.hpp"
-#include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/file_sets.hpp"

@@ -13,7 +13,6 @@
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "clusterd/revision.hpp"
 #include "clusterd/wire/disk.hpp"
-#include "config/secrets/secret_text.hpp"
 
 #include <fmt/format.h>
 #include <sodium.h>

@@ -2,9 +2,6 @@
 #include "clusterd/features/setup/command/plan_output.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include <algorithm>
 
 namespace clusterd::tool::setup {
 namespace {

@@ -9,7 +9,6 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/unit_files.hpp"

@@ -1,6 +1,5 @@
-#include "clusterd/features/standby/command/clients_verb.hpp"
-
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/standby/command/commands.hpp"
 #include "clusterd/features/standby/model/messages/client_survey.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"

@@ -1,5 +1,4 @@
-#include "clusterd/features/standby/command/trial_run.hpp"
-
+#include "clusterd/features/standby/command/commands.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 #include "clusterd/wire/trial.hpp"

@@ -1,5 +1,4 @@
 #include "clusterd/features/standby/job/jobs.hpp"
-#include "clusterd/platform/os/clock.hpp"
 #include "config/nfs_server.hpp"
 #include "resources/shares/ganesha_bus.hpp"
 

@@ -1,5 +1,4 @@
 // The steps of `clusterctl drill`. A rolling restart uses `move` and `settle` too.
-#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/update/model/record.hpp"

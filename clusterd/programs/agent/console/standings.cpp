@@ -6,7 +6,6 @@
 #include "clusterd/features/data/model/messages/access.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/administrators.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/own_service.hpp"

@@ -6,12 +6,9 @@
 
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/adapters/actions/units.hpp"
-#include "clusterd/features/data/job/data_actions.hpp"
-#include "clusterd/features/data/job/disks/disk_actions.hpp"
-#include "clusterd/features/data/job/mirrors/growth_actions.hpp"
-#include "clusterd/features/databases/job/adoption_job.hpp"
-#include "clusterd/features/protect/job/container_actions.hpp"
-#include "clusterd/features/protect/job/requirements.hpp"
+#include "clusterd/features/data/job/jobs.hpp"
+#include "clusterd/features/databases/job/jobs.hpp"
+#include "clusterd/features/protect/job/actions.hpp"
 
 namespace clusterd::procedures {
 

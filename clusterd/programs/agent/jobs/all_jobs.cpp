@@ -2,7 +2,6 @@
 #include "clusterd/features/data/job/access/access_job.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/position_job.hpp"
-#include "clusterd/features/databases/job/adoption_job.hpp"
 #include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"

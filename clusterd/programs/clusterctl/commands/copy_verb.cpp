@@ -6,7 +6,7 @@
 #include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
-#include "clusterd/features/data/command/directory_copies.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/update/command/following.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"

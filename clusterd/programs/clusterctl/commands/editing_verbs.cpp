@@ -1,6 +1,6 @@
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 
-#include "clusterd/features/data/command/accounts_verb.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
@@ -8,9 +8,9 @@
 #include "clusterd/features/databases/command/adoption_survey.hpp"
 #include "clusterd/features/databases/command/hand_back.hpp"
 #include "clusterd/features/protect/command/addition_command.hpp"
+#include "clusterd/features/protect/command/commands.hpp"
 #include "clusterd/features/protect/command/hand_back.hpp"
 #include "clusterd/features/protect/command/offer.hpp"
-#include "clusterd/features/protect/command/printer_addition.hpp"
 #include "clusterd/features/protect/command/share_addition.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
 #include "clusterd/features/setup/command/answers.hpp"

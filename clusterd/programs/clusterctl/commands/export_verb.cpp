@@ -1,8 +1,7 @@
-#include "clusterd/programs/clusterctl/commands/export_verb.hpp"
-
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
+#include "clusterd/programs/clusterctl/commands/small_verbs.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/json_builder.hpp"
 #include "config/export/pacemaker_export.hpp"

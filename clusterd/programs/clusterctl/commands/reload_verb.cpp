@@ -1,7 +1,6 @@
-#include "clusterd/programs/clusterctl/commands/reload_verb.hpp"
-
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/commands/small_verbs.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/json_fields.hpp"
 

@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
-#include "clusterd/features/standby/command/trial_run.hpp"
+#include "clusterd/features/standby/command/commands.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"

@@ -7,11 +7,11 @@
 
 #include "clusterd/adapters/actions/journal_file.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/data/command/files_verb.hpp"
-#include "clusterd/features/data/command/mirrors/mirror_actions.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
-#include "clusterd/features/databases/command/database_actions.hpp"
+#include "clusterd/features/databases/command/commands.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/actions/applications.hpp"

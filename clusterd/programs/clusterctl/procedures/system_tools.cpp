@@ -3,9 +3,6 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <filesystem>
 
 namespace clusterd::tool::setup {

@@ -1,7 +1,6 @@
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
-#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/json_builder.hpp"
 

@@ -1,11 +1,10 @@
-#include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
-
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/setup_verb.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
+#include "clusterd/programs/clusterctl/commands/small_verbs.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/console/api/json.hpp"

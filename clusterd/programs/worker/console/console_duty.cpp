@@ -1,7 +1,6 @@
-#include "clusterd/programs/worker/console/console_duty.hpp"
-
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/console/standings_keeper.hpp"
+#include "clusterd/programs/worker/duties/own_duties.hpp"
 #include "clusterd/wire/console_messages.hpp"
 
 #include <list>

@@ -1,9 +1,8 @@
-#include "clusterd/programs/worker/duties/alerts_duty.hpp"
-
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/problem_ledger.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/worker/duties/own_duties.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 

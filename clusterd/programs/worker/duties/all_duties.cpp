@@ -6,9 +6,7 @@
 #include "clusterd/features/protect/duty/holds_duty.hpp"
 #include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/update/duty/duties.hpp"
-#include "clusterd/programs/worker/console/console_duty.hpp"
-#include "clusterd/programs/worker/duties/alerts_duty.hpp"
-#include "clusterd/programs/worker/procedures/procedure_duty.hpp"
+#include "clusterd/programs/worker/duties/own_duties.hpp"
 
 namespace clusterd {
 

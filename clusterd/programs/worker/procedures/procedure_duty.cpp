@@ -1,4 +1,4 @@
-#include "clusterd/programs/worker/procedures/procedure_duty.hpp"
+#include "clusterd/programs/worker/duties/own_duties.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/features/data/duty/data_requests.hpp"
-#include "clusterd/features/databases/duty/adoption_requests.hpp"
+#include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 
 namespace clusterd {

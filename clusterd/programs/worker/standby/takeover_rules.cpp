@@ -4,7 +4,6 @@
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "config/resource_types/data.hpp"

@@ -1,6 +1,5 @@
-#include "clusterd/features/data/command/mirrors/mirror_actions.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"

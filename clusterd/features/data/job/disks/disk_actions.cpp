@@ -1,8 +1,7 @@
-#include "clusterd/features/data/job/disks/disk_actions.hpp"
-
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/job/disks/disk_survey.hpp"
 #include "clusterd/features/data/job/disks/disk_token.hpp"
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/platform/os/files.hpp"

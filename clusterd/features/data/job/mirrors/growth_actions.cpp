@@ -1,6 +1,5 @@
-#include "clusterd/features/data/job/mirrors/growth_actions.hpp"
-
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"

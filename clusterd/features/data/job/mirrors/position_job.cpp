@@ -4,7 +4,6 @@
 #include "clusterd/features/data/job/mirrors/backing_file.hpp"
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
-#include "clusterd/platform/os/files.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <fmt/format.h>

@@ -7,8 +7,6 @@
 #include "config/file_sets.hpp"
 #include "config/text/values.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <filesystem>
 #include <set>

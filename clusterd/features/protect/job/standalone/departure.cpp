@@ -2,9 +2,9 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
-#include "clusterd/features/databases/job/adoption_job.hpp"
+#include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/databases/machine/server_units.hpp"
-#include "clusterd/features/protect/job/container_actions.hpp"
+#include "clusterd/features/protect/job/actions.hpp"
 #include "clusterd/features/protect/job/standalone/instructions.hpp"
 #include "clusterd/features/protect/job/standalone/local_storage.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"

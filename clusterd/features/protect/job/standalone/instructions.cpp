@@ -7,6 +7,7 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
+#include "config/text/words.hpp"
 #include "resources/data/seal.hpp"
 
 #include <fmt/format.h>
@@ -24,9 +25,7 @@ never will. Then run the group's indented commands as root. Clients must use thi
 )";
 
 std::string for_shell(std::string const& text) {
-    std::string word = "'";
-    for (char const letter : text) word += letter == '\'' ? R"('\'')" : std::string(1, letter);
-    return word + "'";
+    return join_words({text});
 }
 
 std::string mount_commands(GroupSpec const& group, ResourceSpec const& filesystem) {

@@ -13,7 +13,6 @@
 #include "config/attributes.hpp"
 #include "config/edit/edits.hpp"
 #include "config/file_sets.hpp"
-#include "config/resource_types/data.hpp"
 
 #include <fmt/format.h>
 

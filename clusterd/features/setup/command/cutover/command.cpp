@@ -2,14 +2,11 @@
 #include "clusterd/features/setup/command/cutover/command.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/command/replacement.hpp"
-#include "clusterd/operations/procedures/machine_steps.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/json_builder.hpp"
 
 #include <fmt/format.h>
-
-#include <algorithm>
 
 namespace clusterd::tool::setup {
 namespace {

@@ -14,7 +14,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <utility>
 
 namespace clusterd::clients {
 namespace {

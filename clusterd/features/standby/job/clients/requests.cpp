@@ -9,7 +9,6 @@
 
 #include <netinet/in.h>
 #include <poll.h>
-#include <algorithm>
 #include <array>
 
 namespace clusterd::clients {

@@ -15,7 +15,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <algorithm>
-#include <set>
 #include <stdexcept>
 
 namespace clusterd {

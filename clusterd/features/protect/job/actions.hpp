@@ -1,10 +1,14 @@
-// Gives a node the accounts and packages of an application, without starting it.
+// The actions with which `protect` and its hand-back change a node.
 #pragma once
 
 #include "clusterd/operations/procedures/performer.hpp"
 
 namespace clusterd::procedures {
 
+// Performs the actions of wire/actions/containers.hpp.
+void offer_container_actions(Performer& performer);
+
+// Gives a node the accounts and packages of an application, without starting it.
 // The actions of wire/actions/applications.hpp, and ReleaseJobs.
 void offer_requirement_actions(Performer& performer);
 
