@@ -1,4 +1,4 @@
-// The jobs of the duties in programs/worker/starts. They change nothing on the machine.
+// The jobs of the duties in duty/starts. They change nothing on the machine.
 #pragma once
 
 #include "clusterd/features/standby/model/messages/start_checks.hpp"

@@ -1,4 +1,4 @@
-// The documents of the duties in programs/worker/starts, which find out whether the next start of something would work.
+// The documents of the duties in duty/starts, which find out whether the next start of something would work.
 // Each is one line of JSON, of at most 8 MiB.
 #pragma once
 
