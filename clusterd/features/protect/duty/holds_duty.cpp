@@ -8,6 +8,7 @@
 #include "clusterd/features/update/model/migration.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_library.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/resource_types/data.hpp"

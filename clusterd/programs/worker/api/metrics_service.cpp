@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/api/metrics_service.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
 
 #include <utility>
 

@@ -3,6 +3,7 @@
 #include "clusterd/adapters/connections/connection_keeper.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/programs/worker/event_queue.hpp"
 #include "clusterd/programs/worker/finishing/graceful_close.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/permit/enforcement.hpp"

@@ -9,6 +9,7 @@
 #include "config/credential_files.hpp"
 #include "config/parse.hpp"
 #include "resources/common/readiness.hpp"
+#include "resources/common/readiness_parts.hpp"
 #include "resources/driver.hpp"
 
 #include <unistd.h>
