@@ -63,6 +63,10 @@ constexpr AuditRule inner_secrets{"keys-in-data-directory", AuditWeight::obstacl
 constexpr AuditRule unsaved_options{"unsaved-options", AuditWeight::obstacle,
                                     "The running server has these values, but its configuration files have others",
                                     "Put them into the files. clusterd does not use the options in the server's unit."};
+constexpr AuditRule query_logs{
+    "query-logs", AuditWeight::risk,
+    "This log stays on each node. If it has all queries, clusterd's checks soon push your records out of it",
+    "Set server_audit_output_type = syslog, and server_audit_events = CONNECT,QUERY_DDL,QUERY_DCL,QUERY_DML_NO_SELECT.", true};
 
 constexpr AuditRule statement_logging{"statement-logging", AuditWeight::note,
                                       "The replica repeats statements, which can give other results there than on the primary",
@@ -217,6 +221,11 @@ private:
         for (auto const& row : ask(active_filters_query, 2))
             if (!options_.contains(row[0])) report_.add(replication_filters, row[0], row[1]);
         if (audited_.is_managed) report_.need({NeedKind::filter, "the running server's filters", "", true});
+        if (ask("SELECT 1 FROM information_schema.GLOBAL_VARIABLES WHERE (VARIABLE_NAME, VARIABLE_VALUE) IN "
+                "(('SERVER_AUDIT_LOGGING', 'ON'), ('SERVER_AUDIT_OUTPUT_TYPE', 'file'));",
+                1)
+                .size() == 2)
+            report_.add(query_logs, "server_audit");
         auto const values = ask("SELECT @@lower_case_table_names, @@innodb_page_size, @@global.time_zone, @@global.gtid_domain_id, "
                                 "@@global.binlog_format;",
                                 5)
@@ -228,7 +237,7 @@ private:
         if (values[2] == "SYSTEM") report_.need({NeedKind::time_zone, "the machine's time zone", "time_zone=SYSTEM"});
     }
 
-    // INSTALL PLUGIN is not replicated, so the replica may have the library without having loaded it.
+    // The replica may have a plugin's library, and have failed to load it.
     void audit_libraries() {
         for (auto const& row :
              ask("SELECT 'plugin', PLUGIN_NAME, CONCAT(@@plugin_dir, '/', PLUGIN_LIBRARY) "
