@@ -15,6 +15,13 @@ bool awaits_choice_of_copy(Status const& status, std::string const& resource) {
            });
 }
 
+bool has_started_without_data(Status const& status, std::string const& resource, NodeIndex owner) {
+    auto const replicated = status.replicated.find(resource);
+    if (replicated == status.replicated.end() || awaits_choice_of_copy(status, resource)) return false;
+    auto const& copies = replicated->second.copies;
+    return copies[at(owner)].state.role == CopyRole::replica && !copies[at(owner)].current && copies[at(other(owner))].current;
+}
+
 }  // namespace
 
 bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource) {
@@ -32,6 +39,13 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
     else
         finding = &found.add(hold.state == HoldStatus::State::held ? Cause::unit_held : Cause::hold_forgotten,
                              fact + ". It stays stopped, and its data stays available.", "When your work is done, " + start + ".");
+    if (has_started_without_data(found.status, resource.name, *group.owner)) {
+        std::string const& peer = found.status.nodes[at(other(*group.owner))].name;
+        finding->message = fmt::format("{}. Its start has failed, because the copy on {} is not current.", fact, owner);
+        finding->next =
+            fmt::format("To restore a backup, stop the unit first. To use the data on {0}: clusterctl copy use {1} --node {0}",
+                        peer, resource.name);
+    }
     finding->summary = name + (hold.state == HoldStatus::State::forgotten ? " is still stopped" : " is stopped");
     finding->group = group.name;
     finding->resource = resource.name;

@@ -99,9 +99,11 @@ private:
 
     void await(char const* act, std::function<bool()> const& is_done) {
         for (Instant const end = boot_now() + longest_server_change; look(), !is_done();
-             std::this_thread::sleep_for(server_look_pace))
+             std::this_thread::sleep_for(server_look_pace)) {
+            if (interrupted) throw Stop{exit_interrupted, "systemd has cancelled the order"};
             if (boot_now() > end)
                 throw Stop{exit_failed, fmt::format("the server did not {} in time. See 'clusterctl status {}'", act, resource_)};
+        }
     }
 
     bool needs_choice() const { return own_copy().undecided || (is_owner() && own_copy().kept); }
@@ -122,7 +124,10 @@ private:
         bool const has_no_copy =
             is_owner() && own_copy().state.role == CopyRole::replica && !own_copy().current && !own_copy().chosen;
         if (has_no_copy && !status_.replicated.at(resource_).spec.accepts_loss)
-            throw Stop{exit_failed, fmt::format("the copy on {} is not current. See 'clusterctl status {}'", node(), resource_)};
+            throw Stop{exit_failed, fmt::format("the copy on {0} is not current, so its server only allows reading. To restore a "
+                                                "backup, stop the unit first. To return to the data on {1}, run 'clusterctl copy "
+                                                "use {2} --node {1}'",
+                                                node(), peer, resource_)};
     }
 
     std::string const& node() const { return status_.nodes[at(status_.self)].name; }

@@ -125,6 +125,35 @@ def restore_database(oracle, unit, data):
     assert "after-the-backup" not in oracle.read()
 
 
+def plugins(oracle):
+    owner = oracle.app.owner()
+    replica = oracle.pair.other(owner)
+
+    def is_loaded():
+        return "SERVER_AUDIT" in replica.sh("mariadb -e 'SHOW PLUGINS'")
+    oracle.act("A plugin", """mariadb -e "INSTALL SONAME 'server_audit'; SET GLOBAL server_audit_logging = ON" """)
+    wait_for("the plugin on the replica", is_loaded, limit=60)
+    assert "push your records out" in " ".join(owner.run(["clusterctl", "compare"], check=False).stdout.split())
+    oracle.act("Its removal", """mariadb -e "UNINSTALL SONAME 'server_audit'" """)
+    wait_for("its removal from the replica", lambda: not is_loaded(), limit=60)
+
+
+def failed_restore(oracle):
+    """The server then starts on an empty directory, which must never become the primary."""
+    owner = oracle.app.owner()
+    owner.sh("mariadb-backup --backup --user root --target-dir /root/copy; mariadb-backup --prepare --target-dir /root/copy\n"
+             "systemctl stop mariadb; rm -r /var/lib/mysql/*; ! mariadb-backup --copy-back --target-dir /root/copy")
+    assert owner.systemctl("start", "mariadb", check=False).returncode != 0
+    assert "copy use" in findings(owner, "unit-held")[0]["next"]
+    owner.sh("systemctl start --no-block mariadb; sleep 1; systemctl stop mariadb; rm -r /var/lib/mysql/*\n"
+             "mariadb-backup --copy-back --force-non-empty-directories --target-dir /root/copy; chown -R mysql: /var/lib/mysql",
+             timeout=60)
+    assert owner.systemctl("start", "mariadb", check=False).returncode != 0
+    owner.clusterctl("copy", "use", "mariadb-db", "--node", owner.name, input="mariadb-db\n")
+    owner.systemctl("start", "mariadb")
+    oracle.read()
+
+
 @pytest.mark.parametrize("kind", [pytest.param(each, id=name, marks=pytest.mark.pair(**options_for(each)))
                                   for name, each in (("mariadb", NotesOnMariaDb), ("postgres", NotesOnPostgres))])
 def test_database(pair, kind):
@@ -143,13 +172,12 @@ def test_database(pair, kind):
     standby = pair.other(oracle.app.owner())
     standby.systemctl("restart", unit)
     oracle.move()
+    if not is_postgres:
+        plugins(oracle)
     restore_database(oracle, unit, data)
     pair.other(oracle.app.owner()).clusterctl("status")
     if not is_postgres:
-        replica = pair.other(oracle.app.owner())
-        for verb, is_loaded in (("INSTALL", True), ("UNINSTALL", False)):
-            oracle.act(f"{verb} SONAME", f"mariadb -e \"{verb} SONAME 'ha_archive'\"")
-            wait_for("the replica", lambda: ("ARCHIVE" in replica.sh("mariadb -e 'SHOW PLUGINS'")) == is_loaded, limit=60)
+        failed_restore(oracle)
         oracle.act("A binary log", "printf '[mariadbd]\\nlog_bin = own\\n' >/etc/mysql/conf.d/log.cnf", "systemctl restart mariadb")
         wait_for("the warning", lambda: "log_bin is ignored" in pair.alpha.sh("clusterctl status || true"))
     if is_postgres:
