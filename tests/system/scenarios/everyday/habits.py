@@ -141,6 +141,8 @@ def plugins(oracle):
 def failed_restore(oracle):
     """The server then starts on an empty directory, which must never become the primary."""
     owner = oracle.app.owner()
+    owner.clusterctl("copy", "discard", "mariadb-db", "--node", oracle.pair.other(owner).name, input="mariadb-db\n")
+    settle(owner)
     owner.sh("mariadb-backup --backup --user root --target-dir /root/copy; mariadb-backup --prepare --target-dir /root/copy\n"
              "systemctl stop mariadb; rm -r /var/lib/mysql/*; ! mariadb-backup --copy-back --target-dir /root/copy")
     assert owner.systemctl("start", "mariadb", check=False).returncode != 0
