@@ -148,10 +148,16 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
     auto const timers = systemctl::list({"list-units", "--type=timer", "--state=active"}, systemctl::query_timeout);
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
     for (systemctl::ListedUnit const& timer : *timers) find_timer(marks, timer.name, jobs, named);
-    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
-        for (std::string const& path : machine::paths_matching(pattern))
-            if (!machine::program_path(machine::system_names().cron_program).empty()) find_cron_file(marks, path, jobs, named);
+    if (machine::program_path(machine::system_names().cron_program).empty()) return jobs;
+    for (std::string const& path : cron_files()) find_cron_file(marks, path, jobs, named);
     return jobs;
+}
+
+Texts cron_files() {
+    Texts files;
+    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
+        std::ranges::copy(machine::paths_matching(pattern), std::back_inserter(files));
+    return files;
 }
 
 void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit) {

@@ -32,6 +32,9 @@ void guard_cron_files(Texts const& paths, std::string const& group, bool starts_
 // Takes the guard out of this node's cron files that depend on the unit, if there are any. Throws Stop.
 void release_cron_jobs(std::string const& unit);
 
+// The files in which find_jobs() looks for cron jobs.
+Texts cron_files();
+
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.
 Texts own_unit_files(ServiceDescription const& service);
 

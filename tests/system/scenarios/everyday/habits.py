@@ -246,10 +246,14 @@ def test_holds_and_faults(pair):
         assert app.owner() is survivor and owner.group("notes")["failovers_in_window"] == 1
 
 
-@pytest.mark.pair(**options_for(Notes))
+class NotesWithCron(Notes):
+    packages = (*Notes.packages, "cron")
+
+
+@pytest.mark.pair(**options_for(NotesWithCron))
 def test_reports(pair):
     """What cannot be as on one machine is said in time."""
-    oracle = Oracle(pair, Notes)
+    oracle = Oracle(pair, NotesWithCron)
     alpha, beta = pair.both
     alpha.write("/etc/cron.d/dump", "0 3 * * * root tar -cf /root/dump.tar /var/lib/notes\n")
     wait_for("the job's report", lambda: "/etc/cron.d/dump" in str(findings(alpha, "state-unprotected")), limit=180, every=2)
