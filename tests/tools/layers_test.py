@@ -49,12 +49,12 @@ EXCEPTIONS = {("clusterd/duties/duty.hpp", "clusterd/programs/worker/options.hpp
 # Each job has one mechanism. Only the files with these endings may contain what a second one would contain.
 ONE_OF = {
     "runs a tool": (r"os::run_child\(", (
-        "mirrors/mirror_actions.cpp", "accounts_job.cpp", "storage_tools.cpp", "running/programs.cpp", "databases/machine/programs.cpp",
+        "mirrors/mirror_actions.cpp", "accounts_job.cpp", "storage_tools.cpp", "running/programs.cpp", "machine/programs.cpp",
         "preparation.cpp", "machine/sandboxed_start.cpp", "restart_test.cpp", "agent/alert.cpp", "check_verb.cpp",
         "direct_cluster.cpp", "inspection_tools.cpp", "mariadb/settings.cpp")),
     "runs systemctl": (r'"systemctl"[,)}]', (
-        "os/systemctl.cpp", "machine_steps.hpp", "from_keepalived.cpp", "from_pacemaker.cpp", "cutover/takeover.cpp", "way_back.cpp",
-        "keepalived_stops.cpp")),
+        "os/systemctl.cpp", "machine_steps.hpp", "from_keepalived.cpp", "from_pacemaker.cpp", "cutover/takeover.cpp",
+        "way_back.cpp", "keepalived_stops.cpp")),
     "reads a unit's commands and files": (r'"(EnvironmentFiles|DropInPaths)"|argv\[\]="', ("service/description.cpp",)),
     "lists a cgroup": (r'"[^"\n]*cgroup\.procs"', (
         "service/processes.cpp", "guard/cgroup.cpp", "guard/spawn.cpp", "sandbox_cgroup.cpp", "service_activity.cpp")),
@@ -67,7 +67,8 @@ ONE_OF = {
     "writes JSON as text": (r"""json_text\(|rfind\('\}'\)|\{\{\\?"\w+\\?":""", (
         "wire/api.cpp", "wire/api.hpp", "json_builder.cpp", "diagnosis/status.cpp", "role_endpoints.cpp")),
     "runs apt-get or dnf": (
-        r'\{"(apt-get|dnf)",|(^|[;&|({]|\b(exec|patiently|then|else|if))\s*(apt-get|dnf) +(-|install|upgrade|update)|DEBIAN_FRONTEND',
+        r'\{"(apt-get|dnf)",|(^|[;&|({]|\b(exec|patiently|then|else|if))\s*(apt-get|dnf) +(-|install|upgrade|update)'
+        r"|DEBIAN_FRONTEND",
         ("packaging/package-manager", "packaging/build-release", "packaging/install-deps")),
     "reads a file server's settings": (r'"server_scope"|"serveralias"|bool samba_includes', (
         "server_settings.cpp", "configuration_walk.cpp", "configuration_walk.hpp")),

@@ -26,7 +26,7 @@ public:
         HelperWorld::equip(machine, performer);
         performer.offer<RunProgram>(
             [&](RunProgram const& action) { return ProgramOutcome{0, output_of(machine, action.command)}; });
-        performer.offer<QueryDaemon>([&](auto const&) { return machine.files.at(state_directory); });
+        performer.offer<QueryDaemon>([&](auto const&) { return machine.files.at(usual_state_directory); });
     }
 
     Status status_on(Box& machine) override {
@@ -76,13 +76,15 @@ public:
 
 private:
     static bool has_group(Box const& machine) {
-        return machine.files.contains(state_directory) && machine.files.at(state_directory).find("<group") != std::string::npos;
+        return machine.files.contains(usual_state_directory) &&
+               machine.files.at(usual_state_directory).find("<group") != std::string::npos;
     }
 
     void obey(Command const& order) override {
         if (order.verb == Verb::offline) offline_ = true;
         if (order.verb == Verb::move) owner_ = order.to == "alpha" ? NodeIndex::a : NodeIndex::b;
-        if (order.verb == Verb::apply) box(0).files.at(state_directory) = box(1).files.at(state_directory) = order.config->xml;
+        if (order.verb == Verb::apply)
+            box(0).files.at(usual_state_directory) = box(1).files.at(usual_state_directory) = order.config->xml;
     }
 
     std::string output_of(Box& machine, Texts const& words) const {

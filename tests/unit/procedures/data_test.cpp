@@ -1,7 +1,7 @@
 // `add data` and its hand-back, on a model whose service writes at every moment and fails over with its node.
+#include "config/resource_types/data.hpp"
 #include "clusterd/features/data/model/data_steps.hpp"
 #include "config/edit/edits.hpp"
-#include "config/resource_types/data.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
 
 namespace clusterd::procedures::model {

@@ -35,13 +35,13 @@ void HelperWorld::equip(Box& machine, Performer& performer) {
     equip_with_files(machine, performer);
     equip_with_vote(machine, performer);
     performer.offer<ClaimState>([&](auto const&) {
-        if (machine.files.contains(state_directory)) throw Stop{exit_refused, "there is state"};
+        if (machine.files.contains(usual_state_directory)) throw Stop{exit_refused, "there is state"};
         performer.note(EraseState{});
     });
-    performer.offer<EraseState>([&](auto const&) { machine.files.erase(state_directory); });
+    performer.offer<EraseState>([&](auto const&) { machine.files.erase(usual_state_directory); });
     performer.offer<StartDaemon>([&](auto const&) {
         machine.running.insert(daemon_unit);
-        machine.files[state_directory] = machine.files.at(configuration_path);
+        machine.files[usual_state_directory] = machine.files.at(configuration_path);
     });
     performer.offer<StopDaemon>([&](auto const&) { machine.running.erase(daemon_unit); });
     performer.offer<AwaitPeerStop>([&](AwaitPeerStop const& action) {
@@ -108,7 +108,7 @@ int HelperWorld::having(std::string const& path) const {
 }
 
 bool HelperWorld::is_a_pair() const {
-    return running(daemon_unit) == 2 && enabled(daemon_unit) == 2 && having(key_path) == 2 && having(state_directory) == 2 &&
+    return running(daemon_unit) == 2 && enabled(daemon_unit) == 2 && having(key_path) == 2 && having(usual_state_directory) == 2 &&
            (witness ? box(2).files.contains("pair") : !vote.empty());
 }
 

@@ -52,7 +52,7 @@ public:
     LostBeta() {
         vote = "uuid";
         box(0).running = box(0).enabled = {daemon_unit};
-        box(0).files = {{key_path, "old"}, {state_directory, "xml"}, {"/etc/app", "edited"}, {"/etc/password", "s3same"}};
+        box(0).files = {{key_path, "old"}, {usual_state_directory, "xml"}, {"/etc/app", "edited"}, {"/etc/password", "s3same"}};
         box(1).running = box(1).enabled = {"app"};
     }
 
@@ -73,7 +73,7 @@ public:
         order_ = {head ? unpack<StoredSetup>(head->plan) : StoredSetup()};
         order_.is_resumed = true;
         if (head) settle_procedure(*this, replacement_procedure(order_));
-        if (having(state_directory) < 2) {
+        if (having(usual_state_directory) < 2) {
             order_ = {new_pair().stored, {"/etc/password"}, {"app"}, "xml", VotePlace()};
             order_.stored.replacement = {
                 .rotates_key = true, .has_files = true, .has_mirror = true, .pauses = true, .had_permit = true};
@@ -84,15 +84,15 @@ public:
     }
 
     void react() override {
-        if (box(1).running.contains(daemon_unit)) box(1).files[state_directory] = "xml";
+        if (box(1).running.contains(daemon_unit)) box(1).files[usual_state_directory] = "xml";
     }
 
     void check() override {
-        EXPECT_TRUE(box(0).files.contains(state_directory) && box(0).enabled.contains(daemon_unit));
+        EXPECT_TRUE(box(0).files.contains(usual_state_directory) && box(0).enabled.contains(daemon_unit));
         EXPECT_EQ(box(0).running.contains(daemon_unit), box(0).on);
         EXPECT_FALSE(box(1).running.contains("app") && box(1).running.contains(daemon_unit));
         joined_ = joined_ || running(daemon_unit) == 2;
-        EXPECT_TRUE(!joined_ || box(1).files.contains(state_directory));
+        EXPECT_TRUE(!joined_ || box(1).files.contains(usual_state_directory));
     }
 
     bool is_complete() const override {
@@ -117,13 +117,13 @@ TEST(SetupProcedure, KeepsAPairThatAnOperatorHasPutIntoService) {
     FirstDay whole(false), world(false);
     whole.play({});
     world.play({{Mishap::cut_both, whole.moments() * 2 / 3}});
-    ASSERT_EQ(world.having(state_directory), 2);
+    ASSERT_EQ(world.having(usual_state_directory), 2);
     world.box(0).running = world.box(0).enabled = {daemon_unit};
-    world.box(0).files[state_directory] = "a year of changes";
+    world.box(0).files[usual_state_directory] = "a year of changes";
     EXPECT_FALSE(world.play({}));
     world.box(1).running = world.box(1).enabled = {daemon_unit};
     EXPECT_TRUE(world.play({}));
-    EXPECT_EQ(world.box(0).files[state_directory], "a year of changes");
+    EXPECT_EQ(world.box(0).files[usual_state_directory], "a year of changes");
 }
 
 TEST(ReplacementProcedure, ALaterRunKeepsTheNewNodesEditsAndSurvivesABlankSurvivor) {

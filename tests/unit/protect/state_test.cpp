@@ -1,7 +1,7 @@
 // Which of the paths of an application status reports as state.
+#include "clusterd/features/protect/machine/state.hpp"
 #include "clusterd/features/protect/machine/host_names.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
-#include "clusterd/features/protect/machine/state.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/parse.hpp"
 

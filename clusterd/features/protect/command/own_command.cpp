@@ -1,7 +1,6 @@
 #include "clusterd/features/protect/command/own_command.hpp"
 #include "config/text/words.hpp"
 
-
 #include <fstream>
 
 namespace clusterd::tool::protect {

@@ -53,7 +53,7 @@ bool finds_blank_peer(Session& session, RunningCluster const& cluster) {
             "Warning: ", Tone::warn);
     }
     session.step.clear();
-    return session.nodes[1] && session.facts[1].cluster_remnant != state_directory;
+    return session.nodes[1] && session.facts[1].cluster_remnant != usual_state_directory;
 }
 
 // The cluster may have been changed since the first day.

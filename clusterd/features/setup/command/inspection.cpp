@@ -88,7 +88,7 @@ std::string id_of_key() {
 
 std::string find_cluster_remnant() {
     constexpr char const* configuration = "/etc/clusterd/cluster.xml";
-    if (has_cluster_state()) return state_directory;
+    if (has_cluster_state()) return usual_state_directory;
     return std::filesystem::exists(std::filesystem::symlink_status(configuration)) ? configuration : "";
 }
 
@@ -133,7 +133,7 @@ MachineFacts inspect_machine(std::vector<std::string> const& units, std::vector<
 
 Delays measure_machine_delays() {
     Delays delays;
-    char const* const directory = std::filesystem::is_directory(state_directory) ? state_directory : "/var/lib";
+    char const* const directory = std::filesystem::is_directory(usual_state_directory) ? usual_state_directory : "/var/lib";
     // The file has no name, so nothing remains of it. A filesystem that does not support such files is not measured.
     if (UniqueFd const file(::open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600)); file)
         delays.disk_sync = worst_time_of(5, [&] {

@@ -100,11 +100,11 @@ Result<Done> check_new_machine(MachineFacts const& machine, NodeSpec const& node
         return Error{
             fmt::format("the new machine is called {}. If it is the right machine, run 'hostnamectl set-hostname {}' there",
                         machine.name, node.name)};
-    if (machine.cluster_remnant == state_directory)
+    if (machine.cluster_remnant == usual_state_directory)
         return Error{
             fmt::format("{} is not blank: {} holds the state of a cluster. If this is the old machine, run 'systemctl start "
                         "clusterd' there. If its state is damaged, move that directory's contents elsewhere",
-                        node.name, state_directory)};
+                        node.name, usual_state_directory)};
     for (LinkSpec const& link : node.links) {
         auto const address = parse_address(link.address);
         if (address && std::ranges::count(machine.addresses, format_address(*address), &OwnAddress::address) == 0)

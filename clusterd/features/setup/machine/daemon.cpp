@@ -53,12 +53,12 @@ void stop_daemon() {
 void erase_state(EraseState const& action) {
     // Somebody may have started the daemon since an earlier undo stopped it.
     stop_daemon();
-    for (fs::path const& entry : unit_files::entries_of_directory(state_directory)) {
+    for (fs::path const& entry : unit_files::entries_of_directory(usual_state_directory)) {
         if (entry.filename() == "lost+found") continue;
         fs::remove_all(entry);
         value_or_stop(os::sync_directory_of(entry));
     }
-    if (!action.keep_directory) ::rmdir(state_directory);
+    if (!action.keep_directory) ::rmdir(usual_state_directory);
     remove_daemon_leftovers();
 }
 
@@ -84,14 +84,14 @@ void start_daemon() {
 }  // namespace
 
 bool has_cluster_state() {
-    return std::ranges::any_of(unit_files::entries_of_directory(state_directory),
+    return std::ranges::any_of(unit_files::entries_of_directory(usual_state_directory),
                                [](auto const& entry) { return entry.filename() != "lost+found"; });
 }
 
 void offer_daemon_actions(Performer& performer) {
     performer.offer<ClaimState>([&performer](auto const&) {
-        if (has_cluster_state()) throw Stop{exit_refused, std::string(state_directory) + " holds the state of a cluster"};
-        performer.note(EraseState{fs::exists(state_directory)});
+        if (has_cluster_state()) throw Stop{exit_refused, std::string(usual_state_directory) + " holds the state of a cluster"};
+        performer.note(EraseState{fs::exists(usual_state_directory)});
     });
     performer.offer<EraseState>(erase_state);
     performer.offer<StartDaemon>([](auto const&) { start_daemon(); });

@@ -1,4 +1,4 @@
-// Gathers current evidence (features/update/model/evidence.hpp). A known failure is checked again, because it may just have been fixed.
+// Gathers current evidence (model/evidence.hpp). A known failure is checked again, because it may just have been fixed.
 #pragma once
 
 #include "clusterd/duties/duty.hpp"

@@ -10,7 +10,7 @@ inline constexpr int link_port = 7780;
 inline constexpr char const* configuration_directory = "/etc/clusterd/";
 inline constexpr char const* configuration_path = "/etc/clusterd/cluster.xml";
 inline constexpr char const* key_path = "/etc/clusterd/key";
-inline constexpr char const* state_directory = "/var/lib/clusterd";
+inline constexpr char const* usual_state_directory = "/var/lib/clusterd";
 inline constexpr char const* witness_directory = "/var/lib/clusterd-witness";
 inline constexpr char const* daemon_unit = "clusterd.service";
 

@@ -65,7 +65,7 @@ private:
     std::function<void(std::string const&)> report_;
     End end_ = End::never_contacted;
     bool committed_ = false;
-    JournalStorage const files_ = journal_files(journal_directory(state_directory));
+    JournalStorage const files_ = journal_files(journal_directory(usual_state_directory));
     Performer performer_{{files_.load, [this](std::string const& name, std::string const& text) { store(name, text); }}};
 };
 

@@ -83,7 +83,7 @@ void offer_helper_actions(Performer& performer) {
     offer_survey_actions(performer);
     offer_job_actions(performer);
     offer_unit_actions(performer);
-    offer_file_actions(performer, journal_attachments(journal_directory(state_directory), setup_journal));
+    offer_file_actions(performer, journal_attachments(journal_directory(usual_state_directory), setup_journal));
     offer_firewall_actions(performer);
     offer_vote_actions(performer);
     offer_daemon_actions(performer);
