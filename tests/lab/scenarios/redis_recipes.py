@@ -191,7 +191,8 @@ def redis_cluster(run):
     logging.getLogger("redis.cluster").disabled = True  # The client logs a traceback for each attempt that it repeats.
     nodes = [cluster.ClusterNode(f"{config.SERVICE_NET}.{host}", 7001) for host in (1, 2)]
     with Pair(run, ShardsAdapter("redis-cluster"), start=False) as pair:
-        shards = Shards(pair, lambda: cluster.RedisCluster(startup_nodes=nodes, **CLIENT_OPTIONS))
+        # This client would keep an incomplete table of slots for good.
+        shards = Shards(pair, lambda: cluster.RedisCluster(startup_nodes=nodes, require_full_coverage=True, **CLIENT_OPTIONS))
         shards.move()
         shards.kill()
         shards.power_cut()

@@ -75,8 +75,12 @@ class Notes(Application):
         self.alpha.sh("install -d -o eve /srv/attachments /var/cache/jotter")
         if self.pair.options.fanotify:  # Without it, only the directories that the account owns are searched.
             self.alpha.sh("chown root:eve /srv/attachments; chmod 775 /srv/attachments")
-        for place in ("var/cache/jotter/page", "var/log/jotter/more", "srv/attachments/photo"):
-            self.write("save/" + place)
+
+        def is_noticed():  # fanotify does not listen all the time.
+            for place in ("var/cache/jotter/page", "var/log/jotter/more", "srv/attachments/photo"):
+                self.write("save/" + place)
+            return state_findings(self.alpha)
+        wait_for("the new state to be noticed", is_noticed, limit=90, every=3)
         finding = await_state_finding(self.beta, "/srv/attachments")
         print(self.alpha.sh("clusterctl status || true"))
         expect(len(state_findings(self.alpha)) == 1, "nothing about logs and caches", state_findings(self.alpha))
