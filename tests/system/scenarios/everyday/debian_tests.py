@@ -48,8 +48,8 @@ class Redis(Application):
 
 class LocalSamba(Samba):
     def configure(self):
-        # On a shared disk, dora needs her own ID.
-        self.pair.both[-1].sh("userdel other1000 || true; groupdel -f other1000 || true")
+        # On a shared disk, dora and the users that Debian's tests create need their own IDs.
+        self.pair.both[-1].sh("for name in other{1000..1009}; do userdel $name || true; groupdel -f $name || true; done")
         super().configure()
 
     def read(self):
