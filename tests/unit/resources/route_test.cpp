@@ -155,7 +155,8 @@ TEST_F(Routes, GoesWithItsInterface) {
     auto const route = usual();
     ASSERT_EQ(route->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_a("link set eth0 down"));
-    DriverOutcome const outcome = told();
+    DriverOutcome outcome = told();
+    if (outcome.state == ResourceState::online) outcome = told();  // The kernel reports the link before it removes the route.
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_FALSE(outcome.restart_here);
     EXPECT_THAT(outcome.message, HasSubstr("interface eth0 is down"));
