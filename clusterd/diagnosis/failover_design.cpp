@@ -1,6 +1,8 @@
 // The part of failover_verdict.hpp that follows from the configuration, and the verdict's words.
 #include "clusterd/diagnosis/failover_verdict.hpp"
 
+#include "clusterd/core/model/names.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -91,6 +93,7 @@ std::string verdict_sentences(FailoverVerdict const& verdict) {
         text += " clusterd cannot tell which writes a failover loses.";
     else if (loss_applies(verdict) && verdict.loss != failover_loss::no_data)
         text += fmt::format(" A failover loses {}.", loss_text(verdict));
+    if (loss_applies(verdict) && !verdict.left_out.empty()) text += fmt::format(" You have left out {}.", listed(verdict.left_out));
     return verdict.next.empty() ? text : text + " " + verdict.next;
 }
 

@@ -60,7 +60,8 @@ public:
         if (!group_.wanted_online) return {failover_answer::offline, "", verdict.loss, verdict.max_loss_ms};
         if (verdict.answer == failover_answer::no) return verdict;
         if (group_.owner) verdict.to = standby().name;
-        if (leaves_state_behind()) {
+        verdict.left_out = group_.left_out;
+        if (!verdict.left_out.empty() || leaves_state_behind()) {
             verdict.loss = failover_loss::unprotected_state;
             verdict.max_loss_ms = -1;
         }

@@ -61,6 +61,7 @@ struct StateReport {
     std::string question = {};  // The DescribeParts for the parts, in their order.
     Texts watched = {};         // The report is out of date when the stamp of these paths changes.
     std::uint32_t stamp = 0;
+    std::vector<SeenWrite> left_out = {};  // Data and databases that would not follow, by an administrator's choice.
 };
 
 // The path of a <data> on a node that does not mount it, and the newest file that was written there. Times are the wall clock's.

@@ -101,6 +101,7 @@ struct FailoverVerdict {
     std::string code = {};          // This and the next two say why the answer is not "automatic".
     std::string reason = {};
     std::string next = {};
+    std::vector<std::string> left_out = {};  // The part of the unprotected state that an administrator has accepted.
     bool operator==(FailoverVerdict const&) const = default;
 };
 struct GroupStatus {
@@ -123,6 +124,7 @@ struct GroupStatus {
     std::vector<TrialStatus> trials = {};
     std::optional<FinishingStatus> finishing = {};
     std::vector<DataStatus> data = {};
+    std::vector<std::string> left_out = {};  // The paths and databases that a failover leaves behind on purpose.
     FailoverVerdict failover = {};
 };
 struct QuorumStatus {

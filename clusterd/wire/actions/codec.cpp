@@ -109,7 +109,7 @@ BOOST_DESCRIBE_STRUCT(WatchedGroup, (), (name, units, users, candidates, settled
 BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command, is_advice, is_part))
 BOOST_DESCRIBE_STRUCT(ExpectedPart, (), (name, state, finding))
 CLUSTERD_MESSAGE(WatchOrder, (groups, mounts));
-CLUSTERD_MESSAGE(StateReport, (error, states, watch, parts, question, watched, stamp));
+CLUSTERD_MESSAGE(StateReport, (error, states, watch, parts, question, watched, stamp, left_out));
 BOOST_DESCRIBE_STRUCT(StandbyDirectory, (), (path, since_ms, file, written_ms))
 CLUSTERD_PACKABLE(StandbyDirectories);
 

@@ -59,6 +59,16 @@ TEST_F(Verdicts, TheLossIsThatOfTheWeakestStorage) {
     EXPECT_EQ(loss_with({.replicated = true, .agent_replicates = true}), "an unknown amount");
 }
 
+TEST_F(Verdicts, StateThatWasLeftOutIsALossButNoProblem) {
+    status.groups[0].left_out = {"/srv/uploads", "mariadb.service"};
+    EXPECT_EQ(verdict_sentences(judged().groups[0].failover),
+              "Fails over automatically. A failover loses unprotected state. You have left out /srv/uploads, mariadb.service.");
+    EXPECT_EQ(status.groups[0].failover.max_loss_ms, -1);
+    EXPECT_EQ(parse_status(status_json(status))->groups[0].failover, status.groups[0].failover);
+    EXPECT_EQ(loss_text(status.groups[1].failover), "at most 30 s of writes");
+    EXPECT_TRUE(problems().empty());
+}
+
 TEST_F(Verdicts, WithOnlyARouterDataFailsOverByHand) {
     use_router();
     spec.groups[1].resources[1].traits = {};

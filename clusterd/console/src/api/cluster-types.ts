@@ -77,6 +77,7 @@ export interface FailoverVerdict {
   label: string;
   to: string | null;
   loss_text: string;
+  left_out?: string[];
   code: string | null;
   reason: string | null;
   next: string | null;

@@ -125,6 +125,27 @@ def test_mail_of_a_power_cut(pair: Pair) -> None:
     assert "group: main shop" in takeover and "running without the other node" in takeover
 
 
+def test_data_that_was_left_out(pair: Pair) -> None:
+    alpha, beta = pair.both
+
+    def await_loss(loss: str) -> None:
+        wait_for(f"the loss '{loss}'", lambda: all(node.group("shop")["failover"]["loss"] == loss for node in pair.both), every=1)
+
+    beta.write("/var/lib/shop/index.html", "shop")  # Without a front page, its trial start would fail.
+    assert "A failover loses unprotected state" in protect(pair, "shop", "--without", "/var/lib/shop")
+    await_loss("unprotected-state")
+    beta.systemctl("restart", "clusterd")
+    settle(alpha)
+    await_all_well(pair)
+    await_loss("unprotected-state")
+    for node in pair.both:
+        assert "unprotected state" in screen(node) and "/var/lib/shop" not in str(node.status()["warnings"])
+        for text in (screen(node, "status", "shop"), screen(node, "check-standby")):
+            assert "automatically. A failover loses unprotected state. You have left out /var/lib/shop." in " ".join(text.split())
+    alpha.clusterctl("protect shop --with /var/lib/shop --storage copy --yes --no-test")
+    await_loss("recent-writes")
+
+
 @pytest.mark.pair(vote="gateway")
 def test_only_a_router(pair: Pair) -> None:
     alpha, beta = pair.both

@@ -13,7 +13,9 @@ export function lookOfVerdict(verdict: FailoverVerdict | undefined): Look {
 }
 
 function lossOf(verdict: FailoverVerdict | undefined): string {
-  return verdict && !["no", "offline"].includes(verdict.answer) ? `A failover loses ${verdict.loss_text}.` : "";
+  if (!verdict || ["no", "offline"].includes(verdict.answer)) return "";
+  const choice = verdict.left_out?.length ? ` You have left out ${verdict.left_out.join(", ")}.` : "";
+  return `A failover loses ${verdict.loss_text}.${choice}`;
 }
 
 export function FailoverLine({ group: { failover } }: { group: Group }) {

@@ -3,6 +3,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/background_pause.hpp"
 #include "clusterd/features/standby/duty/duties.hpp"
+#include "clusterd/features/standby/duty/state/left_out_state.hpp"
 #include "clusterd/features/standby/duty/state/part_comparison.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/own_service.hpp"
@@ -81,8 +82,16 @@ public:
         task_.run_within(state_survey_delay);
     }
 
-    void peer_connected() override { parts_.ask(); }
-    void from_peer(std::string_view /*payload*/) override { parts_.ask(); }
+    void peer_connected() override {
+        left_out_.peer_connected();
+        parts_.ask();
+    }
+
+    void from_peer(std::string_view payload) override {
+        if (!left_out_.take_from_peer(payload)) parts_.ask();
+    }
+
+    void complete(Status& status) const override { left_out_.add_to(status); }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
         return verb == "survey" ? std::optional(api::Access::all) : std::nullopt;
@@ -159,6 +168,7 @@ private:
         auto report = procedures::unpack<StateReport>(procedures::value_or_stop(line));
         if (!report.error.empty()) throw procedures::Stop{.message = report.error};
         states_ = std::move(report.states);
+        left_out_.replace_own(std::move(report.left_out));
         failures_ = 0;
         parts_.expect(std::move(report.parts), std::move(report.question));
         changes_.expect(std::move(report.watched), report.stamp);
@@ -290,6 +300,7 @@ private:
     std::string failure_;
     Instant paid_until_ = long_ago, changes_paid_until_ = long_ago, surveyed_ = long_ago;
     bool has_seen_change_ = false;  // Since the last survey began.
+    LeftOutState left_out_{post_};
     PartComparison parts_{context_, post_, [this] { publish(); }};
     MachineChanges::Subscription changes_{context_.standby.changes(), {}, [this] { survey_after_change(); }};
     std::unique_ptr<Job> survey_job_, watch_job_;

@@ -42,6 +42,7 @@ public:
                 requested_.without.push_back(each.in.substr(6));
             else if (each.in.find(":/") != std::string::npos && !each.in.starts_with("state:"))
                 acknowledged_.push_back(each.in.substr(each.in.find(":/") + 1));
+        left_out_ = requested_.without;
         // Each node has its own state of a resource that runs on both.
         for (ResourceSpec const& each : group.resources) {
             Attributes const given(each.attributes);
@@ -68,10 +69,8 @@ public:
         procedures::WatchedGroup watched{
             .name = group_.name, .users = {facts.users.begin(), facts.users.end()}, .settled = requested_.without};
         for (LeftBehind const& each : state_among(facts, spec_, group_.name)) {
-            if (!lies_in(each.name, requested_.without))
-                report.states.push_back({group_.name, main_->name, each.name, each.reason, command_for(each.name, facts)});
+            add_state_to(report, each, facts);
             watched.settled.push_back(each.name);
-            stored.push_back({group_.name, each.name});
         }
         for (std::string const& path : facts.named_after_host)
             if (!lies_in(path, requested_.without))
@@ -130,12 +129,28 @@ private:
         return std::ranges::any_of(places, [&name](std::string const& place) { return lies_within(name, place); });
     }
 
+    void add_state_to(StateReport& report, LeftBehind const& state, Facts const& facts) {
+        if (!lies_in(state.name, requested_.without))
+            report.states.push_back({group_.name, main_->name, state.name, state.reason, command_for(state.name, facts)});
+        // As in the plan, a doubt that the administrator has dismissed is no loss.
+        if (!state.name.starts_with('/') || treatment_of(state.name, facts.paths.at(state.name)) == Treatment::data)
+            add_if_left_out(report, state.name);
+        stored.push_back({group_.name, state.name});
+    }
+
+    void add_if_left_out(StateReport& report, std::string const& name) const {
+        auto const is_known = [&](SeenWrite const& each) { return each.group == group_.name && each.path == name; };
+        if (lies_in(name, left_out_) && std::ranges::none_of(report.left_out, is_known))
+            report.left_out.push_back({group_.name, name});
+    }
+
     void add_volumes_to(StateReport& report) {
         auto const container = std::ranges::find(group_.resources, "container", &ResourceSpec::type);
         ResourceSpec const* const named = container != group_.resources.end() ? &*container : main_;
         if (named == nullptr) return;
         std::string const command = join_words({"clusterctl", "protect", Attributes(named->attributes).text("unit", group_.name)});
         for (LeftBehind const& each : volumes_left_behind(units_, spec_, group_.name)) {
+            add_if_left_out(report, each.name);
             if (lies_in(each.name, requested_.without)) continue;
             report.states.push_back({group_.name, named->name, each.name, each.reason, command});
             requested_.without.push_back(each.name);
@@ -232,6 +247,7 @@ private:
     ResourceSpec const* main_ = nullptr;  // The findings name it.
     Texts units_;
     Texts acknowledged_;  // These files may differ between the nodes.
+    Texts left_out_;      // The administrator's choices. The survey adds what it has reported to `requested_.without`.
     ProtectOptions requested_;
 };
 
