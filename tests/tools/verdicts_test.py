@@ -8,12 +8,13 @@ import unittest
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "system"), str(TESTS / "lab")]
 verdicts = importlib.import_module("harness.verdicts")
+MESSAGES = {"note": "beta has taken over /srv from its copy, and up to 2 s of the last writes on alpha may be missing"}
 
 
-def result(answer: str, *kinds: str, until: float = 100) -> str:
-    events = [{"kind": kind, "time": 3 + index, "node": "beta", "group": "web", "message": ""}
+def result(answer: str, *kinds: str, until: float = 100, loss: str = "nothing") -> str:
+    events = [{"kind": kind, "time": 3 + index, "node": "beta", "group": "web", "message": MESSAGES.get(kind, "")}
               for index, kind in enumerate(("seeking", *kinds))]
-    return verdicts.compare(verdicts.Forecast("web", answer, "gateway-vote", "beta", 0, until), events)[0]
+    return verdicts.compare(verdicts.Forecast("web", answer, "gateway-vote", "beta", 0, until, loss), events)[0]
 
 
 class Comparison(unittest.TestCase):
@@ -25,6 +26,12 @@ class Comparison(unittest.TestCase):
         self.assertEqual(result("automatic"), "WRONG")
         self.assertEqual(result("automatic", "old-copy", until=10), "WRONG")
         self.assertEqual(result("manual", "takeover"), "WRONG")
+
+    def test_lost_writes(self) -> None:
+        self.assertEqual(result("automatic", "takeover", "note", loss="recent-writes"), "agrees")
+        self.assertEqual(result("automatic", "takeover", "note"), "WRONG")
+        self.assertEqual(result("automatic", "takeover", "loss-accepted"), "WRONG")
+        self.assertEqual(result("automatic", "takeover", "command", "loss-accepted"), "undecided")
 
     def test_the_scenario_interferes(self) -> None:
         self.assertEqual(result("automatic", until=5), "undecided")

@@ -34,6 +34,15 @@ class Forecast:
     survivor: str
     asked: float
     until: float = math.inf  # Then a node was booted or lost its power, or the scenario ended.
+    loss: str = "unknown"
+
+
+def unannounced_loss(forecast: Forecast, own: list[Event]) -> Event | None:
+    """The survivor reports missing writes, although the verdict said that there would be none."""
+    if forecast.answer != "automatic" or forecast.loss not in ("nothing", "no-data"):
+        return None
+    return next((each for each in own if each.get("group") == forecast.group
+                 and (each["kind"] == "loss-accepted" or " from its copy" in each["message"])), None)
 
 
 def compare(forecast: Forecast, events: list[Event]) -> tuple[str, str]:
@@ -48,15 +57,19 @@ def compare(forecast: Forecast, events: list[Event]) -> tuple[str, str]:
     if forecast.answer not in ("automatic", "manual", "no"):
         return "undecided", outcome
     noticed = any(each["kind"] in ("seeking", "alone") for each in own)
-    if taken == (forecast.answer == "automatic"):
+    if taken and (loss := unannounced_loss(forecast, own)):
+        end, outcome = loss, f"it lost writes, although the loss was '{forecast.loss}': {loss['message']}"
+    elif taken == (forecast.answer == "automatic"):
         return "agrees" if taken or noticed else "undecided", outcome
     decided = end["time"] if end else forecast.asked + TAKEOVER_LIMIT_S
     if decided > forecast.until or not noticed:
         return "undecided", outcome + ", but the scenario went on first"
     for each in seen:
-        if each["time"] <= decided + CLOCK_DIFFERENCE_S and (each["kind"] in CHANGES or each.get("code") in SECOND_FAULTS):
+        interferes = each["kind"] in CHANGES or each.get("code") in SECOND_FAULTS
+        if interferes and each is not end and each["time"] <= decided + CLOCK_DIFFERENCE_S:
             return "undecided", f"{outcome}, after this event: {each['message']}"
-    return "undecided" if taken and forecast.code not in LASTING_OBSTACLES else "WRONG", outcome
+    may_have_ended = taken and forecast.answer != "automatic" and forecast.code not in LASTING_OBSTACLES
+    return "undecided" if may_have_ended else "WRONG", outcome
 
 
 class Verdicts:
@@ -71,7 +84,8 @@ class Verdicts:
         asked = time.time()
         with contextlib.suppress(LabError, OSError, ValueError, subprocess.SubprocessError):
             status = json.loads(survivor.run(["clusterctl", "--json", "status"], timeout=10).stdout)
-            self.forecasts += [Forecast(each["name"], each["failover"]["answer"], each["failover"]["code"], survivor.name, asked)
+            self.forecasts += [Forecast(each["name"], each["failover"]["answer"], each["failover"]["code"], survivor.name, asked,
+                                        loss=each["failover"]["loss"])
                                for each in status["groups"] if "failover" in each and each["owner"] not in (None, status["node"])]
 
     def close(self) -> None:
