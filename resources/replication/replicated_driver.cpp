@@ -337,7 +337,7 @@ private:
     // A server that was there before the first choice of a copy may be in production.
     Result<Done> reclaim_data(Instant deadline) {
         if (state_.role != CopyRole::stopped) return Done{};
-        if (std::string const rival = orders().adopted ? "" : find_rival(); !rival.empty()) return Error{rival};
+        if (std::string const rival = orders().adopted ? "" : find_rival(deadline); !rival.empty()) return Error{rival};
         block_units(deadline);
         ForeignServer const server = orders().adopted ? engine_->foreign_server() : ForeignServer{};
         bool const is_adoption = std::exchange(awaited_adoption_, false);
@@ -365,14 +365,14 @@ private:
 
     // Describes the foreign server, if there is one. After a boot, the unit of a server in production may not have started it yet.
     // A package upgrade stops that unit for a while, which does not hand the server over either.
-    std::string find_rival() {
+    std::string find_rival(Instant deadline) {
         bool const adopted = orders().adopted;
         if (ForeignServer const server = engine_->foreign_server(); server.pid != 0) {
             awaited_adoption_ = awaited_adoption_ || !adopted;
             return foreign_server_text(server) + " is running on the data";
         }
         if (adopted) return {};
-        auto const unit = units_.busy_service(awaited_adoption_, boot_now() + copy_look_timeout / 2);
+        auto const unit = units_.busy_service(awaited_adoption_, deadline);
         if (!unit) return "systemd does not answer, so a server that clusterd did not start may be starting";
         if (unit->empty()) return {};
         awaited_adoption_ = true;
@@ -402,7 +402,7 @@ private:
     }
 
     void explain_stop(CopyState& state) {
-        std::string const rival = find_rival();
+        std::string const rival = find_rival(boot_now() + copy_look_timeout / 2);
         state.foreign_server = !rival.empty();
         state.has_data = state.has_data || state.foreign_server;
         if (!start_failure_.empty())
