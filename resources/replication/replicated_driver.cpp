@@ -373,6 +373,7 @@ private:
         }
         if (adopted) return {};
         auto const unit = units_.busy_service(awaited_adoption_, deadline);
+        systemd_is_silent_ = !unit;
         if (!unit) return "systemd does not answer, so a server that clusterd did not start may be starting";
         if (unit->empty()) return {};
         awaited_adoption_ = true;
@@ -402,7 +403,8 @@ private:
     }
 
     void explain_stop(CopyState& state) {
-        std::string const rival = find_rival(boot_now() + copy_look_timeout / 2);
+        // A reload silences systemd for seconds. Once it has missed a long wait, another could overrun the call's deadline.
+        std::string const rival = find_rival(boot_now() + (systemd_is_silent_ ? copy_look_timeout / 2 : time_for_patient_look()));
         state.foreign_server = !rival.empty();
         state.has_data = state.has_data || state.foreign_server;
         if (!start_failure_.empty())
@@ -435,6 +437,10 @@ private:
     // A busy server would miss every short look, so the next ones get more time. The core's calls wait meanwhile.
     Duration time_for_look() {
         if (silent_since_ == forever || view().properties.contains(storage_stalled_key)) return copy_look_timeout;
+        return time_for_patient_look();
+    }
+
+    Duration time_for_patient_look() const {
         return std::max(copy_look_timeout, std::min({hang_timeout_, longest_look_timeout, resource_.online_timeout / 2,
                                                      resource_.offline_timeout / 2}));
     }
@@ -550,6 +556,7 @@ private:
     std::unique_ptr<Engine> const engine_;
     ServerUnits units_;
     bool awaited_adoption_ = false;
+    bool systemd_is_silent_ = false;
     std::vector<Finding> adoption_lacks_;
     Instant next_adoption_check_ = long_ago;
     std::string blocking_failure_;

@@ -1,4 +1,4 @@
-"""systemd answers nobody while it reloads, which takes seconds on a busy machine. A database's first start waits for it."""
+"""systemd answers nobody while it reloads, which takes seconds on a busy machine. A new database waits for it."""
 import pytest
 
 from harness.old_managers import boot_without_servers
@@ -7,22 +7,40 @@ from harness.votes import QUORUM
 from scenarios.containers.web_group import cluster_with
 
 GROUP = '<group name="cache"><redis name="cache-server" data="/var/lib/redis" config="/etc/redis/redis.conf"/></group>'
-RELOADS = "for _ in 1 2 3 4 5 6; do systemctl daemon-reload; sleep 0.1; done"
+RELOADS = "for _ in $(seq 12); do systemctl daemon-reload; sleep 0.1; done"
+
+pytestmark = pytest.mark.pair(release="bare", alike=True, stage="off", installed=("redis-server",))
 
 
-@pytest.mark.pair(release="bare", alike=True, stage="off", installed=("redis-server",))
-def test_first_start_of_a_database(pair: Pair) -> None:
-    alpha, beta = pair.both
-    boot_without_servers(pair, alpha, beta)
+def start_reloads(pair: Pair) -> None:
+    for node in pair.both:
+        node.write("/etc/systemd/system-generators/slow", "#!/bin/sh\nsleep 1.5\n", 0o755)
+        node.run(["systemd-run", "--unit", "reloads", "sh", "-c", RELOADS])
+
+
+def install(pair: Pair) -> None:
+    boot_without_servers(pair, *pair.both)
     for node in pair.both:
         node.install_clusterd()
+
+
+def test_first_start_of_a_database(pair: Pair) -> None:
+    install(pair)
     pair.configure(cluster_with(GROUP))
     for node in pair.both:
         node.start_clusterd()
-        node.write("/etc/systemd/system-generators/slow", "#!/bin/sh\nsleep 1.5\n", 0o755)
-    for node in pair.both:
-        node.run(["systemd-run", "--unit", "reloads", "sh", "-c", RELOADS])
-    alpha.clusterctl("quorum", "init", QUORUM, "--cluster", "system")
+    start_reloads(pair)
+    pair.alpha.clusterctl("quorum", "init", QUORUM, "--cluster", "system")
     pair.await_online("cache")
     for node in pair.both:
         assert "the server did not start" not in node.sh("clusterctl events")
+
+
+def test_a_new_database_is_no_foreign_server(pair: Pair) -> None:
+    install(pair)
+    idle = '<group name="idle"><dummy name="nothing"/></group>'
+    pair.start(cluster_with(idle), "system")
+    pair.await_online("idle")
+    start_reloads(pair)
+    pair.alpha.clusterctl("apply --yes -", input=cluster_with(idle + GROUP))
+    pair.await_online("cache")
