@@ -1,7 +1,9 @@
 // The readiness checks of <ip-address>, <route> and <network-name>.
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
+#include "resources/network/route.hpp"
 
+#include <fmt/format.h>
 #include <net/if.h>
 
 namespace clusterd {
@@ -16,8 +18,14 @@ void check_ip_address_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
 }
 
+// A collision is only a doubt, because another resource of the group may remove the node's route first.
 void check_route_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
+    auto const other = check.context != nullptr ? route_in_the_way(check.resource, *check.context) : std::nullopt;
+    if (!other) return;
+    check.doubt(fmt::format("the node's own route {} has the same metric, {}", net::format_route(*other), other->metric),
+                other->metric > 1 ? fmt::format("give the resource metric=\"{}\"", other->metric - 1)
+                                  : "remove the node's route, or give it a higher metric");
 }
 
 void check_network_name_readiness(ReadinessCheck& check) {

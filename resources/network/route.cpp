@@ -111,6 +111,13 @@ public:
         return {ResourceState::failed, say("the route could not be removed" + errors), true};
     }
 
+    std::optional<net::Route> in_the_way() const {
+        if (!broken_.empty()) return {};
+        net::Route route = wanted_;
+        if (auto const link = find_interface(); link && *link) route.link = (*link)->index;
+        return net::find_colliding_route(route);
+    }
+
 private:
     static std::int64_t parse_integer_or(std::string const& text, std::int64_t fallback) {
         auto const n = parse_integer(text);
@@ -200,6 +207,10 @@ private:
 
 DriverPtr make_route_driver(ResourceSpec const& resource, DriverContext context) {
     return std::make_unique<RouteDriver>(resource, std::move(context));
+}
+
+std::optional<net::Route> route_in_the_way(ResourceSpec const& resource, DriverContext context) {
+    return RouteDriver(resource, std::move(context)).in_the_way();
 }
 
 }  // namespace clusterd

@@ -138,13 +138,14 @@ bool overrides_subnet_route(Route const& route) {
     return kernels && std::any_of(kernels->begin(), kernels->end(), [&](Route const& r) { return r.link == route.link && r.metric == route.metric; });
 }
 
+bool goes_first(Route const& route) { return (!route.to.address.v6 && route.to.length == 0) || overrides_subnet_route(route); }
+
 }  // namespace
 
 Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) { return routes_of_protocol(to, table, route_protocol); }
 
 Result<Done> add_route(Route const& route) {
-    bool const goes_first = (!route.to.address.v6 && route.to.length == 0) || overrides_subnet_route(route);
-    auto const message = request_about(RTM_NEWROUTE, goes_first ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_EXCL, route);
+    auto const message = request_about(RTM_NEWROUTE, goes_first(route) ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_EXCL, route);
     if (!message) return Error{message.error()};
     auto const e = send_request(NETLINK_ROUTE, message->get());
     if (!e) return Error{e.error()};
@@ -162,6 +163,16 @@ Result<Done> add_route(Route const& route) {
         case EPERM: return Error{"no permission to add the route; clusterd must run as root"};
         default: return Error{fmt::format("the kernel refused to add the route: {}", std::strerror(*e))};
     }
+}
+
+std::optional<Route> find_colliding_route(Route const& route) {
+    if (goes_first(route)) return {};
+    for (int const protocol : {RTPROT_KERNEL, RTPROT_BOOT, RTPROT_STATIC, RTPROT_RA, RTPROT_DHCP}) {
+        auto const routes = routes_of_protocol(route.to, route.table, static_cast<unsigned char>(protocol));
+        if (!routes) continue;
+        if (auto const found = std::ranges::find(*routes, metric_of(route), &Route::metric); found != routes->end()) return *found;
+    }
+    return {};
 }
 
 Result<Done> remove_route(Route const& route) {

@@ -41,6 +41,8 @@ Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table);
 // An error if the table has a route to that network with that metric. The exceptions are an IPv4 default route, and an IPv4 route
 // that only sets the source address for a local subnet: they are inserted before the node's own route, which stays.
 Result<Done> add_route(Route const& route);
+// A route of this node that would make add_route() fail. Routing daemons' routes are not searched, because they may be very many.
+std::optional<Route> find_colliding_route(Route const& route);
 Result<Done> remove_route(Route const& route);  // gone already is done
 void remove_local_routes();                     // all of ours of the kind `local`, which only finishing connections use
 std::string format_route(Route const& route);   // "10.1.0.0/16 via 10.0.0.254 dev eth0"

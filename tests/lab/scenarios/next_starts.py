@@ -69,6 +69,29 @@ def failed_start_is_remembered(run):
 
 
 @scenario(fresh=True, **config.PATIENT)
+def colliding_route_is_foreseen(run):
+    """The standby's own IPv6 default route would prevent a start. `apply` and `check-standby` say so, and their advice works."""
+    run.start_both()
+    run.expect(run.beta.run("ip -6 route add default via fd77::7 dev eth0".split()).returncode == 0, "beta got no default route")
+
+    def apply(metric):
+        route = f'<route name="out6" destination="::/0" gateway="fd77::8" interface="eth0" {metric}/>'
+        xml = config.cluster_xml(extra=f'<group name="job" preferred="alpha">{route}</group>\n', **config.PATIENT)
+        return output(run.alpha, "apply", write(run.alpha, "next.xml", xml))[1]
+
+    advice = 'metric="1023"'
+    text = apply("")
+    run.step(text)
+    run.expect("alpha has what it needs" in text and "beta is not ready to start out6" in text and advice in text, text)
+    wait_for("check-standby to name the route", lambda: advice in output(run.alpha, "check-standby")[1], every=0.3)
+    text = apply(advice)
+    run.expect(text.count("has what it needs to start out6") == 2, text)
+    wait_for("the move", lambda: run.alpha.ctl("move", "job", "--to", "beta").returncode == 0, every=0.3)
+    run.expect((job(run)["state"], job(run)["owner"]) == ("online", "beta"), str(job(run)))
+    run.alpha.ctl("offline", "job", check=True)
+
+
+@scenario(fresh=True, **config.PATIENT)
 def program_missing_on_both_nodes(run):
     """Both nodes are asked first. The resource then waits at no cost, and starts when its program is installed."""
     run.start_both()

@@ -87,6 +87,35 @@ TEST_F(Routes, OfOthersAreLeftAlone) {
     EXPECT_THAT(routes(), HasSubstr("10.99.0.0/16 via 10.88.0.2"));
 }
 
+TEST_F(Routes, ACollisionIsKnownExactlyWhenTheStartWouldFail) {
+    ASSERT_TRUE(ip_a("route add default via 10.88.0.3") && ip_a("-6 route add default via fd88::3 proto ra"));
+    ASSERT_TRUE(ip_a("route add 10.99.0.0/16 via 10.88.0.3 proto static metric 100"));
+    struct Case {
+        std::map<std::string, std::string> attributes;
+        bool collides;
+    };
+    for (auto const& [attributes, collides] : std::vector<Case>{
+             {{{"destination", "::/0"}, {"gateway", "fd88::2"}}, true},
+             {{{"destination", "::/0"}, {"gateway", "fd88::2"}, {"metric", "1023"}}, false},
+             {{{"destination", "::/0"}, {"gateway", "fd88::2"}, {"table", "9"}}, false},
+             {{{"destination", "0.0.0.0/0"}, {"gateway", "10.88.0.2"}}, false},
+             {{{"destination", "10.99.0.0/16"}, {"gateway", "10.88.0.2"}}, false},
+             {{{"destination", "10.99.0.0/16"}, {"gateway", "10.88.0.2"}, {"metric", "100"}}, true},
+             {{{"destination", "10.88.0.0/24"}, {"gateway", "10.88.0.2"}}, true},
+             {{{"destination", "10.88.0.0/24"}, {"source", "10.88.0.100"}}, false},
+             {{{"destination", "fd88::/64"}, {"source", "fd88::1"}}, false}}) {
+        SCOPED_TRACE(::testing::PrintToString(attributes));
+        ResourceSpec resource;
+        resource.attributes = attributes;
+        auto const is_known = [&] { return route_in_the_way(resource, {.guard = guard_, .events = events_, .changed = {}}).has_value(); };
+        EXPECT_EQ(is_known(), collides);
+        auto const route = make(attributes);
+        EXPECT_EQ(route->start(in_time()).state, collides ? ResourceState::failed : ResourceState::online);
+        EXPECT_EQ(is_known(), collides) << "the cluster's route is not in its own way";
+        EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
+    }
+}
+
 TEST_F(Routes, ADefaultRouteGoesBeforeTheNodesOwnWhichStays) {
     for (std::string const own : {"10.88.0.2", "10.88.0.3"}) {
         ASSERT_TRUE(ip_a("route replace default via " + own));
