@@ -1,6 +1,7 @@
 // The part of failover_verdict.hpp that follows from the configuration, and the verdict's words.
 #include "clusterd/diagnosis/failover_verdict.hpp"
 
+#include "clusterd/core/model/causes.hpp"
 #include "clusterd/core/model/names.hpp"
 
 #include <fmt/format.h>
@@ -47,7 +48,7 @@ FailoverDesign failover_design(ThirdVote vote, GroupSpec const& group) {
 }
 
 FailoverVerdict planned_verdict(FailoverDesign const& design) {
-    auto const verdict = [&design](char const* answer, char const* code, char const* reason, char const* next) {
+    auto const verdict = [&design](char const* answer, std::string const& code, std::string const& reason, char const* next) {
         return FailoverVerdict{answer, "", design.loss, design.max_loss_ms, code, reason, next};
     };
     if (!design.has_standby)
@@ -56,12 +57,14 @@ FailoverVerdict planned_verdict(FailoverDesign const& design) {
     if (design.vote == ThirdVote::none)
         return verdict(failover_answer::manual, "no-third-vote", "The pair has no third vote, so no node may run alone.",
                        advice_without_vote);
-    if (design.vote != ThirdVote::gateway || (design.has_address && !design.has_data))
-        return verdict(failover_answer::automatic, "", "", "");
-    return verdict(failover_answer::manual, "gateway-vote",
-                   design.has_data ? "The third vote is a router, which cannot prove that a lost node has stopped writing data."
-                                   : "The third vote is a router, which needs an IP address in the group to test a lost node.",
-                   advice_without_vote);
+    if (design.vote == ThirdVote::gateway && (design.has_data || !design.has_address))
+        return verdict(failover_answer::manual, "gateway-vote",
+                       design.has_data ? "The third vote is a router, which cannot prove that a lost node has stopped writing data."
+                                       : "The third vote is a router, which needs an IP address in the group to test a lost node.",
+                       advice_without_vote);
+    if (design.unready.empty()) return verdict(failover_answer::automatic, "", "", "");
+    return verdict(failover_answer::at_risk, std::string(cause_info(Cause::standby_not_ready).code),
+                   fmt::format("A node is not ready to start {}.", listed(design.unready)), "");
 }
 
 std::string_view verdict_label(FailoverVerdict const& verdict) {

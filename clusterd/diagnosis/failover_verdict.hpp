@@ -34,6 +34,7 @@ struct FailoverDesign {
     bool has_standby = true;
     std::string loss = failover_loss::no_data;
     std::int64_t max_loss_ms = -1;
+    std::vector<std::string> unready = {};  // A node has reported that it may be unable to start these resources.
 
     // Adds data whose other copy may lag by so much.
     void add_data(Duration lag);
@@ -42,7 +43,7 @@ struct FailoverDesign {
 };
 FailoverDesign failover_design(ThirdVote vote, GroupSpec const& group);
 
-// The verdict while nothing is wrong.
+// The verdict while nothing else is wrong.
 FailoverVerdict planned_verdict(FailoverDesign const& design);
 // Gives each group its planned verdict, or a worse one for the present state. Call it when the status is otherwise complete.
 void add_failover_verdicts(Status& status, Spec const& spec, Readinesses const& inspections);

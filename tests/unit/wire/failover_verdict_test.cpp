@@ -45,6 +45,13 @@ TEST_F(Verdicts, AHealthyGroupFailsOverAndNamesItsLoss) {
     EXPECT_EQ(parse_status(status_json(status))->groups[0].failover, status.groups[0].failover);
 }
 
+TEST_F(Verdicts, APlanPromisesNothingThatANodeIsNotReadyFor) {
+    EXPECT_EQ(verdict_sentences(planned_verdict({.vote = ThirdVote::witness, .unready = {"web-ip"}})),
+              "Failover at risk. A node is not ready to start web-ip.");
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::gateway, .has_data = true, .unready = {"web-ip"}}).answer,
+              failover_answer::manual);
+}
+
 TEST_F(Verdicts, TheLossIsThatOfTheWeakestStorage) {
     GroupSpec& group = spec.groups[0];
     auto const loss_with = [&group](ResourceTraits const& traits) {

@@ -195,7 +195,7 @@ private:
         };
         procedures::Procedure const procedure = adoption_procedure(adoption, means);
         if (!order_.is_confirmed)
-            present(edit, copy, plan, procedure, changed_verdicts_text(active.spec, proposed.spec, stdout_paint()));
+            present(edit, copy, plan, procedure, changed_verdicts_text(active.spec, proposed.spec, {}, stdout_paint()));
         if (order_.dry_run) changes_ = with_preflight(change_json(active, proposed), {});
         return {adoption, procedure, proposed.xml};
     }

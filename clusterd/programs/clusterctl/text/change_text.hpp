@@ -14,7 +14,7 @@ struct Configuration {
     Spec spec;
     Telling telling;
 };
-std::string change_text(Configuration const& was, Configuration const& is, Paint const& paint);
+std::string change_text(Configuration const& was, Configuration const& is, std::set<std::string> const& unready, Paint const& paint);
 std::string change_json(Configuration const& was, Configuration const& is);
 
 // Of the resources that go offline: what else of their groups can't be without them meanwhile.

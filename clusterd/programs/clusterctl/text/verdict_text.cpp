@@ -42,11 +42,14 @@ std::string verdicts_text(std::vector<GroupStatus> const& groups, std::vector<Fi
     return verdicts.empty() ? "" : "\n" + verdict_paragraphs(verdicts, paint);
 }
 
-std::string changed_verdicts_text(Spec const& before, Spec const& after, Paint const& paint) {
+std::string changed_verdicts_text(Spec const& before, Spec const& after, std::set<std::string> const& unready, Paint const& paint) {
     GroupsByName const earlier = groups_by_name(before);
     GroupsByVerdict verdicts;
     for (GroupSpec const& group : after.groups) {
-        FailoverVerdict const verdict = planned_verdict(failover_design(third_vote_of(after), group));
+        FailoverDesign design = failover_design(third_vote_of(after), group);
+        for (ResourceSpec const& resource : group.resources)
+            if (unready.contains(resource.name)) design.unready.push_back(resource.name);
+        FailoverVerdict const verdict = planned_verdict(design);
         auto const old = earlier.find(group.name);
         if (old == earlier.end() || verdict != planned_verdict(failover_design(third_vote_of(before), *old->second)) ||
             (verdict.answer != failover_answer::automatic && group.resources.size() > old->second->resources.size()))

@@ -4,6 +4,8 @@
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
+#include <set>
+
 namespace clusterd::tool {
 
 Tone tone_of_verdict(FailoverVerdict const& verdict);
@@ -15,6 +17,7 @@ bool is_explained_by(FailoverVerdict const& verdict, std::vector<Finding> const&
 std::string verdicts_text(std::vector<GroupStatus> const& groups, std::vector<Finding> const& shown, Paint const& paint);
 
 // The verdicts that a new configuration changes, and those of enlarged groups that do not fail over automatically.
-std::string changed_verdicts_text(Spec const& before, Spec const& after, Paint const& paint);
+// `unready` names the resources that a node may be unable to start.
+std::string changed_verdicts_text(Spec const& before, Spec const& after, std::set<std::string> const& unready, Paint const& paint);
 
 }  // namespace clusterd::tool

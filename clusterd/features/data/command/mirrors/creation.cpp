@@ -337,7 +337,7 @@ void show_new_lines(DaemonPair& pair, editing::Edit const& edit) {
     for (std::string const& note : edit.notes) pair.say(note);
     if (auto const planned = parse_config(edit.xml, "the new configuration").spec)
         pair.dialog.print(
-            changed_verdicts_text(parsed_configuration(pair.nodes[0]->configuration()).spec, *planned, stdout_paint()));
+            changed_verdicts_text(parsed_configuration(pair.nodes[0]->configuration()).spec, *planned, {}, stdout_paint()));
 }
 
 MirrorPlan plan_mirror(DaemonPair& pair, MirrorSurvey const& survey, MirrorOptions const& requested) {
