@@ -32,12 +32,6 @@ class MappedDisk:
             self._dmsetup("resume", self.name)
         self.mode = mode
 
-    def drop_hanging(self):
-        """A machine without power has no I/O under way: what hangs is not done later."""
-        if self.mode == "hang":
-            self.order("eio")
-            self.order("hang")
-
     def _table(self, mode):
         words = mode.split()
         target = {"ok": "linear {0} 0", "eio": "error", "slow": "delay {0} 0 {1}", "flaky": "flakey {0} 0 {1} {2}", "wlost": "flakey {0} 0 0 1 1 drop_writes"}.get(words[0])
@@ -54,16 +48,13 @@ class MountedFile:
     """A file on a mount of the node's own, as of NFS. Its faults would be those of the network."""
 
     def __init__(self, path):
-        self.path = path
+        self.path, self.mode = path, "ok"
 
     def make(self):
         with open(self.path, "ab") as file:
             file.truncate(16 << 20)
 
     def remove(self):
-        pass
-
-    def drop_hanging(self):
         pass
 
     def order(self, mode):

@@ -145,8 +145,8 @@ class Node:
         if freeze:
             self.freeze_cgroup(False)
         end_process(self.entered, signal.SIGCONT)  # nsenter stops with a frozen clusterd, and would leave it unreaped, which the namespace waits for
-        self.lab.drop_hanging(self.name)
-        wait_for(f"{self.name} to be off", lambda: not alive(self.init) and not alive(self.holder))
+        with self.lab.failing_instead_of_hanging(self.name):
+            wait_for(f"{self.name} to be off", lambda: not alive(self.init) and not alive(self.holder))
         # The kernel takes its time to tear a namespace down; the cables go now.
         run(["nsenter", "-t", self.lab.hub[0], "-n", "--", "ip", "-force", "-batch", "-"], check=False,
             input="".join(f"link delete {self.port(link)}\n" for link in (0, 1)))

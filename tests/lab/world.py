@@ -1,6 +1,7 @@
 """The lab's world: a switch, two nodes, a client and a quorum disk with faults, all in namespaces. Nothing of it is outside them but
 a directory (Lab.base), a cgroup per node, and loop devices where they are asked for; when the process that made a world ends,
 its processes and namespaces end with it (PDEATHSIG), and `lab.py clean` takes away the rest. Called by lab.py and runner.py."""
+import contextlib
 import itertools
 import json
 import os
@@ -166,7 +167,8 @@ class Lab:
         end_process(self.witness.process)
         end_process(self.disk_process)  # what hangs on the disk fails now, and can be killed
         for disk in self.real_disks.values():
-            disk.drop_hanging()
+            if disk.mode == "hang":
+                disk.order("eio")
         if self.shared:
             end_process(self.shared.process)
         for node in self.nodes.values():
@@ -277,13 +279,17 @@ class Lab:
         with open(self._control()) as file:
             return {line.split()[0]: line.split()[1:] for line in file}
 
-    def drop_hanging(self, name):
-        """A machine without power has no I/O under way: what hangs is not done later."""
-        if self.real_disks:
-            return self.real_disks[name].drop_hanging()
-        if self.disk_kind in ("fault", "loop") and self.disk_report()[name][0] == "hang":
+    @contextlib.contextmanager
+    def failing_instead_of_hanging(self, name):
+        """A machine without power has no I/O in flight. Its processes die one by one, and each may send another request before that,
+        so the disk must not hang again until all of them are gone."""
+        is_emulated = self.disk_kind in ("fault", "loop") and not self.real_disks
+        hangs = self.disk_report()[name][0] == "hang" if is_emulated else name in self.real_disks and self.real_disks[name].mode == "hang"
+        if hangs:
             self.disk(name, "eio")
-            wait_for("hanging I/O to be dropped", lambda: "hanging=0" in self.disk_report()[name])
+        yield
+        if hangs:
+            wait_for("hanging I/O to be dropped", lambda: not is_emulated or "hanging=0" in self.disk_report()[name])
             self.disk(name, "hang")
 
     # ---- the switch

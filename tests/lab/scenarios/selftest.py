@@ -2,6 +2,8 @@
 import os
 import signal
 import socket
+import threading
+from unittest import mock
 
 import config
 from audit import audit, client_sees_one, one_story
@@ -144,6 +146,20 @@ def lab_disk(run):
     run.alpha.power_cut()
     run.lab.disk("both", "ok")
     run.expect(read(run.beta).stdout.startswith("from beta"), "what hung at a power cut was written later")
+
+
+@scenario(daemons=False)
+def lab_power_cut_ends_a_persistent_reader(run):
+    """A process that repeats each failed request does not keep its node alive, and the disk still hangs afterwards."""
+    reader = "import os\ndisk = os.open('/run/quorum', os.O_RDONLY)\nwhile True:\n try: os.pread(disk, 4096, 0)\n except OSError: pass"
+    run.lab.disk("alpha", "hang")
+    run.alpha.background(f'python3 -c "{reader}"', "reader.log")
+    wait_for("alpha's read to hang", lambda: "hanging=0" not in run.lab.disk_report()["alpha"])
+    # On a busy machine, a killed PID 1 takes a while to kill the other processes.
+    with mock.patch("node.end_process", lambda *arguments: threading.Timer(0.5, end_process, arguments).start()):
+        run.alpha.power_cut()
+    run.expect(run.lab.disk_report()["alpha"][0] == "hang", "the power cut has repaired the disk")
+    run.lab.disk("alpha", "ok")
 
 
 @scenario(daemons=False, disk="loop")
