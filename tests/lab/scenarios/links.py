@@ -240,6 +240,7 @@ def another_quorum_disk(run):
     run.lab.disk("both", "ok")
     run.beta.ctl("quorum", "replace", "/run/quorum", "--force", "/run/quorum", check=True)
     run.expect(vote(run, run.alpha) != first, "the disk was made anew, and has another identity")
+    os.remove(another)  # A repetition goes on in the same lab.
 
 
 @scenario(mail=True)
