@@ -86,7 +86,7 @@ struct TypeInfo {
     bool runs_program = false;       // It runs a program that the administrator has chosen.
     bool is_server = false;          // That program itself listens on the ports that its health checks use.
     bool may_use_storage = false;    // It may need one of its group's disks or filesystems.
-    bool may_be_provided = false;    // A program that it depends on may bring its device or server along.
+    bool may_be_provided = false;    // A program that it depends on may bring its device or server along, or make room for it.
     bool has_settings = false;       // Its readiness check also runs on the owner, to collect settings that must match.
     bool names_unit = false;         // The attribute `unit` is a systemd unit. A health check may have this trait too.
     bool mounts = false;             // It mounts the attribute `device` on the attribute `mount`.

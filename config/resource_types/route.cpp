@@ -124,6 +124,7 @@ TypeInfo route_type() {
         .traits = {.leads_clients_here = true},
         .repairable = true,
         .may_differ_per_node = true,
+        .may_be_provided = true,
         .adds_route = true,
         .validate = validate_route,
     };

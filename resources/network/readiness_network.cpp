@@ -7,6 +7,18 @@
 #include <net/if.h>
 
 namespace clusterd {
+namespace {
+
+// For IPv6, the metric 0 means the default of 1024.
+std::string advice_for_colliding_route(ResourceSpec route, DriverContext const& context, std::uint32_t metric) {
+    while (metric > 1) {
+        route.attributes["metric"] = std::to_string(--metric);
+        if (!route_in_the_way(route, context)) return fmt::format("give the resource metric=\"{}\"", metric);
+    }
+    return "remove the node's route, or give it a higher metric";
+}
+
+}  // namespace
 
 // The drivers of addresses and routes know best which interface they would use.
 void check_ip_address_readiness(ReadinessCheck& check) {
@@ -18,14 +30,18 @@ void check_ip_address_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
 }
 
-// A collision is only a doubt, because another resource of the group may remove the node's route first.
+// A collision never cancels a move, because a hook may remove the node's route first. A dependency is expected to do so.
 void check_route_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
     auto const other = check.context != nullptr ? route_in_the_way(check.resource, *check.context) : std::nullopt;
     if (!other) return;
-    check.doubt(fmt::format("the node's own route {} has the same metric, {}", net::format_route(*other), other->metric),
-                other->metric > 1 ? fmt::format("give the resource metric=\"{}\"", other->metric - 1)
-                                  : "remove the node's route, or give it a higher metric");
+    std::string const problem =
+        fmt::format("the node's own route {} has the same metric, {}", net::format_route(*other), other->metric);
+    std::string const advice = advice_for_colliding_route(check.resource, *check.context, other->metric);
+    if (check.request.provided)
+        check.found.remarks.push_back({.message = problem, .next = "unless a dependency removes that route, " + advice});
+    else
+        check.doubt(problem, advice);
 }
 
 void check_network_name_readiness(ReadinessCheck& check) {
