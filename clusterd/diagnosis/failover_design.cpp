@@ -62,9 +62,13 @@ FailoverVerdict planned_verdict(FailoverDesign const& design) {
                        design.has_data ? "The third vote is a router, which cannot prove that a lost node has stopped writing data."
                                        : "The third vote is a router, which needs an IP address in the group to test a lost node.",
                        advice_without_vote);
-    if (design.unready.empty()) return verdict(failover_answer::automatic, "", "", "");
-    return verdict(failover_answer::at_risk, std::string(cause_info(Cause::standby_not_ready).code),
-                   fmt::format("A node is not ready to start {}.", listed(design.unready)), "");
+    if (!design.unready.empty())
+        return verdict(failover_answer::at_risk, std::string(cause_info(Cause::standby_not_ready).code),
+                       fmt::format("A node is not ready to start {}.", listed(design.unready)), "");
+    if (!design.unasked.empty())
+        return verdict(failover_answer::unchecked, "", fmt::format("The check on {} has no result.", listed(design.unasked)),
+                       "After the change, run 'clusterctl check-standby'.");
+    return verdict(failover_answer::automatic, "", "", "");
 }
 
 std::string_view verdict_label(FailoverVerdict const& verdict) {

@@ -35,6 +35,7 @@ struct FailoverDesign {
     std::string loss = failover_loss::no_data;
     std::int64_t max_loss_ms = -1;
     std::vector<std::string> unready = {};  // A node has reported that it may be unable to start these resources.
+    std::vector<std::string> unasked = {};  // These nodes have not reported whether they could start the group.
 
     // Adds data whose other copy may lag by so much.
     void add_data(Duration lag);

@@ -73,13 +73,14 @@ def colliding_route_is_foreseen(run):
     """The standby's own IPv6 default route would prevent a start. `apply` and `check-standby` say so, and their advice works."""
     run.start_both()
     run.expect(run.beta.run("ip -6 route add default via fd77::7 dev eth0".split()).returncode == 0, "beta got no default route")
+    run.beta.run("ip -6 route add default via fd77::6 dev eth0 metric 1023".split())
 
     def apply(metric):
         route = f'<route name="out6" destination="::/0" gateway="fd77::8" interface="eth0" {metric}/>'
         xml = config.cluster_xml(extra=f'<group name="job" preferred="alpha">{route}</group>\n', **config.PATIENT)
         return output(run.alpha, "apply", write(run.alpha, "next.xml", xml))[1]
 
-    advice = 'metric="1023"'
+    advice = 'metric="1022"'
     text = apply("")
     run.step(text)
     run.expect("alpha has what it needs" in text and "beta is not ready to start out6" in text and advice in text, text)
@@ -91,6 +92,46 @@ def colliding_route_is_foreseen(run):
     wait_for("the move", lambda: run.alpha.ctl("move", "job", "--to", "beta").returncode == 0, every=0.3)
     run.expect((job(run)["state"], job(run)["owner"]) == ("online", "beta"), str(job(run)))
     run.alpha.ctl("offline", "job", check=True)
+
+
+@scenario(fresh=True, **config.PATIENT)
+def route_that_the_group_removes_is_no_risk(run):
+    """The group's script removes the node's default route before the group's own starts. That is a note, and the move works."""
+    run.start_both()
+    own = "default via fd77::7 dev eth0"
+    for node in (run.alpha, run.beta):
+        node.run(f"ip -6 route add {own}".split())
+    group = f"""<group name="job" preferred="alpha">
+      <script name="clear" start="/bin/ip -6 route del {own}" stop="/bin/ip -6 route replace {own}"
+              status="/bin/sh -c '! ip -6 route show {own} | grep -q . || exit 3'"/>
+      <route name="out6" destination="::/0" gateway="fd77::8" interface="eth0" depends="clear"/>
+    </group>"""
+    code, text = output(run.alpha, "apply", write(run.alpha, "next.xml", config.cluster_xml(extra=group, **config.PATIENT)))
+    run.expect(code == 0 and "job: Fails over automatically" in text, text)
+
+    def is_only_noted():
+        code, text = output(run.alpha, "check-standby")
+        if code != 0 or "unless a dependency removes that route" not in text:
+            raise LabError(text)
+        return text
+    run.step(wait_for("check-standby to pass with a note", is_only_noted, every=0.3))
+    wait_for("status to agree with the plan", lambda: job(run)["failover"]["answer"] == "automatic", every=0.3)
+    run.alpha.ctl("move", "job", "--to", "beta", check=True)
+    run.expect("fd77::8" in run.beta.run("ip -6 route show default".split()).stdout, "beta lacks the group's route")
+    run.alpha.ctl("offline", "job", check=True)
+
+
+@scenario(fresh=True, **config.PATIENT)
+def plan_without_the_peer_promises_nothing(run):
+    """The plan for a new group says that the peer could not be asked, and does not list the unchanged group."""
+    run.start_both()
+    run.beta.terminate()
+    group = '<group name="job"><process name="job-runner" command="/bin/sleep infinity"/></group>'
+    text = output(run.alpha, "plan", "apply", write(run.alpha, "next.xml", config.cluster_xml(extra=group, **config.PATIENT)))[1]
+    run.step(text)
+    run.expect("job: Not checked yet. The check on beta" in text and "automatically" not in text and "web" not in text, text)
+    run.beta.start()
+    run.settled("alpha")
 
 
 @scenario(fresh=True, **config.PATIENT)

@@ -52,6 +52,13 @@ TEST_F(Verdicts, APlanPromisesNothingThatANodeIsNotReadyFor) {
               failover_answer::manual);
 }
 
+TEST_F(Verdicts, APlanPromisesNothingForANodeThatHasNotAnswered) {
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::witness, .unasked = {"beta"}}).answer, failover_answer::unchecked);
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::witness, .unready = {"ip"}, .unasked = {"beta"}}).answer,
+              failover_answer::at_risk);
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::none, .unasked = {"beta"}}).answer, failover_answer::manual);
+}
+
 TEST_F(Verdicts, TheLossIsThatOfTheWeakestStorage) {
     GroupSpec& group = spec.groups[0];
     auto const loss_with = [&group](ResourceTraits const& traits) {

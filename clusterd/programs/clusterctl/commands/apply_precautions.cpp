@@ -143,11 +143,13 @@ Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, Co
     return preflight;
 }
 
-std::set<std::string> unready_resources(Preflight const& preflight) {
-    std::set<std::string> names;
-    for (PreflightOfNode const& node : preflight.nodes)
-        for (Finding const& problem : node.problems) names.insert(problem.resource);
-    return names;
+NodeAnswers node_answers(Preflight const& preflight) {
+    NodeAnswers answers;
+    for (PreflightOfNode const& node : preflight.nodes) {
+        for (Finding const& problem : node.problems) answers.unready.insert(problem.resource);
+        if (!node.error.empty()) answers.unasked.push_back(node.node);
+    }
+    return answers;
 }
 
 bool show_preflight(Options const& options, Preflight const& preflight) {

@@ -4,9 +4,8 @@
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/programs/clusterctl/text/verdict_text.hpp"
 #include "clusterd/wire/json_builder.hpp"
-
-#include <set>
 
 namespace clusterd::tool {
 
@@ -21,8 +20,7 @@ Preflight preview_on_both_nodes(Options const& options, ConfigVersion const& act
 // The same, but it refuses the change by throwing Stop if a third host has one of the new addresses.
 Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed);
 
-// The resources for which a node has reported a problem.
-std::set<std::string> unready_resources(Preflight const& preflight);
+NodeAnswers node_answers(Preflight const& preflight);
 
 // Problems go to standard error. Returns true if there is one.
 bool show_preflight(Options const& options, Preflight const& preflight);

@@ -111,7 +111,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
         disk.emplace(options, counts.spec, file.spec, NewQuorumDisk::Wishes{how.init_quorum, how.force, how.confirm.count() != 0});
     Preflight const preflight = ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec, file.disables_units});
     if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(),
-                                   change_text(counts, file, unready_resources(preflight), stdout_paint()).c_str());
+                                   change_text(counts, file, node_answers(preflight), stdout_paint()).c_str());
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
     bool const keeps_former_address = warn_about_former_addresses(counts.spec, file.spec);
@@ -203,7 +203,7 @@ int plan_apply(Options const& options, std::string const& path) {
     Preflight const preflight = preview_on_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec});
     std::printf("%s\n", options.json ? with_preflight(change_json(counts, file), preflight).text().c_str()
                                      : fmt::format("Changes that {} would make to cluster {}:\n\n{}", path, counts.spec.cluster,
-                                                   change_text(counts, file, unready_resources(preflight), stdout_paint())).c_str());
+                                                   change_text(counts, file, node_answers(preflight), stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
     warn_about_former_addresses(counts.spec, file.spec);
     if (!options.json) show_preflight(options, preflight);

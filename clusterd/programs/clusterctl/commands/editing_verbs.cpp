@@ -106,7 +106,7 @@ int show_dry_run(Options const& options, std::string const& original, Configurat
         print_json(json.add_all(with_preflight(change_json(active, file), preflight)));
     } else {
         std::printf("Changes that this command would make to cluster %s:\n\n%s", active.spec.cluster.c_str(),
-                    change_text(active, file, unready_resources(preflight), stdout_paint()).c_str());
+                    change_text(active, file, node_answers(preflight), stdout_paint()).c_str());
         show_preflight(options, preflight);
     }
     return exit_done;

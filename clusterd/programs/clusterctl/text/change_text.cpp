@@ -176,7 +176,7 @@ static std::vector<std::string> replication_notes(Spec const& was, Spec const& i
     return notes;
 }
 
-std::string change_text(Configuration const& before, Configuration const& after, std::set<std::string> const& unready, Paint const& paint) {
+std::string change_text(Configuration const& before, Configuration const& after, NodeAnswers const& answers, Paint const& paint) {
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
     if (!change.fixed.empty()) return fmt::format("These settings cannot be changed while the cluster is running: {}.\n", fmt::join(change.fixed, ", "));
@@ -194,7 +194,7 @@ std::string change_text(Configuration const& before, Configuration const& after,
     out += "\n";
     for (auto const& note : live_change_notes(was, is)) out += wrapped(printable(note), paint.width, 2) + "\n";
     for (auto const& note : replication_notes(was, is)) out += wrapped(note, paint.width, 2) + "\n";
-    out += changed_verdicts_text(was, is, unready, paint);
+    out += changed_verdicts_text(was, is, answers, paint);
     auto const meanwhile = interrupted_by(change, was);
     if (!change.replaced.empty() || !meanwhile.empty()) {
         std::string line = "Will be stopped and started again: " + (change.replaced.empty() ? std::string() : listed(change.replaced));

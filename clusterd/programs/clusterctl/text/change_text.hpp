@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
+#include "clusterd/programs/clusterctl/text/verdict_text.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "config/telling.hpp"
 
@@ -14,7 +15,7 @@ struct Configuration {
     Spec spec;
     Telling telling;
 };
-std::string change_text(Configuration const& was, Configuration const& is, std::set<std::string> const& unready, Paint const& paint);
+std::string change_text(Configuration const& was, Configuration const& is, NodeAnswers const& answers, Paint const& paint);
 std::string change_json(Configuration const& was, Configuration const& is);
 
 // Of the resources that go offline: what else of their groups can't be without them meanwhile.

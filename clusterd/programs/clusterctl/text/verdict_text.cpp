@@ -42,18 +42,20 @@ std::string verdicts_text(std::vector<GroupStatus> const& groups, std::vector<Fi
     return verdicts.empty() ? "" : "\n" + verdict_paragraphs(verdicts, paint);
 }
 
-std::string changed_verdicts_text(Spec const& before, Spec const& after, std::set<std::string> const& unready, Paint const& paint) {
+std::string changed_verdicts_text(Spec const& before, Spec const& after, NodeAnswers const& answers, Paint const& paint) {
     GroupsByName const earlier = groups_by_name(before);
     GroupsByVerdict verdicts;
     for (GroupSpec const& group : after.groups) {
         FailoverDesign design = failover_design(third_vote_of(after), group);
         for (ResourceSpec const& resource : group.resources)
-            if (unready.contains(resource.name)) design.unready.push_back(resource.name);
+            if (answers.unready.contains(resource.name)) design.unready.push_back(resource.name);
         FailoverVerdict const verdict = planned_verdict(design);
         auto const old = earlier.find(group.name);
         if (old == earlier.end() || verdict != planned_verdict(failover_design(third_vote_of(before), *old->second)) ||
-            (verdict.answer != failover_answer::automatic && group.resources.size() > old->second->resources.size()))
-            verdicts[verdict_sentences(verdict)].push_back(group.name);
+            (verdict.answer != failover_answer::automatic && group.resources.size() > old->second->resources.size())) {
+            design.unasked = answers.unasked;  // That alone is no reason to list a group.
+            verdicts[verdict_sentences(planned_verdict(design))].push_back(group.name);
+        }
     }
     return verdict_paragraphs(verdicts, paint);
 }

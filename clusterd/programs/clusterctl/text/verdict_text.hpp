@@ -16,8 +16,13 @@ bool is_explained_by(FailoverVerdict const& verdict, std::vector<Finding> const&
 // It leaves out the reasons that `shown` explains.
 std::string verdicts_text(std::vector<GroupStatus> const& groups, std::vector<Finding> const& shown, Paint const& paint);
 
+// What the nodes have answered about the resources of a new configuration.
+struct NodeAnswers {
+    std::set<std::string> unready = {};     // A node may be unable to start these resources.
+    std::vector<std::string> unasked = {};  // The answer of these nodes is missing or incomplete.
+};
+
 // The verdicts that a new configuration changes, and those of enlarged groups that do not fail over automatically.
-// `unready` names the resources that a node may be unable to start.
-std::string changed_verdicts_text(Spec const& before, Spec const& after, std::set<std::string> const& unready, Paint const& paint);
+std::string changed_verdicts_text(Spec const& before, Spec const& after, NodeAnswers const& answers, Paint const& paint);
 
 }  // namespace clusterd::tool
