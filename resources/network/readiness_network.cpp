@@ -30,7 +30,7 @@ void check_ip_address_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
 }
 
-// A collision never cancels a move, because a hook may remove the node's route first. A dependency is expected to do so.
+// A collision never cancels a move, because a hook may remove the node's route first. A <script> is expected to do so.
 void check_route_readiness(ReadinessCheck& check) {
     check.require_no_obstacle();
     auto const other = check.context != nullptr ? route_in_the_way(check.resource, *check.context) : std::nullopt;

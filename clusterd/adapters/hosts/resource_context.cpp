@@ -18,6 +18,8 @@ bool runs_a_program(ResourceSpec const& resource) {
 bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
     std::set<std::string> const below = with_dependencies(group, resource.name);
     return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
+        // A route often needs a server, such as a VPN, but only a script is likely to remove a route that is in its way.
+        if (descriptor_of(resource).adds_route) return other.type == "script" && below.contains(other.name);
         bool const is_volume = descriptor_of(other).provides_volume || (other.traits.mirrored && !descriptor_of(resource).mounts);
         bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
         return provides && below.contains(other.name);

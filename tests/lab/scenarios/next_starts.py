@@ -76,7 +76,8 @@ def colliding_route_is_foreseen(run):
     run.beta.run("ip -6 route add default via fd77::6 dev eth0 metric 1023".split())
 
     def apply(metric):
-        route = f'<route name="out6" destination="::/0" gateway="fd77::8" interface="eth0" {metric}/>'
+        route = f'<route name="out6" destination="::/0" gateway="fd77::8" interface="eth0" depends="tunnel" {metric}/>'
+        route += '<process name="tunnel" command="/bin/sleep infinity"/>'  # A server is not expected to remove routes.
         xml = config.cluster_xml(extra=f'<group name="job" preferred="alpha">{route}</group>\n', **config.PATIENT)
         return output(run.alpha, "apply", write(run.alpha, "next.xml", xml))[1]
 
