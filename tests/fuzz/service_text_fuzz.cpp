@@ -20,8 +20,11 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     for (clients::Mention const& each : reading.mentions)
         if (each.place.host.starts_with("fe80:") || (each.place.host.starts_with("169.254.") && parse_address(each.place.host)))
             std::abort();
-    for (auto const& share : clients::directories_of_shares(text))
-        if (!share.second.starts_with('/')) std::abort();
+    for (clients::ShareNeed const& need : clients::needs_of_shares(text))
+        if (need.name.empty() || need.name.starts_with('-') ||
+            (need.kind == clients::ShareNeed::Kind::directory) != need.name.starts_with('/'))
+            std::abort();
+    (void)clients::modules_of_samba(text);
     std::string_view const answer = text.substr(0, clients::longest_answer);
     for (Protocol const& protocol : known_protocols()) {
         (void)answer_matches(protocol.complete, answer);

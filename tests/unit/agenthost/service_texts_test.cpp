@@ -1,5 +1,6 @@
 #include "clusterd/features/standby/job/clients/answers.hpp"
 #include "clusterd/features/standby/job/clients/mentions.hpp"
+#include "clusterd/features/standby/job/clients/share_list.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <gmock/gmock.h>
@@ -44,6 +45,34 @@ TEST(ServiceTexts, MetadataAddressesAreNoBackEnds) {
                                      "server a 169.254.169.254:80\nserver b [fd00:ec2::254]:80\nserver c [fe80::1]:80\n"
                                      "server d 100.100.100.200:80\nserver e 0xa9fea9fe:80\nserver f 127.0.0.1:80\n"),
               "");
+}
+
+std::string needed_by_shares(std::string_view text) {
+    std::string found;
+    for (ShareNeed const& need : needs_of_shares(text))
+        found += need.share + ":" + std::string_view("dmug").at(static_cast<std::size_t>(need.kind)) + ":" + need.name + " ";
+    return found;
+}
+
+TEST(ServiceTexts, ASharesNeedsAreListed) {
+    EXPECT_EQ(needed_by_shares("[global]\nvfs objects = fruit\n[a]\npath = \"/srv/a b\"\nVFS Objects = acl_xattr,recycle:bin\n"
+                               "force user = ann\ngroup = +staff\n; force user = bob\n"),
+              "a:d:/srv/a b a:m:acl_xattr a:m:recycle a:u:ann a:g:staff global:m:fruit ");
+}
+
+TEST(ServiceTexts, UncertainNeedsOfSharesAreLeftOut) {
+    EXPECT_EQ(needed_by_shares("[a]\npath = /srv/%U\nforce user = %U\nforce group = Domain Users\n"), "");
+    EXPECT_EQ(needed_by_shares("[a]\npath = /srv/a\nvfs objects = recycle\navailable = No\n"), "");
+    EXPECT_EQ(needed_by_shares("[a]\npath = /srv/a\nvfs objects = ceph\n"), "a:m:ceph ");
+    EXPECT_EQ(needed_by_shares("[global]\nroot preexec = /bin/true\n[a]\npath = /srv/a\n"), "");
+    EXPECT_EQ(needed_by_shares("[global]\nsecurity = ADS\n[a]\nforce user = ann\n"), "");
+}
+
+TEST(ServiceTexts, SambaNamesItsModules) {
+    SambaModules const modules =
+        modules_of_samba("Paths:\n   MODULESDIR: /opt/samba/lib\nBuiltin modules:\n   vfs_posixacl auth_sam\n");
+    EXPECT_EQ(modules.directory, "/opt/samba/lib/vfs");
+    EXPECT_THAT(modules.built_in, testing::ElementsAre("posixacl"));
 }
 
 TEST(ServiceTexts, AnswersAreGraded) {

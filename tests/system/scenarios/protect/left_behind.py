@@ -50,6 +50,34 @@ def test_a_move_leaves_a_share_behind(pair: Pair) -> None:
     wait_for("the share to work", lambda: not findings(beta, "server-warning"), limit=120, every=2)
 
 
+@pytest.mark.pair(release="bare", alike=True, installed=("samba", "smbclient"), short_timers=True)
+def test_status_agrees_with_a_client_of_each_share(pair: Pair) -> None:
+    alpha = pair.alpha
+    for node in pair.both:
+        node.sh("mkdir -m 777 /srv/open; useradd ann; printf 'secret\\nsecret\\n' | smbpasswd -s -a ann")
+    pair.setup("--service", "smbd")
+
+    def opens(share: str) -> bool:
+        return "NT_STATUS" not in alpha.sh(f"smbclient //127.0.0.1/{share} -U ann%secret -c ls 2>&1 || true")
+
+    def add_share(share: str, setting: str) -> None:
+        alpha.run(["tee", "-a", "/etc/samba/smb.conf"], input=f"[{share}]\npath = /srv/open\n{setting}\n")
+
+    add_share("sound", "vfs objects = posixacl\nforce user = ann\nforce group = +ann")
+    for share, setting, lack, remedy in (
+            ("scans", "force user = scanner", "the user scanner", "useradd scanner"),
+            ("team", "force group = sales", "the group sales", "groupadd sales"),
+            ("bin", "vfs objects = recylce", "the VFS module recylce", "sed -i /recylce/d /etc/samba/smb.conf")):
+        add_share(share, setting)
+        wait_for("Samba to refuse only that share", lambda: opens("sound") and not opens(share), every=1)
+        dead = await_finding(alpha, "server-warning", f"the share {share} cannot be opened, because {lack} is missing")
+        print(dead)
+        assert "more" not in dead["message"]
+        alpha.sh(remedy + "; net cache flush")
+        wait_for("the share to open", lambda: opens(share), limit=120, every=1)
+        wait_for("the warning to end", lambda: not findings(alpha, "server-warning"), limit=120, every=2)
+
+
 @pytest.mark.pair(release="bare", alike=True, installed=("postfix",), short_timers=True)
 def test_a_milter_is_down(pair: Pair) -> None:
     for node in pair.both:

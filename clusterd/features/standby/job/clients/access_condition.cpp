@@ -1,11 +1,8 @@
-// Finds the files that a service's users could reach in an earlier round, and no longer can, and the shares that cannot be opened.
-// See service_condition.hpp.
+// Finds the files that a service's users could reach in an earlier round, and no longer can. See service_condition.hpp.
 #include "agents/text.hpp"
 #include "clusterd/features/standby/job/clients/service_condition.hpp"
-#include "clusterd/features/standby/job/clients/share_list.hpp"
 #include "clusterd/features/standby/job/trial/steps.hpp"
-#include "clusterd/platform/machine/footprint.hpp"
-#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/service_logs.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
@@ -27,19 +24,6 @@ constexpr unsigned may_read = 4, may_write = 2, may_enter = 1;
 
 // What a path is to the service. Only some losses are sure to matter: a master process, for one, reads its key as root.
 enum class PathRole : std::uint8_t { setting, log_directory, state_directory, state_entry };
-
-// A network filesystem can hang, and would take the whole round with it.
-std::vector<std::string> remote_mount_points() {
-    std::vector<std::string> points;
-    std::string const table = machine::text_of_file("/proc/self/mounts");
-    for (std::string_view line : split_lines(table)) {
-        line.remove_prefix(line.find(' ') + 1);
-        std::string_view const type = line.substr(line.find(' ') + 1);
-        for (char const* const remote : {"nfs", "cifs", "smb", "fuse", "ceph", "autofs", "9p"})
-            if (type.starts_with(remote) && !line.starts_with("/ ")) points.emplace_back(line.substr(0, line.find(' ')));
-    }
-    return points;
-}
 
 class AccessExaminer {
 public:
@@ -144,36 +128,23 @@ private:
     std::map<std::string, std::optional<struct stat>> statuses_;
 };
 
-std::map<std::string, std::string> dead_shares_in(std::string const& text) {
-    auto shares = directories_of_shares(text);
-    if (shares.empty()) return shares;
-    std::erase_if(shares, [remote = remote_mount_points()](auto const& share) {
-        std::error_code error;
-        return trial::is_within_any(share.second, remote) || std::filesystem::is_directory(share.second, error);
-    });
-    return shares;
-}
-
-// Samba starts and answers without its shares' directories. testparm knows which files are in use, but is too slow for each round.
-void examine_shares(Service& service) {
-    auto const has_dead_share = [](std::string const& file) { return !dead_shares_in(machine::text_of_file(file)).empty(); };
-    if (std::ranges::none_of(service.reading.files, has_dead_share)) return;
-    auto const active = os::run_program({"testparm", "-s", machine::samba_configuration()}, {.timeout = std::chrono::seconds(3)});
-    for (auto const& [share, path] : dead_shares_in(active.out))
-        if (service.condition.troubles.size() < most_access_troubles)
-            service.condition.troubles.push_back(
-                {one_line(path),
-                 one_line(fmt::format("the share {} cannot be opened, because its directory {} is missing", share, path)),
-                 "If the other node has the directory, move the group there, and run 'clusterctl protect " +
-                     os::service_stem(service.unit) + "'."});
-}
-
 }  // namespace
+
+std::vector<std::string> remote_mount_points() {
+    std::vector<std::string> points;
+    std::string const table = machine::text_of_file("/proc/self/mounts");
+    for (std::string_view line : split_lines(table)) {
+        line.remove_prefix(line.find(' ') + 1);
+        std::string_view const type = line.substr(line.find(' ') + 1);
+        for (char const* const remote : {"nfs", "cifs", "smb", "fuse", "ceph", "autofs", "9p"})
+            if (type.starts_with(remote) && !line.starts_with("/ ")) points.emplace_back(line.substr(0, line.find(' ')));
+    }
+    return points;
+}
 
 // The data is not mounted while the service is down.
 void examine_access(Service& service) {
     if (service.condition.users.empty()) return;
-    if (service.unit == "smbd.service" || service.unit == "smb.service") examine_shares(service);
     AccessExaminer examiner(service.condition);
     for (std::string const& path : service.data) examiner.examine(path, PathRole::state_directory);
     if (std::string const stem = os::service_stem(service.unit); !stem.empty()) {
