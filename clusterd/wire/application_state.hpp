@@ -64,6 +64,12 @@ struct StateReport {
     std::vector<SeenWrite> left_out = {};  // Data and databases that would not follow, by an administrator's choice.
 };
 
+// The nodes tell each other what a group's owner has found last.
+struct LeftOutOfGroup {
+    std::string group = {};
+    Texts names = {};
+};
+
 // The path of a <data> on a node that does not mount it, and the newest file that was written there. Times are the wall clock's.
 struct StandbyDirectory {
     std::string path = {};

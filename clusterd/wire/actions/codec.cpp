@@ -110,6 +110,8 @@ BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, comm
 BOOST_DESCRIBE_STRUCT(ExpectedPart, (), (name, state, finding))
 CLUSTERD_MESSAGE(WatchOrder, (groups, mounts));
 CLUSTERD_MESSAGE(StateReport, (error, states, watch, parts, question, watched, stamp, left_out));
+BOOST_DESCRIBE_STRUCT(LeftOutOfGroup, (), (group, names))
+CLUSTERD_PACKABLE(std::vector<LeftOutOfGroup>);
 BOOST_DESCRIBE_STRUCT(StandbyDirectory, (), (path, since_ms, file, written_ms))
 CLUSTERD_PACKABLE(StandbyDirectories);
 

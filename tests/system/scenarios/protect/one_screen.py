@@ -142,6 +142,10 @@ def test_data_that_was_left_out(pair: Pair) -> None:
         assert "unprotected state" in screen(node) and "/var/lib/shop" not in str(node.status()["warnings"])
         for text in (screen(node, "status", "shop"), screen(node, "check-standby")):
             assert "automatically. A failover loses unprotected state. You have left out /var/lib/shop." in " ".join(text.split())
+    for node in (beta, alpha):
+        alpha.clusterctl("move", "shop", node.name)
+        assert {each.group("shop")["failover"]["loss"] for each in pair.both} == {"unprotected-state"}
+        settle(alpha)
     alpha.clusterctl("protect shop --with /var/lib/shop --storage copy --yes --no-test")
     await_loss("recent-writes")
 

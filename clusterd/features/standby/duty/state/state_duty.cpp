@@ -57,6 +57,7 @@ public:
         std::erase_if(states_, [this](auto const& state) {
             return std::ranges::count(groups_, state.group) == 0 && (state.is_part || !state.name.starts_with('/'));
         });
+        left_out_.await_survey();
         parts_.expect({}, {});
         changes_.expect({}, 0);
         publish();
@@ -91,7 +92,13 @@ public:
         if (!left_out_.take_from_peer(payload)) parts_.ask();
     }
 
-    void complete(Status& status) const override { left_out_.add_to(status); }
+    void complete(Status& status) const override {
+        for (GroupStatus& group : status.groups) {
+            Texts names = left_out_.of(group.name);
+            GroupSpec const* const spec = names.empty() ? nullptr : find_group(context_.node.spec(), group.name);
+            if (spec != nullptr && std::ranges::any_of(spec->resources, is_watched_type)) group.left_out = std::move(names);
+        }
+    }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
         return verb == "survey" ? std::optional(api::Access::all) : std::nullopt;
@@ -168,7 +175,7 @@ private:
         auto report = procedures::unpack<StateReport>(procedures::value_or_stop(line));
         if (!report.error.empty()) throw procedures::Stop{.message = report.error};
         states_ = std::move(report.states);
-        left_out_.replace_own(std::move(report.left_out));
+        left_out_.take_survey(groups_, report.left_out);
         failures_ = 0;
         parts_.expect(std::move(report.parts), std::move(report.question));
         changes_.expect(std::move(report.watched), report.stamp);
