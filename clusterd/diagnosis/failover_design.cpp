@@ -65,6 +65,9 @@ FailoverVerdict planned_verdict(FailoverDesign const& design) {
     if (!design.unready.empty())
         return verdict(failover_answer::at_risk, std::string(cause_info(Cause::standby_not_ready).code),
                        fmt::format("A node is not ready to start {}.", listed(design.unready)), "");
+    if (design.has_open_risks)
+        return verdict(failover_answer::at_risk, std::string(cause_info(Cause::state_unprotected).code),
+                       "Parts of the application would not follow the group.", "");
     if (!design.unasked.empty())
         return verdict(failover_answer::unchecked, "", fmt::format("The check on {} has no result.", listed(design.unasked)),
                        "After the change, run 'clusterctl check-standby'.");

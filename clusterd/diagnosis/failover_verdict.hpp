@@ -36,6 +36,7 @@ struct FailoverDesign {
     std::int64_t max_loss_ms = -1;
     std::vector<std::string> unready = {};  // A node has reported that it may be unable to start these resources.
     std::vector<std::string> unasked = {};  // These nodes have not reported whether they could start the group.
+    bool has_open_risks = false;            // Something would stay behind, and nobody has accepted that.
 
     // Adds data whose other copy may lag by so much.
     void add_data(Duration lag);

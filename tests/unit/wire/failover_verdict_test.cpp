@@ -59,6 +59,11 @@ TEST_F(Verdicts, APlanPromisesNothingForANodeThatHasNotAnswered) {
     EXPECT_EQ(planned_verdict({.vote = ThirdVote::none, .unasked = {"beta"}}).answer, failover_answer::manual);
 }
 
+TEST_F(Verdicts, APlanWithAnOpenRiskIsAtRisk) {
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::witness, .has_open_risks = true}).answer, failover_answer::at_risk);
+    EXPECT_EQ(planned_verdict({.vote = ThirdVote::none, .has_open_risks = true}).answer, failover_answer::manual);
+}
+
 TEST_F(Verdicts, TheLossIsThatOfTheWeakestStorage) {
     GroupSpec& group = spec.groups[0];
     auto const loss_with = [&group](ResourceTraits const& traits) {

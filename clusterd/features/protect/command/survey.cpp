@@ -514,6 +514,7 @@ private:
         FailoverDesign design = failover_design(third_vote_of(spec_), group);
         for (std::string const& unit : found_.plan.databases) design.add_database(unit);
         if (!found_.plan.left.empty()) design.loss = failover_loss::unprotected_state;
+        design.has_open_risks = !std::ranges::all_of(found_.plan.left, &LeftBehind::is_chosen);
         return planned_verdict(design);
     }
 

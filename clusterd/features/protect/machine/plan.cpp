@@ -102,7 +102,8 @@ private:
     }
 
     void leave_by_choice(std::string const& name, char const* what) {
-        plan_.left.push_back({.name = name, .reason = fmt::format("you have left this {} out", what), .can_add = true});
+        plan_.left.push_back(
+            {.name = name, .reason = fmt::format("you have left this {} out", what), .can_add = true, .is_chosen = true});
     }
 
     void plan_accounts() {

@@ -9,6 +9,7 @@ struct LeftBehind {
     std::string name, reason;
     std::string cause = {};                     // The reason without its advice about the command line, if it has any.
     bool can_add = false, can_dismiss = false;  // Whether --with and --without settle it.
+    bool is_chosen = false;                     // The user has left it out, so status will not warn of it.
 };
 
 // A risk that --without settles. `how_to_add` continues the cause if --with does so too.

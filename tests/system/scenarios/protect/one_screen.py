@@ -132,7 +132,7 @@ def test_data_that_was_left_out(pair: Pair) -> None:
         wait_for(f"the loss '{loss}'", lambda: all(node.group("shop")["failover"]["loss"] == loss for node in pair.both), every=1)
 
     beta.write("/var/lib/shop/index.html", "shop")  # Without a front page, its trial start would fail.
-    assert "A failover loses unprotected state" in protect(pair, "shop", "--without", "/var/lib/shop")
+    assert "automatically. A failover loses unprotected state" in protect(pair, "shop", "--without", "/var/lib/shop")
     await_loss("unprotected-state")
     beta.systemctl("restart", "clusterd")
     settle(alpha)
@@ -148,6 +148,18 @@ def test_data_that_was_left_out(pair: Pair) -> None:
         settle(alpha)
     alpha.clusterctl("protect shop --with /var/lib/shop --storage copy --yes --no-test")
     await_loss("recent-writes")
+
+
+def test_a_plan_with_an_open_risk(pair: Pair) -> None:
+    alpha = pair.alpha
+    alpha.write("/home/shop-keys/front", "key")
+    alpha.write("/etc/clusterd/applications/shop.xml",
+                '<application units="shop.service"><unprotected path="/home/*-keys"/></application>')
+    assert "Failover at risk" in protect(pair, "shop")
+    wait_for("the warning", lambda: findings(alpha, "state-unprotected"), limit=120, every=1)
+    await_answer(alpha, "at-risk", ("shop",))
+    alpha.clusterctl("protect shop --without /home/shop-keys --yes --no-test")
+    await_answer(alpha, "automatic", ("shop",))
 
 
 @pytest.mark.pair(vote="gateway")
