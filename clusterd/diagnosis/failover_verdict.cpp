@@ -7,6 +7,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
+#include "clusterd/wire/readiness_words.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 
 #include <fmt/format.h>
@@ -151,9 +152,10 @@ private:
         auto const lack = inspected().lacks.find(resource);
         if (lack == inspected().lacks.end()) return std::nullopt;
         std::string const task = resource.empty() ? "take over" : "start " + resource;
-        return Finding{Cause::standby_not_ready,
-                       fmt::format("{} is not ready to {}: {}", standby().name, task, lack->second->message),
-                       lack->second->next.empty() ? "" : fmt::format("On {}: {}", standby().name, lack->second->next)};
+        return Finding{
+            Cause::standby_not_ready,
+            fmt::format("{} is not ready to {}: {}", standby().name, task, with_node_named(lack->second->message, standby().name)),
+            lack->second->next.empty() ? "" : fmt::format("On {}: {}", standby().name, lack->second->next)};
     }
 
     Objection risk() const {

@@ -120,6 +120,11 @@ TEST_F(Verdicts, AFaultConcernsOnlyItsGroupAndItsNode) {
     EXPECT_EQ(answer(1), "automatic ");
 }
 
+TEST_F(Verdicts, TheStandbyIsNotCalledThisNode) {
+    inspections.peer->lacks.push_back({.message = "this node's port 80 is in use on this node", .resource = "shop-ip"});
+    EXPECT_EQ(judged().groups[0].failover.reason, "beta is not ready to start shop-ip: beta's port 80 is in use on beta.");
+}
+
 TEST_F(Verdicts, AFullStandbyDiskIsOneProblemAndHidesNoOther) {
     fill_standby_disk();
     EXPECT_EQ(answer(), "no storage-failed");

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/update/model/record.hpp"
+#include "clusterd/wire/readiness_words.hpp"
 
 #include <fmt/format.h>
 
@@ -23,6 +24,7 @@ Finding finding_about(std::string const& node, Finding lack) {
         std::string const task = lack.resource.empty() ? "take over" : "start " + lack.resource;
         lack.message = fmt::format("{} is not ready to {}: {}", node, task, lack.message);
         if (!lack.hinders && !lack.next.empty()) lack.message += " (" + std::exchange(lack.next, {}) + ")";
+        lack.message = with_node_named(lack.message, node);
     }
     lack.message = as_sentence(lack.message);
     if (!lack.next.empty()) lack.next = as_sentence(lack.next);

@@ -17,6 +17,7 @@
 #include "clusterd/wire/readiness.hpp"
 #include "clusterd/wire/trial.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/readiness_words.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -116,7 +117,9 @@ void keep_only_causes(Readinesses& both, Status const& s, std::vector<Finding> c
                 return std::ranges::any_of(problem.findings, [&](std::size_t place) {
                     Finding const& part = findings[place];
                     bool const lags = part.cause == Cause::outdated_replica || part.cause == Cause::replica_not_current;
-                    return part.message.find(lack.message) != std::string::npos || (lags && lack.message.ends_with("group " + part.group + " cannot run on this node"));
+                    std::string const& name = (*node)->node;
+                    return with_node_named(part.message, name).find(with_node_named(lack.message, name)) != std::string::npos ||
+                           (lags && lack.message.ends_with("group " + part.group + " cannot run on this node"));
                 });
             };
             if (std::ranges::count_if((*node)->lacks, is_part) < 2) continue;

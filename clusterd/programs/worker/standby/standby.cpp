@@ -6,6 +6,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
+#include "clusterd/wire/readiness_words.hpp"
 
 #include <fmt/format.h>
 
@@ -229,8 +230,8 @@ std::vector<Finding> Standby::warnings(Readinesses const& inspected, bool peer_u
             if (!resource.empty() && !f.resource) continue;  // dropped meanwhile
             bool const has_it_now = f.group && decision && decision->groups.contains(f.group->name) && decision->groups.at(f.group->name).owner == node;
             if (has_it_now) continue;
-            std::string const todo = lack.next.empty() ? "" : " (" + lack.next + ")";
-            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.message, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.message, todo),
+            std::string const what = with_node_named(lack.message + (lack.next.empty() ? "" : " (" + lack.next + ")"), (*r)->node);
+            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}", (*r)->node, what) : fmt::format("{} would not be able to start {}: {}", (*r)->node, resource, what),
                 f.group ? f.group->name : "", resource);
             if (untold == 0) out.back().definite = lack.definite, out.back().node = (*r)->node;
         }
