@@ -6,6 +6,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
+#include "clusterd/diagnosis/problems.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/wire/readiness_words.hpp"
 #include "clusterd/wire/rfc3339.hpp"
@@ -143,9 +144,12 @@ private:
             first([](Finding const& each) { return each.cause >= Cause::quorum_new && each.cause <= Cause::quorum_unusable; });
         if (standby_ == status_.self) return own;
         if (quorum.disk.empty() || status_.facts.peer_reads_disk) return std::nullopt;
-        return own.value_or(Finding{Cause::quorum_unreachable,
-                                    fmt::format("{} cannot use the {}", standby().name, disk_or_witness(quorum.disk)),
-                                    fmt::format("Run 'clusterctl status' on {} to see why.", standby().name)});
+        if (own) return own;
+        auto const reported =
+            first([this](Finding const& each) { return each.node == standby().name && is_inspection_of_vote(status_, each); });
+        return reported.value_or(Finding{Cause::quorum_unreachable,
+                                         fmt::format("{} cannot use the {}", standby().name, disk_or_witness(quorum.disk)),
+                                         fmt::format("Run 'clusterctl status' on {} to see why.", standby().name)});
     }
 
     Objection failed_inspection(std::string const& resource) const {

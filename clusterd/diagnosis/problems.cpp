@@ -62,7 +62,7 @@ bool may_have_consequences(Finding const& finding) {
 bool follows_from(Status const& status, Finding const& cause, Finding const& finding) {
     if (is_disk_fault(cause)) return follows_from_disk(status, cause, finding);
     if (is_lost_contact(cause)) return is_lagging_copy(finding) || finding.cause == Cause::resource_stale;
-    if (is_vote_fault(cause)) return is_inspection_about(finding, disk_or_witness(status.quorum.disk) + " can't be used");
+    if (is_vote_fault(cause)) return is_inspection_of_vote(status, finding);
     if (cause.cause == Cause::outdated_replica)
         return !is_lagging_copy(cause) && finding.cause == Cause::group_offline && finding.group == cause.group;
     return finding.cause == Cause::outdated_replica && is_lagging_copy(finding) && finding.group == cause.group;
@@ -153,6 +153,10 @@ std::vector<GroupedProblem> grouped_problems(Status const& status, std::vector<F
             problem.finding.message += " " + finding.message;
     }
     return problems;
+}
+
+bool is_inspection_of_vote(Status const& status, Finding const& finding) {
+    return is_inspection_about(finding, disk_or_witness(status.quorum.disk) + " can't be used");
 }
 
 bool is_advice_on_gateway(Finding const& finding) {

@@ -22,6 +22,9 @@ std::string message_with_groups(GroupedProblem const& problem);
 // One fault can fail an inspection or a request, a trial and a real start. This is the more direct report, or null.
 Finding const* more_direct_report(Status const& status, Finding const& finding);
 
+// A node's inspection has found that it cannot use the quorum disk or witness.
+bool is_inspection_of_vote(Status const& status, Finding const& finding);
+
 // The configuration's warning that the verdict "gateway-vote" repeats. Such warnings have no codes, so only its words tell.
 bool is_advice_on_gateway(Finding const& finding);
 

@@ -35,6 +35,14 @@ TEST_F(Overview, OneCauseAppearsOnceButAPipeGetsEverything) {
     EXPECT_EQ(std::ranges::count(status_text(status, {}, 0), '!'), 16);
 }
 
+TEST_F(Overview, AStandbyWithoutTheVoteIsOneProblem) {
+    status.facts.peer_reads_disk = false;
+    EXPECT_THAT(screen(), HasSubstr("beta cannot use the quorum disk"));
+    status.warn({.cause = Cause::standby_not_ready, .message = "the quorum disk can't be used: no such device", .node = "beta"});
+    EXPECT_EQ(std::ranges::count(screen(), '!'), 1);
+    EXPECT_THAT(screen(), ContainsRegex("no such device.*manual failover only"));
+}
+
 TEST_F(Overview, ManyProblemsStillFit) {
     for (int number = 0; number < 30; ++number) status.warn(Cause::hook_failing, "hook " + std::to_string(number));
     EXPECT_THAT(screen(), HasSubstr("More with --verbose: a hook failed."));
