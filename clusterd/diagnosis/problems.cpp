@@ -81,6 +81,23 @@ std::string without_name(std::string_view text, std::string const& name) {
     return rest;
 }
 
+// A database's settings are kept equal, so both of its servers report the same mistake.
+bool may_repeat_on_peer(Finding const& finding) {
+    return has_cause_among(finding, {Cause::server_warning, Cause::restart_pending}) && !finding.node.empty();
+}
+
+std::string message_on_both_nodes(Finding const& finding) {
+    std::string message = finding.message;
+    std::string const own = " on " + finding.node;
+    if (auto const place = message.find(own); place != std::string::npos) message.replace(place, own.size(), " on both nodes");
+    return message;
+}
+
+bool repeats_on_peer(Finding const& first, Finding const& second) {
+    return may_repeat_on_peer(first) && first.cause == second.cause && first.node != second.node && first.next == second.next &&
+           message_on_both_nodes(first) == message_on_both_nodes(second);
+}
+
 // Findings with the same key say the same about different groups.
 std::tuple<Cause, std::string, std::string> repetition_key(Finding const& finding) {
     bool const ignores_message = is_disk_fault(finding) || (finding.cause == Cause::outdated_replica && is_lagging_copy(finding));
@@ -98,6 +115,7 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
     }
     std::map<std::tuple<Cause, std::string, std::string>, std::size_t> first_of_kind;
     std::map<std::string, std::size_t> offline;  // By group. The core's reason comes first.
+    std::vector<std::size_t> places;
     auto const explain = [&](std::size_t place) {
         Finding const& finding = findings[place];
         for (std::size_t const cause : causes)
@@ -105,12 +123,16 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
         if (finding.cause == Cause::resource_restarted && failed.contains(finding.resource)) return failed.at(finding.resource);
         if (finding.cause == Cause::group_offline && !offline.emplace(finding.group, place).second)
             return offline.at(finding.group);
+        for (std::size_t earlier = 0; may_repeat_on_peer(finding) && earlier < place; ++earlier)
+            if (places[earlier] == earlier && repeats_on_peer(findings[earlier], finding)) {
+                first_of_kind.emplace(repetition_key(finding), earlier);
+                return earlier;
+            }
         Finding const* const direct = more_direct_report(status, finding);
         auto const found = direct != nullptr ? std::ranges::find(findings, direct->message, &Finding::message) : findings.end();
         if (found != findings.end()) return static_cast<std::size_t>(found - findings.begin());
         return first_of_kind.emplace(repetition_key(finding), place).first->second;
     };
-    std::vector<std::size_t> places;
     for (std::size_t place = 0; place < findings.size(); ++place) places.push_back(explain(place));
     return places;
 }
@@ -147,6 +169,7 @@ std::vector<GroupedProblem> grouped_problems(Status const& status, std::vector<F
         if (place != cause) problem.findings.push_back(place);
         if (!finding.group.empty()) problem.groups.insert(finding.group);
         problem.finding.severity = std::max(problem.finding.severity, finding.severity);
+        if (repeats_on_peer(findings[cause], finding)) problem.finding.message = message_on_both_nodes(findings[cause]);
         if (is_disk_fault(finding) && finding.next.starts_with(problem.finding.next)) problem.finding.next = finding.next;
         // Another path may be on another disk.
         if (is_disk_fault(finding) && problem.finding.message.find(finding.message) == std::string::npos)

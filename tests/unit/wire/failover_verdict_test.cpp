@@ -125,6 +125,22 @@ TEST_F(Verdicts, TheStandbyIsNotCalledThisNode) {
     EXPECT_EQ(judged().groups[0].failover.reason, "beta is not ready to start shop-ip: beta's port 80 is in use on beta.");
 }
 
+TEST_F(Verdicts, AMistakeOnBothServersIsOneProblem) {
+    auto const warn = [this](std::string const& group, std::string const& node, std::string const& what) {
+        status.warn({.cause = Cause::server_warning, .message = group + " on " + node + ": " + what, .group = group, .node = node});
+    };
+    for (char const* const group : {"shop", "wiki"})
+        for (char const* const node : {"alpha", "beta"}) warn(group, node, "line 7 is invalid.");
+    EXPECT_THAT(mails_during(600), ElementsAre(HasSubstr("shop on both nodes: line 7 is invalid. This affects shop, wiki.")));
+    ASSERT_EQ(problems().size(), 1U);
+    EXPECT_EQ(problems()[0].findings.size(), 4U);
+    warn("mail", "alpha", "the archive fails.");
+    warn("files", "alpha", "the archive fails.");
+    warn("files", "beta", "the archive fails.");
+    ASSERT_EQ(problems().size(), 3U);
+    EXPECT_EQ(problems()[2].finding.message, "files on beta: the archive fails.");
+}
+
 TEST_F(Verdicts, AFullStandbyDiskIsOneProblemAndHidesNoOther) {
     fill_standby_disk();
     EXPECT_EQ(answer(), "no storage-failed");
