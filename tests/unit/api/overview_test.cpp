@@ -43,6 +43,13 @@ TEST_F(Overview, AStandbyWithoutTheVoteIsOneProblem) {
     EXPECT_THAT(screen(), ContainsRegex("no such device.*manual failover only"));
 }
 
+TEST_F(Overview, AServiceThatFailsOnBothNodesHasNoGoodEvidence) {
+    status.groups[0].trials.push_back({.outcome = "trial-passed"});
+    EXPECT_THAT(screen(), HasSubstr("trial passed"));
+    status.groups[0].resources[0].report.fault_follows = true;
+    EXPECT_THAT(screen(), ContainsRegex("failover at risk +at most 30 s of writes +failed too"));
+}
+
 TEST_F(Overview, ManyProblemsStillFit) {
     for (int number = 0; number < 30; ++number) status.warn(Cause::hook_failing, "hook " + std::to_string(number));
     EXPECT_THAT(screen(), HasSubstr("More with --verbose: a hook failed."));

@@ -64,6 +64,8 @@ std::string trials_text(std::string const& group, std::vector<TrialStatus> const
 std::string brief_evidence(GroupStatus const& group, std::int64_t now_ms) {
     TrialStatus const* const evidence = takeover_evidence_of(group);
     if (group.failover.code == cause_info(Cause::start_failed).code) return "start failed";
+    auto const fails_on_both = [](ResourceStatus const& each) { return each.report.fault_follows; };
+    if (std::ranges::any_of(group.resources, fails_on_both)) return "failed too";
     if (evidence == nullptr) return "-";
     std::string const& kind = evidence->outcome;
     if (kind == evidence_kind::ran_unchanged || kind == evidence_kind::ran) return "ran " + age_of_evidence(*evidence, now_ms);
