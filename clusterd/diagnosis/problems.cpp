@@ -98,8 +98,31 @@ bool repeats_on_peer(Finding const& first, Finding const& second) {
            message_on_both_nodes(first) == message_on_both_nodes(second);
 }
 
+// After a failover, each directory reports "NODE has taken over PATH from its copy, and up to 3 s ...". The released format has
+// only these words. This returns those from the number on, or nothing for another finding.
+std::string_view extent_of_loss(Finding const& finding) {
+    constexpr std::string_view before = " from its copy, and up to ";
+    std::size_t const place = finding.cause == Cause::data_missing ? finding.message.rfind(before) : std::string::npos;
+    return place == std::string::npos ? std::string_view() : std::string_view(finding.message).substr(place + before.size());
+}
+
+std::string node_after_loss(Finding const& finding) {
+    return finding.message.substr(0, finding.message.find(' '));
+}
+
+std::string message_of_losses(GroupedProblem const& problem, std::vector<Finding> const& findings) {
+    auto const by_number = [&findings](std::size_t place) {
+        std::string_view const extent = extent_of_loss(findings[place]);
+        return std::pair(extent.size(), extent);
+    };
+    Finding const& largest = findings[std::ranges::max(problem.findings, {}, by_number)];
+    return fmt::format("{} has taken over several directories from their copies, and up to {}", node_after_loss(largest),
+                       extent_of_loss(largest));
+}
+
 // Findings with the same key say the same about different groups.
 std::tuple<Cause, std::string, std::string> repetition_key(Finding const& finding) {
+    if (!extent_of_loss(finding).empty()) return {finding.cause, node_after_loss(finding), ""};
     bool const ignores_message = is_disk_fault(finding) || (finding.cause == Cause::outdated_replica && is_lagging_copy(finding));
     std::string const text = ignores_message ? finding.next.substr(0, (finding.next + " ").find(". ")) : finding.line();
     return {finding.cause, finding.node, without_name(without_name(text, finding.resource), finding.group)};
@@ -175,6 +198,9 @@ std::vector<GroupedProblem> grouped_problems(Status const& status, std::vector<F
         if (is_disk_fault(finding) && problem.finding.message.find(finding.message) == std::string::npos)
             problem.finding.message += " " + finding.message;
     }
+    for (GroupedProblem& problem : problems)
+        if (problem.findings.size() > 1 && !extent_of_loss(problem.finding).empty())
+            problem.finding.message = message_of_losses(problem, findings);
     return problems;
 }
 

@@ -141,6 +141,21 @@ TEST_F(Verdicts, AMistakeOnBothServersIsOneProblem) {
     EXPECT_EQ(problems()[2].finding.message, "files on beta: the archive fails.");
 }
 
+TEST_F(Verdicts, AFailoverIsOneNoteWithItsLargestLoss) {
+    auto const lose = [this](std::string const& node, std::string const& group, std::string const& seconds) {
+        status.warn(Cause::data_missing, node + " has taken over /" + group + " from its copy, and up to " + seconds + " s.", "",
+                    group);
+    };
+    lose("alpha", "mail", "3");
+    lose("alpha", "shop", "12");
+    lose("alpha", "wiki", "9");
+    lose("beta", "files", "20");
+    ASSERT_EQ(problems().size(), 2U);
+    EXPECT_EQ(message_with_groups(problems()[0]),
+              "alpha has taken over several directories from their copies, and up to 12 s. This affects mail, shop, wiki.");
+    EXPECT_EQ(message_with_groups(problems()[1]), "beta has taken over /files from its copy, and up to 20 s.");
+}
+
 TEST_F(Verdicts, AFullStandbyDiskIsOneProblemAndHidesNoOther) {
     fill_standby_disk();
     EXPECT_EQ(answer(), "no storage-failed");

@@ -123,6 +123,7 @@ def test_mail_of_a_power_cut(pair: Pair) -> None:
     print(*mailbox.texts, sep="\n----\n")
     takeover, = (text for text in mailbox.texts if "kind: takeover" in text)
     assert "group: main shop" in takeover and "running without the other node" in takeover
+    assert len(findings(pair.beta, "data-missing")) == 2 and screen(pair.beta).count("has taken over") == 1
 
 
 def test_data_that_was_left_out(pair: Pair) -> None:
