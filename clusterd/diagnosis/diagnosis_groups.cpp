@@ -233,7 +233,7 @@ void report_outdated_copy(Findings& found, GroupStatus const& group, std::string
     Finding& finding =
         found.add(Cause::outdated_replica,
                   fmt::format("The copy of {} on {} has been outdated since {}. The later writes of {} are missing, "
-                              "so group {} cannot run on {}.",
+                              "and perhaps some earlier ones, so group {} cannot run on {}.",
                               fmt::join(names, ", "), node, found.time(old.since_wall_ms), newer.name, group.name, node),
                   std::move(next));
     finding.summary = fmt::format("the data of {} on {} is outdated", group.name, node);

@@ -162,9 +162,10 @@ std::string ReplicationText::loss_on(NodeIndex node) const {
         return fmt::format("Clients will not see any data that only the copy on {} has.", peer);
     if (copy(node).current) return fmt::format("The copy on {} has every write that clusterd's primary acknowledged.", name(node));
     if (!replication_.last_primary) return fmt::format("With the copy on {}, clients would lose the data on {}.", name(node), peer);
+    bool const may_have_lagged = mode_for_clients(status_, resource_) == ReplicationMode::async;
     if (copy(node).outdated_since_ms != 0)
-        return fmt::format("With the copy on {}, clients would lose what was written on {} since about {}.", name(node), peer,
-                           time_(copy(node).outdated_since_ms));
+        return fmt::format("With the copy on {}, clients would lose what was written on {} since about {}{}.", name(node), peer,
+                           time_(copy(node).outdated_since_ms), may_have_lagged ? ", and perhaps some earlier writes" : "");
     if (replication_.last_primary == node)
         return fmt::format("{} was the last primary, but its copy may lack the last writes before its server or quorum was lost.",
                            name(node));

@@ -48,8 +48,9 @@ public:
             group_.name, name(node), fmt::join(names_, ", "), name(other(node)));
         if (auto const old = pair_.status.old_copies.find(resource);
             old != pair_.status.old_copies.end() && old->second.node == node)
-            warning += fmt::format(" The copy on {} has been outdated since {}, and lacks what was written after that.", name(node),
-                                   local_time(old->second.since_wall_ms, wall_now_ms()));
+            warning +=
+                fmt::format(" The copy on {} has been outdated since {}. It lacks later writes, and perhaps some earlier ones.",
+                            name(node), local_time(old->second.since_wall_ms, wall_now_ms()));
         require_typed_name(wrapped(warning, stdout_paint().width, 0) + "\nTo continue", resource);
         if (node == group_.owner)
             order("choose", node);

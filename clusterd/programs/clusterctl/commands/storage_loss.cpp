@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iostream>
 
 namespace clusterd::tool {
@@ -37,6 +38,14 @@ bool lacks_other_data(PairSnapshot const& pair, GroupSpec const& group, NodeInde
     return !copies[at(node)].current && copies[at(other(node))].current;
 }
 
+// A copy is marked as outdated only when its lag approaches max-loss.
+std::string loss_before_marks(GroupSpec const& group, std::vector<std::string> const& marks) {
+    Duration lag{0};
+    for (std::string const& mark : marks) lag = std::max(lag, marked_resource(group, mark)->replication.max_loss);
+    return fmt::format("The copy already lagged at that time, so up to {:g} s of earlier writes can be lost too.\n",
+                       static_cast<double>(to_ms(lag)) / 1000);
+}
+
 std::string loss_question(PairSnapshot const& pair, std::vector<std::string> const& marks) {
     OldCopy const& old = pair.status.old_copies.at(marks.front());
     std::string const& node = pair.status.nodes[at(old.node)].name;
@@ -52,11 +61,12 @@ std::string loss_question(PairSnapshot const& pair, std::vector<std::string> con
                                is_copied ? "'clusterctl status' shows what keeps the copy from catching up"
                                          : "DRBD updates the outdated replica when the nodes reconnect")};
     char const* const noun = is_copied ? "copy" : "replica";
-    std::string const text = fmt::format(
+    std::string text = fmt::format(
         "The {0} of {1} on {2} has been outdated since {3}.\nEverything that {4} has written since then is "
         "permanently lost if {2} uses this {0}. The two {5} cannot be merged later.\n",
         noun, fmt::join(marks, ", "), node, local_time(old.since_wall_ms, wall_now_ms()), newer.name,
         is_copied ? "copies" : "replicas");
+    if (is_copied) text += loss_before_marks(*group, marks);
     return newer_runs ? text : text + fmt::format("If you can start {} again, start that node instead. ", newer.name);
 }
 

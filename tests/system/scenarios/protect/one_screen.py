@@ -126,6 +126,22 @@ def test_mail_of_a_power_cut(pair: Pair) -> None:
     assert len(findings(pair.beta, "data-missing")) == 2 and screen(pair.beta).count("has taken over") == 1
 
 
+def test_a_loss_begins_before_the_copy_is_outdated(pair: Pair) -> None:
+    alpha, beta = pair.both
+    protect(pair, "shop", "--no-test")
+    settle(alpha)
+    beta.power_off()
+    alpha.sh("echo order > /var/lib/shop/early")
+    wait_for("the mark", lambda: findings(alpha, "outdated-replica"), limit=60, every=1)
+    alpha.power_cut(at_once=True)
+    beta.boot()
+    pair.await_online("main", on=beta)
+    assert "and perhaps some earlier ones" in " ".join(screen(beta).split())
+    assert "up to 30 s of earlier writes" in beta.sh("echo lib-shop-data | clusterctl copy accept-loss lib-shop-data 2>&1")
+    pair.await_online("shop", on=beta)
+    assert beta.sh("ls /var/lib/shop").split() == ["index.html"]
+
+
 def test_data_that_was_left_out(pair: Pair) -> None:
     alpha, beta = pair.both
 
