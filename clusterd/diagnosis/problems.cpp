@@ -93,9 +93,12 @@ std::string message_on_both_nodes(Finding const& finding) {
     return message;
 }
 
-bool repeats_on_peer(Finding const& first, Finding const& second) {
-    return may_repeat_on_peer(first) && first.cause == second.cause && first.node != second.node && first.next == second.next &&
-           message_on_both_nodes(first) == message_on_both_nodes(second);
+bool is_on_both_nodes(Finding const& finding, std::vector<Finding> const& findings) {
+    auto const repeats = [&finding](Finding const& each) {
+        return each.cause == finding.cause && each.resource == finding.resource && each.node != finding.node &&
+               each.next == finding.next && message_on_both_nodes(each) == message_on_both_nodes(finding);
+    };
+    return may_repeat_on_peer(finding) && std::ranges::any_of(findings, repeats);
 }
 
 // After a failover, each directory reports "NODE has taken over PATH from its copy, and up to 3 s ...". The released format has
@@ -121,7 +124,11 @@ std::string message_of_losses(GroupedProblem const& problem, std::vector<Finding
 }
 
 // Findings with the same key say the same about different groups.
-std::tuple<Cause, std::string, std::string> repetition_key(Finding const& finding) {
+std::tuple<Cause, std::string, std::string> repetition_key(Finding finding, std::vector<Finding> const& findings) {
+    if (is_on_both_nodes(finding, findings)) {
+        finding.message = message_on_both_nodes(finding);
+        finding.node.clear();
+    }
     if (!extent_of_loss(finding).empty()) return {finding.cause, node_after_loss(finding), ""};
     bool const ignores_message = is_disk_fault(finding) || (finding.cause == Cause::outdated_replica && is_lagging_copy(finding));
     std::string const text = ignores_message ? finding.next.substr(0, (finding.next + " ").find(". ")) : finding.line();
@@ -138,7 +145,6 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
     }
     std::map<std::tuple<Cause, std::string, std::string>, std::size_t> first_of_kind;
     std::map<std::string, std::size_t> offline;  // By group. The core's reason comes first.
-    std::vector<std::size_t> places;
     auto const explain = [&](std::size_t place) {
         Finding const& finding = findings[place];
         for (std::size_t const cause : causes)
@@ -146,16 +152,12 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
         if (finding.cause == Cause::resource_restarted && failed.contains(finding.resource)) return failed.at(finding.resource);
         if (finding.cause == Cause::group_offline && !offline.emplace(finding.group, place).second)
             return offline.at(finding.group);
-        for (std::size_t earlier = 0; may_repeat_on_peer(finding) && earlier < place; ++earlier)
-            if (places[earlier] == earlier && repeats_on_peer(findings[earlier], finding)) {
-                first_of_kind.emplace(repetition_key(finding), earlier);
-                return earlier;
-            }
         Finding const* const direct = more_direct_report(status, finding);
         auto const found = direct != nullptr ? std::ranges::find(findings, direct->message, &Finding::message) : findings.end();
         if (found != findings.end()) return static_cast<std::size_t>(found - findings.begin());
-        return first_of_kind.emplace(repetition_key(finding), place).first->second;
+        return first_of_kind.emplace(repetition_key(finding, findings), place).first->second;
     };
+    std::vector<std::size_t> places;
     for (std::size_t place = 0; place < findings.size(); ++place) places.push_back(explain(place));
     return places;
 }
@@ -192,7 +194,7 @@ std::vector<GroupedProblem> grouped_problems(Status const& status, std::vector<F
         if (place != cause) problem.findings.push_back(place);
         if (!finding.group.empty()) problem.groups.insert(finding.group);
         problem.finding.severity = std::max(problem.finding.severity, finding.severity);
-        if (repeats_on_peer(findings[cause], finding)) problem.finding.message = message_on_both_nodes(findings[cause]);
+        if (place == cause && is_on_both_nodes(finding, findings)) problem.finding.message = message_on_both_nodes(finding);
         if (is_disk_fault(finding) && finding.next.starts_with(problem.finding.next)) problem.finding.next = finding.next;
         // Another path may be on another disk.
         if (is_disk_fault(finding) && problem.finding.message.find(finding.message) == std::string::npos)

@@ -134,10 +134,10 @@ TEST_F(Verdicts, AMistakeOnBothServersIsOneProblem) {
     EXPECT_THAT(mails_during(600), ElementsAre(HasSubstr("shop on both nodes: line 7 is invalid. This affects shop, wiki.")));
     ASSERT_EQ(problems().size(), 1U);
     EXPECT_EQ(problems()[0].findings.size(), 4U);
-    warn("mail", "alpha", "the archive fails.");
-    warn("files", "alpha", "the archive fails.");
+    warn("files", "alpha", "line 7 is invalid.");
     warn("files", "beta", "the archive fails.");
     ASSERT_EQ(problems().size(), 3U);
+    EXPECT_EQ(problems()[1].finding.message, "files on alpha: line 7 is invalid.");
     EXPECT_EQ(problems()[2].finding.message, "files on beta: the archive fails.");
 }
 
