@@ -38,11 +38,11 @@ bool lacks_other_data(PairSnapshot const& pair, GroupSpec const& group, NodeInde
     return !copies[at(node)].current && copies[at(other(node))].current;
 }
 
-// A copy is marked as outdated only when its lag approaches max-loss.
+// A copy may lag by almost max-loss before it is marked as outdated.
 std::string loss_before_marks(GroupSpec const& group, std::vector<std::string> const& marks) {
     Duration lag{0};
     for (std::string const& mark : marks) lag = std::max(lag, marked_resource(group, mark)->replication.max_loss);
-    return fmt::format("The copy already lagged at that time, so up to {:g} s of earlier writes can be lost too.\n",
+    return fmt::format("The copy may have lagged before then, so up to {:g} s of earlier writes can be lost too.\n",
                        static_cast<double>(to_ms(lag)) / 1000);
 }
 
