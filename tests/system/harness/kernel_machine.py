@@ -114,7 +114,7 @@ class KernelMachine(Machine):
         for port, switch in zip(self.ports(), self.switches):
             plug_in(port, switch)
         cards = [(port, f"{self.mac[:12]}{index:02x}{self.mac[14:]}") for index, port in enumerate(self.ports())]
-        images = [self.disk.image, *disks.values()]
+        images = [self.disk.served_image(), *disks.values()]
         with open(self.console, "ab") as console:
             self.nspawn = subprocess.Popen(
                 self.emulator.command(FIRST_PROCESS, cards, images, [str(self.shared), *folders.values()]), env=environment(),

@@ -19,10 +19,10 @@ def make_switch():
 
 
 @contextlib.contextmanager
-def switch_drops(*matches):
-    """The matches are in the language of nftables."""
+def switch_drops(*matches, hook="forward"):
+    """The matches are in the language of nftables. The hooks prerouting and postrouting also see the test's own packets."""
     table, rules = f"table bridge fault_{uuid.uuid4().hex}", "".join(f"{match} drop; " for match in matches)
-    run(["nft", "-f", "-"], input=f"{table} {{ chain forward {{ type filter hook forward priority 0; {rules}}}; }}\n")
+    run(["nft", "-f", "-"], input=f"{table} {{ chain faults {{ type filter hook {hook} priority 0; {rules}}}; }}\n")
     try:
         yield
     finally:

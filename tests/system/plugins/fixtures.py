@@ -21,6 +21,7 @@ def pytest_addoption(parser):
     add("--logs", default=f"{TOP}/build/logs", type=os.path.realpath, help="where the output and the journals go")
     add("--keep", type=float, metavar="MINUTES", help="keep the pair up after the scenario, for commands that you type")
     add("--lab", action="append", metavar="NAME", help="with basics/lab.py::test_lab: a scenario or FILE/ of tests/lab")
+    add("--cell", action="append", metavar="PATTERN", help="with matrix/play.py::test_named: cells, such as 'classic/*/owner'")
     for name, choices in CHOICES.items():
         add(f"--{name}", choices=choices, help="use this instead of the scenario's own choice")
 

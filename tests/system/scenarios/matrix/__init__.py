@@ -1,0 +1,1 @@
+"""Every fault on every reference pair. See docs/internals/fault-matrix.md."""

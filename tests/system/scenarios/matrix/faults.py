@@ -1,0 +1,169 @@
+"""The one list of faults. Each is a context manager of a site and one machine, which is None for a quorum disk."""
+import contextlib
+import dataclasses
+import functools
+import pathlib
+from collections.abc import Callable
+
+from harness.network import THIRD, ip, switch_drops
+from scenarios.matrix.sites import GROUP, SITES
+
+EITHER, NODES, ALL = ("owner", "standby"), ("owner", "standby", "both"), ("owner", "standby", "both", "vote")
+
+
+@contextlib.contextmanager
+def power_cut(_site, machine):
+    machine.power_cut(at_once=True)
+    yield
+
+
+@contextlib.contextmanager
+def reboot(_site, machine):
+    machine.power_off()
+    yield
+
+
+@contextlib.contextmanager
+def freeze(_site, machine):
+    freezer = pathlib.Path(machine.payload(), "cgroup.freeze")
+    freezer.write_text("1")
+    yield
+    freezer.write_text("0")
+
+
+@contextlib.contextmanager
+def cable(_site, machine, which=slice(None)):
+    """User-Mode Linux does not notice the missing carrier."""
+    def plug(is_in):
+        ip(*(f"link set {port} {'up' if is_in else 'down'}" for port in machine.ports()[which]))
+        if hasattr(getattr(machine, "emulator", None), "tell"):
+            machine.emulator.tell(f"set_link virtio-net-pci.0 {'on' if is_in else 'off'}")
+    plug(False)
+    yield
+    plug(True)
+
+
+@contextlib.contextmanager
+def drop(_site, machine, sent=("",), received=("",)):
+    with switch_drops(*(f'iifname "{machine.name}*" {match}' for match in sent), hook="prerouting"), \
+         switch_drops(*(f'oifname "{machine.name}*" {match}' for match in received), hook="postrouting"):
+        yield
+
+
+def between_nodes(site, machine, match=""):
+    return switch_drops(f'iifname "{machine.name}*" oifname "{site.pair.other(machine).name}*" {match}')
+
+
+def large_packets(site, machine):
+    match = "meta length > 1000"
+    return switch_drops(f"ip daddr {THIRD} {match}") if machine is site.vote else between_nodes(site, machine, match)
+
+
+def closed(protocol, port):
+    return functools.partial(drop, sent=(), received=[f"{protocol} {end} {port}" for end in ("dport", "sport")])
+
+
+@contextlib.contextmanager
+def disk(site, machine, mode):
+    site.set_disk(machine, mode)
+    yield
+    site.set_disk(machine, "ok")
+    if mode == "eio":
+        site.repair_disk(machine)
+
+
+@contextlib.contextmanager
+def full_disk(site, machine):
+    machine.sh(f"file={site.ballast()}; touch $file; for size in 1G 64M 1M 4K; do "
+               "while fallocate -o $(stat -c %s $file) -l $size $file; do :; done; done")
+    yield
+    for each in site.pair.both if site.vote is None else [machine]:
+        each.sh(f"rm -f {site.ballast()}")
+
+
+@contextlib.contextmanager
+def daemon(site, machine, order):
+    machine.systemctl(*order.split(), "clusterd-witness" if machine is site.vote else "clusterd", timeout=200)
+    yield
+
+
+@contextlib.contextmanager
+def reload_behind_firewall(site, machine):
+    with closed("tcp", 7780)(site, machine), daemon(site, machine, "reload"):
+        yield
+
+
+@contextlib.contextmanager
+def reload_with_open_key(_site, machine):
+    machine.sh("chmod 644 /etc/clusterd/key; systemctl reload clusterd || true")
+    yield
+    machine.sh("chmod 600 /etc/clusterd/key")
+
+
+@contextlib.contextmanager
+def reboot_beside_renamed_peer(site, machine):
+    peer = site.pair.other(machine)
+    peer.sh(f"hostname {peer.name}.example.com")
+    machine.power_off()
+    yield
+    peer.sh(f"hostname {peer.name}")
+
+
+@contextlib.contextmanager
+def drbd_disconnected(_site, machine):
+    """The move must be refused, unless the mirror has been connected again by then."""
+    machine.sh(f"drbdadm disconnect all; clusterctl move {GROUP} || test $? = 5")
+    yield
+
+
+@dataclasses.dataclass(frozen=True)
+class Fault:
+    strike: Callable
+    targets: tuple = ALL
+    # What is unusable meanwhile: the target's "machine", the "link" between the nodes, the standby's "copy", the target's way to
+    # the "vote", or nothing.
+    takes: str = "machine"
+    permits: float = 3  # It lasts at least so many permits. A short one ends then, and any other waits for the clients.
+    seconds: float = 0  # The same, if it is longer.
+    recovery_s: float = 45  # How much longer the clients may wait for their service.
+    pairs: tuple = tuple(SITES)
+    is_short = property(lambda self: self.permits < 1)
+
+
+def variant(function, **arguments):
+    return functools.partial(function, **arguments)
+
+
+SHORT, WITH_WITNESS = 1 / 3, ("recommended", "containers")
+# A link that half works is struck for longer than a copy's max-loss.
+FAULTS = {
+    "power-cut": Fault(power_cut, permits=2),
+    "reboot": Fault(reboot, permits=1),
+    "short-freeze": Fault(freeze, permits=SHORT),
+    "freeze": Fault(freeze),
+    "short-cable": Fault(cable, permits=SHORT),
+    "cable": Fault(cable, permits=1, seconds=10),
+    "one-cable": Fault(variant(cable, which=slice(1)), EITHER, pairs=("classic",)),
+    "short-drop": Fault(drop, permits=SHORT),
+    "drop": Fault(drop),
+    "deaf": Fault(variant(drop, sent=()), (*EITHER, "vote")),
+    "mute": Fault(variant(drop, received=()), (*EITHER, "vote")),
+    "link": Fault(between_nodes, NODES, "link"),
+    "heartbeat-port": Fault(closed("udp", 7780), EITHER, "link"),
+    "sync-port": Fault(closed("tcp", 7780), EITHER, "link", seconds=40),
+    "sync-port-reload": Fault(reload_behind_firewall, EITHER, "link", seconds=40),
+    "witness-port": Fault(closed("tcp", 7781), (*EITHER, "vote"), "vote", pairs=WITH_WITNESS),
+    "mirror-port": Fault(closed("tcp", 7789), EITHER, "copy", pairs=("recommended",)),
+    "database-port": Fault(closed("tcp", 5432), EITHER, "copy", pairs=("containers",)),
+    "large-packets": Fault(large_packets, ALL, "link", seconds=40),
+    "slow-disk": Fault(variant(disk, mode="slow 1000"), seconds=45, recovery_s=120),
+    "hung-disk": Fault(variant(disk, mode="hang"), seconds=40, recovery_s=120),
+    "failing-disk": Fault(variant(disk, mode="eio"), recovery_s=120),
+    "full-disk": Fault(full_disk, recovery_s=120),
+    "killed": Fault(variant(daemon, order="kill --signal KILL --kill-who main"), takes="copy", permits=2),
+    "restarted": Fault(variant(daemon, order="restart"), takes="copy", permits=1),
+    "reloaded": Fault(variant(daemon, order="reload"), NODES, "", permits=2),
+    "open-key-reload": Fault(reload_with_open_key, ("owner",), "", permits=2),
+    "renamed-peer": Fault(reboot_beside_renamed_peer, ("standby",), permits=1, pairs=("recommended",)),
+    "drbd-disconnect": Fault(drbd_disconnected, ("owner",), "copy", permits=1, pairs=("recommended",)),
+}

@@ -1,0 +1,104 @@
+"""Plays cells in turn on living pairs. A pair that a cell has left broken is replaced."""
+import json
+import pathlib
+
+import pytest
+
+from harness import TOP
+from harness.incidents import KINDS
+from harness.open_pair import keep_open
+from harness.output import announce, say
+from harness.pair import Pair
+from plugins.fixtures import logs_of, options_of
+from plugins.ledger import digest_of_programs
+from scenarios.matrix.cells import KNOWN_FAILURES, Cell, all_cells, matching, overlapping_cell, regular_cells
+from scenarios.matrix.judge import Play, await_redundancy, await_service
+from scenarios.matrix.sites import SITES
+
+
+def on(name, *values, suffix=""):
+    return pytest.param(name, *values, id=name + suffix, marks=pytest.mark.pair(**SITES[name].options))
+
+
+HALVES = [on("recommended", slice(half, None, 2), suffix=f"-{half + 1}") for half in range(2)]
+SHARES = pytest.mark.parametrize("name, share", [*HALVES, on("classic", slice(None)), on("containers", slice(None))])
+
+
+def summary(cell, result):
+    outcome = "passed" if not result["failures"] else "known failure" if str(cell) in KNOWN_FAILURES else "FAILED"
+    figures = ", ".join(f"{name} {seconds:.1f} s" for name, seconds in sorted(result["figures"].items(), reverse=True))
+    return "\n    ".join([f"CELL {cell}: {outcome} ({figures})", *result["failures"]])
+
+
+class Run:
+    """A run that `continues` keeps each result for these programs, and never plays a cell twice."""
+
+    def __init__(self, request, bin_dir, continues):
+        self.option, self.bin_dir, self.logs = request.config.option, bin_dir, logs_of(request.node)
+        self.options = options_of(request.node) | {"stage": "off"}
+        self.folder = pathlib.Path(TOP, "build/matrix", digest_of_programs(bin_dir)) if continues else self.logs
+
+    def path(self, cell):
+        return self.folder / f"{str(cell).replace('/', '.')}.json"
+
+    def play(self, cells, kind=None):
+        self.folder.mkdir(parents=True, exist_ok=True)
+        for cell in cells if self.option.afresh else ():
+            self.path(cell).unlink(missing_ok=True)
+        while waiting := [cell for cell in cells if not self.path(cell).exists()]:
+            with Pair(self.bin_dir, package=self.option.package, logs=self.logs, **self.options) as pair, pair.expecting(*KINDS):
+                self.play_on((kind or SITES[cells[0].pair])(pair), waiting)
+                if self.option.keep:
+                    keep_open(pair, self.logs, self.option.keep)
+        lines = [summary(cell, json.loads(self.path(cell).read_text())) for cell in cells]
+        print(*lines, sep="\n")
+        if failed := [line for line in lines if ": FAILED" in line]:
+            pytest.fail("\n".join([f"{len(failed)} of {len(cells)} cells have failed.", *failed]), pytrace=False)
+
+    def play_on(self, site, cells):
+        for cell in cells:
+            announce(cell)
+            owner = await_redundancy(site, 300)
+            await_service(site, 60)
+            play = Play(site, cell, owner)
+            play.run()
+            result = {"failures": play.failures, "figures": play.figures}
+            self.path(cell).write_text(json.dumps(result))
+            say(summary(cell, result))
+            if play.failures:
+                site.pair.save_logs(self.logs / self.path(cell).stem)
+            if "healed" not in play.figures:
+                return
+
+
+@SHARES
+def test_regular(request, bin_dir, name, share):
+    Run(request, bin_dir, continues=True).play(regular_cells(name)[share])
+
+
+@SHARES
+def test_others(request, bin_dir, name, share):
+    Run(request, bin_dir, continues=True).play([cell for cell in all_cells(name) if cell not in regular_cells(name)][share])
+
+
+@pytest.mark.parametrize("name", map(on, SITES))
+def test_overlapping(request, bin_dir, name):
+    Run(request, bin_dir, continues=True).play([overlapping_cell(name, seed) for seed in range(10)])
+
+
+def pytest_generate_tests(metafunc):
+    if metafunc.function is test_named:
+        cells = [cell for pattern in metafunc.config.option.cell or () for cell in matching(pattern)]
+        metafunc.parametrize("name, cells", [on(name, [cell for cell in cells if cell.pair == name])
+                                             for name in dict.fromkeys(cell.pair for cell in cells)])
+
+
+def test_named(request, bin_dir, name, cells):
+    Run(request, bin_dir, continues=False).play(cells)
+
+
+@pytest.mark.load(1)
+@pytest.mark.parametrize("name, blows", [on("recommended", "cable/owner"), on("classic", "one-cable/owner hung-disk/vote"),
+                                         on("containers", "sync-port-reload/owner")])
+def test_short(request, bin_dir, name, blows):
+    Run(request, bin_dir, continues=False).play([Cell.named(f"{name}/{blow}") for blow in blows.split()])
