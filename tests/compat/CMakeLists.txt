@@ -20,7 +20,7 @@ foreach(archive ${archives})
     compat_test(stored_database_test.py ${archive})
   elseif(archive MATCHES "/(application|duties|mirror)\\.tar\\.xz$")
     compat_test(stored_${CMAKE_MATCH_1}_test.py ${archive})
-  elseif(NOT archive MATCHES "/cutover-[a-z]+\\.tar\\.xz$")  # Those need containers: see the suite cutover.
+  elseif(NOT archive MATCHES "/(cutover|machines)-[a-z]+\\.tar\\.xz$")  # Those need the suites cutover and protect-upgrade.
     compat_test(stored_state_test.py ${archive})
   endif()
 endforeach()
