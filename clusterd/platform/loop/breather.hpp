@@ -25,7 +25,9 @@ public:
         auto const passed = now - std::exchange(looked_, now);
         auto const used = time_of(CLOCK_THREAD_CPUTIME_ID), worked = used - std::exchange(used_, used);
         burst_ = std::max(0ns, burst_ + worked - (passed - worked));
-        if (worked >= 5ms && burst_ <= longest_burst_) std::this_thread::sleep_for(200us);
+        // A long burst leaves a fifth of the processor to others. The machine may have no second one.
+        auto const rest = burst_ > 250ms ? std::min<std::chrono::nanoseconds>(worked / 4, 25ms) : 200us;
+        if (worked >= 5ms && burst_ <= longest_burst_) std::this_thread::sleep_for(rest);
     }
 
 private:

@@ -163,6 +163,7 @@ bool start_worker() {
     launch.env = environment_with(extra);
     launch.pass[0] = control[1];
     launch.pass[1] = g.shared_fd;
+    launch.keeps_oom_score = true;
     launch.dies_with_guard = true;
     Launched const started = clusterd::guard::launch(launch);
     int const error = errno;
@@ -281,14 +282,19 @@ void make_room_for_another(int index) {
 
 namespace {
 
-pid_t bury_one(int& status) {
+pid_t bury_one(int& status, pid_t only = 0) {
     siginfo_t dead{};  // without burying it
-    if (waitid(P_ALL, 0, &dead, WEXITED | WNOHANG | WNOWAIT) != 0 || dead.si_pid == 0) return 0;
+    if (waitid(only ? P_PID : P_ALL, only, &dead, WEXITED | WNOHANG | WNOWAIT) != 0 || dead.si_pid == 0) return 0;
     OrdinaryScheduling const ordinary;
     return waitpid(dead.si_pid, &status, WNOHANG);
 }
 
 }  // namespace
+
+bool reap_if_dead(pid_t child) {
+    int status = 0;
+    return bury_one(status, child) == child;
+}
 
 void reap_children() {
     for (;;) {

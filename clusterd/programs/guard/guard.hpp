@@ -155,6 +155,7 @@ int find_host(char const* name);
 bool start_host(char const* name, Line& why);  // into a free slot
 void kill_host(int index);
 void make_room_for_another(int index);  // of its name, while this one, killed, still waits in the kernel
+bool reap_if_dead(pid_t child);  // Without real-time priority, because the kernel may spin until the child has run once more.
 void reap_children();
 Process* free_process();
 bool record(char const* resource);        // write_owned with what the tables say

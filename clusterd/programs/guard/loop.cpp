@@ -64,6 +64,7 @@ void extend_leave_for_stops(std::int64_t now) {
 
 void reload_signal() {
     if (g.leaving || g.finishing || g.reload_wanted) return;
+    if (!key_file_is_safe(g.options.key.s, "The reload is refused, and clusterd keeps running")) return;  // No new worker would start.
     g.reload_wanted = true;
     g.reload_until = boot_now() + 10 * second;
     Text<64> text;
@@ -92,11 +93,20 @@ void handle_signal() {
     }
 }
 
+// A stall that the permit allows must not make systemd end clusterd.
+void feed_systemd(std::int64_t now) {
+    notify("WATCHDOG=1");
+    if (g.permit_end - now <= g.watchdog / 2) return;
+    Text<64> text;
+    text.add("WATCHDOG_USEC=%lld", static_cast<long long>((g.permit_end - now + g.watchdog) / 1000));
+    notify(text.s);
+}
+
 void tell_watchdog(std::int64_t now) {
     if (g.watchdog == 0 || now < g.watchdog_at) return;
     std::uint64_t const alive = g.shared->alive.load(std::memory_order_relaxed);
     bool const restarting = g.worker.pid == 0 || (!g.worker.ready && now - g.worker.started < new_worker_limit);
-    if (alive != g.alive_seen || restarting || g.finishing) notify("WATCHDOG=1");
+    if (alive != g.alive_seen || restarting || g.finishing) feed_systemd(now);
     g.alive_seen = alive;
     g.watchdog_at = now + g.watchdog / 2;
 }

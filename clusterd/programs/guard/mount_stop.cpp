@@ -141,7 +141,7 @@ void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
     if (killer <= 0) killer = start_killing_holders(point, device);
     for (int tries = 0; tries < 10 && killer > 0; ++tries) {
         nanosleep(&between_looks, nullptr);
-        if (waitpid(killer, nullptr, WNOHANG) == killer) killer = 0;
+        if (reap_if_dead(killer)) killer = 0;
     }
     shut_down_filesystem(point, device);
     if (killer > 0) kill_who_seems_to_hold(point);

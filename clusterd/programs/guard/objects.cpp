@@ -393,7 +393,7 @@ bool sweep_objects() {
         end_objects();
         bool expected = false;
         for (OwnedObject& object : objects) {
-            if (object.child != 0 && waitpid(object.child, nullptr, WNOHANG) == object.child) object.child = 0;
+            if (object.child != 0 && reap_if_dead(object.child)) object.child = 0;
             expected = expected || object.expected_until != 0;
         }
         Line left;

@@ -133,24 +133,24 @@ Parsed parse_options(int argc, char** argv, Options& options) {
     return Parsed::run;
 }
 
-bool key_file_is_safe(char const* path) {
+bool key_file_is_safe(char const* path, char const* otherwise) {
     struct stat st;
     if (stat(path, &st) != 0) {
-        log(Level::error, "key file %s: %s. Copy the file from the other node, or create the first key with `clusterctl key new %s`. clusterd was not started", path,
-            strerror(errno), path);
+        log(Level::error, "key file %s: %s. Copy the file from the other node, or create the first key with `clusterctl key new %s`. %s", path,
+            strerror(errno), path, otherwise);
         return false;
     }
     if (!S_ISREG(st.st_mode)) {
-        log(Level::error, "key file %s is not a regular file; clusterd was not started", path);
+        log(Level::error, "key file %s is not a regular file. %s", path, otherwise);
         return false;
     }
     if (st.st_mode & (S_IRWXG | S_IRWXO)) {
-        log(Level::error, "key file %s has mode %04o, so other users can access the key. Run `chmod 0600 %s`. clusterd was not started", path,
-            static_cast<unsigned>(st.st_mode & 07777), path);
+        log(Level::error, "key file %s has mode %04o, so other users can access the key. Run `chmod 0600 %s`. %s", path,
+            static_cast<unsigned>(st.st_mode & 07777), path, otherwise);
         return false;
     }
     if (st.st_uid != 0 && st.st_uid != geteuid()) {
-        log(Level::error, "key file %s belongs to uid %u, but must belong to uid 0 or %u; clusterd was not started", path, st.st_uid, geteuid());
+        log(Level::error, "key file %s belongs to uid %u, but must belong to uid 0 or %u. %s", path, st.st_uid, geteuid(), otherwise);
         return false;
     }
     return true;

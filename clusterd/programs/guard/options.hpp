@@ -17,7 +17,7 @@ struct Options {
 enum class Parsed { run, shown, usage };  // shown: --help or --version was answered; usage: a message is on stderr
 
 Parsed parse_options(int argc, char** argv, Options& options);
-bool key_file_is_safe(char const* path);  // a message is logged where it isn't
+bool key_file_is_safe(char const* path, char const* otherwise = "clusterd was not started");  // a message is logged where it isn't
 bool safe_name(char const* name);         // fit for a file name: letters, digits, . _ - and not only dots
 
 }  // namespace clusterd::guard

@@ -173,7 +173,7 @@ bool end_mounts_of_record() {
             if (owned.child <= 0) owned.child = start_ending(owned.point.s, owned.device);
             timespec const pause{0, 2 * ms};
             nanosleep(&pause, nullptr);
-            if (owned.child > 0 && waitpid(owned.child, nullptr, WNOHANG) == owned.child) owned.child = 0;
+            if (owned.child > 0 && reap_if_dead(owned.child)) owned.child = 0;
             if (owned.child <= 0 && !is_mounted(owned.device)) ++swept.unmounted;
         }
         if (owned.child <= 0 && !is_mounted(owned.device)) continue;

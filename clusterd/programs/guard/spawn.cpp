@@ -37,7 +37,6 @@ void plain_scheduling() {
     sigemptyset(&set);
     sigprocmask(SIG_SETMASK, &set, nullptr);
     umask(022);
-    write_file("/proc/self/oom_score_adj", "0");  // the guard's own protection isn't for what it starts
 }
 
 // Above everything that will be overwritten; -1 stays -1.
@@ -84,6 +83,7 @@ void become(char const* user, int error_fd, Text<300>& home, Text<160>& name) {
 [[noreturn]] void run_child(Launch const& launch, pid_t guard, int error_fd, bool join_cgroup) {
     setsid();
     plain_scheduling();
+    if (!launch.keeps_oom_score) write_file("/proc/self/oom_score_adj", "0");
     arrange_fds(launch, error_fd);
     if (join_cgroup) {
         int const fd = openat(launch.cgroup_fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);

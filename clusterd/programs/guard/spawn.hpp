@@ -18,6 +18,7 @@ struct Launch {
     bool cgroup_fresh = false;     // see open_cgroup(): only then the kernel may put the child there itself
     int pass[2] = {-1, -1};        // become descriptors 3 and 4
     bool dies_with_guard = false;  // PDEATHSIG
+    bool keeps_oom_score = false;  // The guard's protection from the OOM killer is only for what renews the permit.
 };
 
 struct Launched {
