@@ -96,6 +96,7 @@ struct Pong {
 // A host that knows <data> sends a Pong with this id just before its Welcome, where an older worker ignores it.
 inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
 inline constexpr std::uint64_t knows_fifth_format = 0xffff'ffff'0000'0005;  // Likewise, for holds, seals and patient checks.
+inline constexpr std::uint64_t knows_sixth_format = 0xffff'ffff'0000'0006;  // Likewise, for the defaults of version 0.6.
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

@@ -60,6 +60,7 @@ Spec SpecBuilder::build(Element const& root) {
     ElementAttributes const given(root, {&element("cluster").attributes}, problems_);
     spec_.cluster = given.text("name");
     spec_.version = static_cast<std::uint64_t>(given.integer("version", 1));
+    spec_.defaults = given.text("defaults") == "0.6" ? Defaults::v0_6 : Defaults::v0_5;
     children(root, {{"node", [&](Element const& e) { node(e); }},
                     {"quorum", [&](Element const& e) { quorum(e); }},
                     {"watchdog", [&](Element const& e) { watchdog(e); }},

@@ -25,7 +25,7 @@ public:
         constexpr std::string_view whole = "quorum timing watchdog metrics alert health hook files param";
         constexpr std::string_view of_resources = "name depends possible affects-group online-timeout offline-timeout runs";
         static std::map<std::string, std::string_view> const covered{
-            {"cluster", "name version"},
+            {"cluster", "name version defaults"},
             {"node", "name"},
             {"link", "address"},
             {"network", "name interface ping"},

@@ -88,7 +88,8 @@ void Connection::opened(Result<int> fd) {
     fd_ = *fd;
     overdue_.clear();
     opened_at_ = now;
-    welcomed_ = knows_fourth_format_ = knows_fifth_format_ = false;
+    welcomed_ = false;
+    format_ = 3;
     fcntl(fd_, F_SETFL, fcntl(fd_, F_GETFL) | O_NONBLOCK);
     int const size = static_cast<int>(host::max_frame) * 2;
     if (setsockopt(fd_, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size) != 0)
@@ -173,14 +174,10 @@ void Connection::one_frame(std::string_view frame, bool whole) {
     }
     if (auto const* welcome = std::get_if<host::Welcome>(&*message)) {
         welcomed_ = welcome->session == session_;
-        if (welcome->current && knows_fourth_format_) return;
+        if (welcome->current && format_ == 6) return;
     }
-    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id == host::knows_fourth_format) {
-        knows_fourth_format_ = true;
-        return;
-    }
-    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id == host::knows_fifth_format) {
-        knows_fifth_format_ = true;
+    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id >= host::knows_fourth_format && pong->id <= host::knows_sixth_format) {
+        format_ = 4 + static_cast<int>(pong->id - host::knows_fourth_format);
         return;
     }
     if (!welcomed_) return;  // meant for the worker before us

@@ -291,7 +291,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void received(Connection& c, host::Message& message) {
-        if (auto const* welcome = std::get_if<host::Welcome>(&message); welcome && old_host) return old_host(!welcome->current);
+        if (auto const* welcome = std::get_if<host::Welcome>(&message); welcome && old_host) return old_host(welcome->current ? c.format() : 1);
         if (auto* done = std::get_if<host::ActionDone>(&message))
             action_done(c, *done);
         else if (auto* busy = std::get_if<host::Busy>(&message))
@@ -372,7 +372,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::map<std::string, Hanging> hanging;
     std::function<void(std::string const&, Inspection)> looked;
     std::function<void(std::string const&, std::string const&)> stray;
-    std::function<void(bool)> old_host;
+    std::function<void(int)> old_host;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
     std::function<void(host::Alerted const&)> alerted;
 
@@ -605,7 +605,7 @@ void Hosts::look(std::string const& resource, InspectionRequest request) {
 bool Hosts::has_host_of_fourth_format() const {
     return std::ranges::any_of(impl_->connections, [](auto const& entry) { return entry.second->is_of_fourth_format(); });
 }
-void Hosts::on_old_host(std::function<void(bool)> found) {
+void Hosts::on_old_host(std::function<void(int)> found) {
     impl_->old_host = std::move(found);
 }
 void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {

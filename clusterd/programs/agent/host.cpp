@@ -145,6 +145,7 @@ void AgentHost::on(host::Hello const& m) {
     outbox_.clear();
     outbox_.send(worker_fd_, host::Pong{host::knows_fourth_format});
     outbox_.send(worker_fd_, host::Pong{host::knows_fifth_format});
+    outbox_.send(worker_fd_, host::Pong{host::knows_sixth_format});
     outbox_.send(worker_fd_, host::Welcome{m.session});
     Instant const now = boot_now();
     for (auto& [name, r] : resources_) {

@@ -180,6 +180,8 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::has_third_format_hosts, [this](Line) { versions_.found_third_format_hosts(other(self_)); });
     peer_.on(PeerMessage::reads_fourth_format, [this](Line) { versions_.peer_reads_fourth_format(); });
     peer_.on(PeerMessage::reads_fifth_format, [this](Line) { versions_.peer_reads_fifth_format(); });
+    peer_.on(PeerMessage::has_fifth_format_hosts, [this](Line) { versions_.found_fifth_format_hosts(other(self_)); });
+    peer_.on(PeerMessage::reads_sixth_format, [this](Line) { versions_.peer_reads_sixth_format(); });
     peer_.on(PeerMessage::reads_second_format, [this](Line) { versions_.peer_reads_second_format(); });
     peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });
@@ -287,8 +289,9 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
-    hosts_->on_old_host([this](bool of_first_release) {
-        of_first_release ? versions_.found_old_agent_hosts(self_) : versions_.found_third_format_hosts(self_);
+    hosts_->on_old_host([this](int format) {
+        if (format > 3) return versions_.found_fifth_format_hosts(self_);
+        format == 1 ? versions_.found_old_agent_hosts(self_) : versions_.found_third_format_hosts(self_);
     });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
     hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });

@@ -415,19 +415,21 @@ TEST_F(Scripted, WhatWasMeantForTheWorkerBeforeIsPassedOver) {
     EXPECT_TRUE(events.empty());
 }
 
-TEST_F(Scripted, AHostThatDoesNotKnowTheFourthFormatIsReported) {
-    std::vector<bool> reports;
+TEST_F(Scripted, AHostThatDoesNotKnowTheNewestFormatIsReported) {
+    std::vector<int> reports;
     resource("one");
     begin(guard);
-    hosts->on_old_host([&](bool of_first_release) { reports.push_back(of_first_release); });
+    hosts->on_old_host([&](int format) { reports.push_back(format); });
     auto const hello = next<host::Hello>();
     ASSERT_TRUE(hello);
     guard.say(host::Welcome{hello->session});
-    guard.say(host::Pong{host::knows_fourth_format});
+    guard.say(host::Pong{host::knows_fifth_format});
+    guard.say(host::Welcome{hello->session});
+    guard.say(host::Pong{host::knows_sixth_format});
     guard.say(host::Welcome{hello->session});
     guard.say(host::Changed{"one", {ResourceState::failed, "news", true}});
     ASSERT_TRUE(answer(0, "one"));
-    EXPECT_EQ(reports, std::vector{false});
+    EXPECT_EQ(reports, (std::vector{3, 5}));
 }
 
 TEST_F(Scripted, PermitsAreToldOnlyWhereAnAddressMayBeAnnounced) {

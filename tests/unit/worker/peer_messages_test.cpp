@@ -27,6 +27,8 @@ TEST(PeerMessages, EveryTypeKeepsItsBytes) {
         {PeerMessage::has_third_format_hosts, "", "has agent hosts of format 3"},
         {PeerMessage::reads_fourth_format, "", "reads configuration format 4"},
         {PeerMessage::reads_fifth_format, "", "reads configuration format 5"},
+        {PeerMessage::has_fifth_format_hosts, "", "has agent hosts of format 5"},
+        {PeerMessage::reads_sixth_format, "", "reads configuration format 6"},
         {PeerMessage::reads_second_format, "", "reads configuration format 2"},
         {PeerMessage::lets_go, "", "lets go"},
         {PeerMessage::do_you_store, "", "do you store"},
@@ -88,7 +90,7 @@ TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     up = true;
     versions.peer_connected();
     EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "reads configuration format 4",
-                                           "reads configuration format 5", "lets go"));
+                                           "reads configuration format 5", "reads configuration format 6", "lets go"));
 }
 
 TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {
@@ -100,6 +102,26 @@ TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {
         EXPECT_FALSE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
         versions.peer_reads_fifth_format();
         EXPECT_TRUE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
+    }
+}
+
+TEST_F(PeerChannel, NewDefaultsWaitUntilBothNodesRunOnlyTheNewVersion) {
+    std::string const xml = "<cluster defaults='0.6'></cluster>";
+    Spec newer;
+    newer.defaults = Defaults::v0_6;
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        up = true;
+        MixedVersions versions(NodeIndex::a, peer);
+        versions.peer_reads_fifth_format();
+        EXPECT_FALSE(versions.check_readable({}, xml));
+        versions.peer_reads_sixth_format();
+        EXPECT_TRUE(versions.check_readable({}, xml));
+        versions.found_fifth_format_hosts(node);
+        EXPECT_FALSE(versions.check_readable({}, xml));
+        EXPECT_TRUE(versions.check_readable({}, "<cluster description='defaults'></cluster>"));
+        up = false;
+        EXPECT_FALSE(versions.check_live_change({}, newer, false));
+        EXPECT_TRUE(versions.check_live_change(newer, newer, false));
     }
 }
 

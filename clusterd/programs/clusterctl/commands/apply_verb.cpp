@@ -18,6 +18,7 @@
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "config/default_sets.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
 #include "config/text/standard_text.hpp"
@@ -94,6 +95,15 @@ int nothing_to_do(Options const& options) {
     return exit_done;
 }
 
+// Released scripts apply files without the attribute after `setup`, so this is no refusal.
+bool warn_about_dropped_defaults(Spec const& active, CheckedFile const& file) {
+    if (file.spec.defaults == active.defaults || names_defaults(file.xml)) return false;
+    std::fflush(stdout);
+    fmt::print(stderr, "clusterctl: warning: the pair uses the defaults of version {0}, and this configuration returns it to those of {1}. "
+                       "To keep them, add defaults=\"{0}\" to <cluster>\n", name_of_defaults(active.defaults), name_of_defaults(file.spec.defaults));
+    return true;
+}
+
 int apply_checked(Options const& options, CheckedFile file, std::string const& shown_as, How const& how) {
     if (how.only_over) expect_revision(options, *how.only_over);
     Counts const counts = what_counts(options);
@@ -115,7 +125,8 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
     bool const keeps_former_address = warn_about_former_addresses(counts.spec, file.spec);
-    bool const risky = show_preflight(options, preflight) || keeps_former_address;
+    bool const drops_defaults = warn_about_dropped_defaults(counts.spec, file);
+    bool const risky = show_preflight(options, preflight) || keeps_former_address || drops_defaults;
     if (asks && !user_agrees(risky ? "Apply it anyway?" : "Apply it?")) throw Stop{exit_failed, "not applied; nothing was changed"};
     if (asks) share_secrets();
     if (disk) disk->prepare(file.xml.size());
@@ -175,6 +186,12 @@ void run_editor(std::string const& path) {
         throw Stop{exit_failed, fmt::format("the editor ('{}', from VISUAL or EDITOR) failed; nothing was changed", editor)};
 }
 
+int adopt_defaults(Options const& options, How how) {
+    std::string const before = what_counts(options).xml;
+    how.edited_from = hash_config(before);
+    return apply_checked(options, checked_text(with_newest_defaults(before), "the configuration", MachineChecks::skipped), "this command", how);
+}
+
 int edit(Options const& options, How const& how) {
     std::string const before = what_counts(options).xml;
     Draft draft(before);
@@ -206,6 +223,7 @@ int plan_apply(Options const& options, std::string const& path) {
                                                    change_text(counts, file, node_answers(preflight), stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
     warn_about_former_addresses(counts.spec, file.spec);
+    warn_about_dropped_defaults(counts.spec, file);
     if (!options.json) show_preflight(options, preflight);
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
 }
@@ -236,7 +254,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     struct Asked {
         std::string path, confirm, force;
         std::optional<std::uint64_t> revision;
-        bool yes = false, init_quorum = false;
+        bool yes = false, init_quorum = false, new_defaults = false;
         How how() const { return {yes, confirm_time(confirm), path.empty() ? std::nullopt : revision, init_quorum, force}; }
     };
     auto const asked = std::make_shared<Asked>();
@@ -249,9 +267,12 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only the parts that differ");
     apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
     apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active").type_name("N");
+    apply.add_flag("--new-defaults", asked->new_defaults, "Without FILE: show what the defaults of this version would change, and adopt them");
     common(apply);
     apply.callback([&options, &chosen, asked] {
         chosen = [&options, asked] {
+            if (asked->new_defaults && (!asked->path.empty() || asked->revision)) throw Stop{exit_usage, "--new-defaults changes the active configuration, so it takes no FILE or --revision"};
+            if (asked->new_defaults) return adopt_defaults(options, asked->how());
             if (asked->path.empty() && !asked->revision) throw Stop{exit_usage, "specify a FILE or --revision N"};
             std::string const shown_as = asked->path.empty() ? fmt::format("revision {}", *asked->revision) : asked->path;
             How const how = asked->how();

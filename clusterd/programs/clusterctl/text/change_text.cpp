@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/text/live_change_text.hpp"
 #include "clusterd/wire/json_builder.hpp"
 #include "config/attributes.hpp"
+#include "config/default_sets.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -139,6 +140,8 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
         };
         rows.push_back({'~', "fence devices", names(was) == names(is) ? "their settings change" : fmt::format("{} -> {}", names(was), names(is))});
     }
+    if (was.defaults != is.defaults) rows.push_back({'~', "defaults", name_of_defaults(was.defaults) + " -> " + name_of_defaults(is.defaults)});
+    for (auto const& [subject, effect] : changes_by_defaults(was.defaults, is)) rows.push_back({'~', subject, effect});
     if (change.other_watchdog)
         rows.push_back({'~', "watchdog", fmt::format("{} -> {}", was.watchdog.device.empty() ? "none" : was.watchdog.device + " " + format_duration(was.watchdog.timeout),
                                                      is.watchdog.device.empty() ? "none" : is.watchdog.device + " " + format_duration(is.watchdog.timeout))});
@@ -180,7 +183,7 @@ std::string change_text(Configuration const& before, Configuration const& after,
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
     if (!change.fixed.empty()) return fmt::format("These settings cannot be changed while the cluster is running: {}.\n", fmt::join(change.fixed, ", "));
-    if (change.nothing() && before.telling == after.telling) return "The configurations differ only in formatting, comments or the version number.\n";
+    if (change.nothing() && was.defaults == is.defaults && before.telling == after.telling) return "The configurations differ only in formatting, comments or the version number.\n";
     auto rows = rows_of(change, was, is);
     add_telling(rows, before.telling, after.telling);
     std::size_t widest = 4;

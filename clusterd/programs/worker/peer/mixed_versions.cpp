@@ -3,6 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/transition.hpp"
+#include "config/default_sets.hpp"
 #include "config/first_format.hpp"
 #include "config/fourth_format.hpp"
 #include "config/second_format.hpp"
@@ -34,9 +35,11 @@ void MixedVersions::peer_connected() {
     hosts_[at(other(self_))] = AgentHosts::current;
     if (hosts_[at(self_)] == AgentHosts::old) peer_.send(PeerMessage::has_old_agent_hosts);
     if (hosts_[at(self_)] == AgentHosts::third_format) peer_.send(PeerMessage::has_third_format_hosts);
+    if (hosts_[at(self_)] == AgentHosts::fifth_format) peer_.send(PeerMessage::has_fifth_format_hosts);
     peer_.send(PeerMessage::reads_second_format);
     peer_.send(PeerMessage::reads_fourth_format);
     peer_.send(PeerMessage::reads_fifth_format);
+    peer_.send(PeerMessage::reads_sixth_format);
     peer_.send(PeerMessage::lets_go);
 }
 
@@ -46,9 +49,23 @@ void MixedVersions::found_old_agent_hosts(NodeIndex node) {
 }
 
 void MixedVersions::found_third_format_hosts(NodeIndex node) {
-    if (hosts_[at(node)] != AgentHosts::current) return;
+    if (hosts_[at(node)] >= AgentHosts::third_format) return;
     hosts_[at(node)] = AgentHosts::third_format;
     if (node == self_) peer_.send(PeerMessage::has_third_format_hosts);
+}
+
+void MixedVersions::found_fifth_format_hosts(NodeIndex node) {
+    if (hosts_[at(node)] != AgentHosts::current) return;
+    hosts_[at(node)] = AgentHosts::fifth_format;
+    if (node == self_) peer_.send(PeerMessage::has_fifth_format_hosts);
+}
+
+Result<Done> MixedVersions::check_defaults(Spec const& spec) const {
+    std::string const addition = "the attribute 'defaults' of <cluster>";
+    if (peer_.connected() && peer_format_ < Format::sixth) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
+    for (std::size_t node = 0; node < hosts_.size(); ++node)
+        if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(spec.nodes[node], addition);
+    return Done{};
 }
 
 Result<Done> MixedVersions::check_runnable(Spec const& next) const {
@@ -56,7 +73,7 @@ Result<Done> MixedVersions::check_runnable(Spec const& next) const {
     if (!addition) return Done{};
     if (peer_.connected() && peer_format_ < Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);
     for (std::size_t node = 0; node < hosts_.size(); ++node)
-        if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(next.nodes[node], *addition);
+        if (hosts_[node] >= AgentHosts::third_format) return drivers_cannot_read(next.nodes[node], *addition);
     return Done{};
 }
 
@@ -70,10 +87,13 @@ Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& 
         if (hosts_[node] != AgentHosts::old) continue;
         if (auto const addition = addition_to_first_format(xml)) return drivers_cannot_read(spec.nodes[node], *addition);
     }
-    return Done{};
+    return names_defaults(xml) ? check_defaults(spec) : Done{};
 }
 
 Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& next, bool on_trial) const {
+    if (next.defaults > active.defaults && !peer_.connected())
+        return Error{fmt::format("{0} is not connected, so its version may not know the new defaults. Start clusterd on {0} first",
+                                 active.nodes[at(other(self_))].name)};
     bool const other_timing = active.timing != next.timing;
     bool const other_kind_of_vote =
         active.quorum_disk.has_value() != next.quorum_disk.has_value() || active.tiebreaker != next.tiebreaker;

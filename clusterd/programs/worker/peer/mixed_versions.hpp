@@ -21,9 +21,11 @@ public:
     void peer_has_duties() { peer_format_ = std::max(peer_format_, Format::third); }  // They came with the third format.
     void peer_reads_fourth_format() { peer_format_ = Format::fourth; }
     void peer_reads_fifth_format() { peer_format_ = Format::fifth; }
+    void peer_reads_sixth_format() { peer_format_ = Format::sixth; }
     // Agent hosts survive an upgrade in place, so they can be older than the worker.
     void found_old_agent_hosts(NodeIndex node);
     void found_third_format_hosts(NodeIndex node);
+    void found_fifth_format_hosts(NodeIndex node);
 
     // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
     Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
@@ -33,8 +35,10 @@ public:
     void add_warnings(Status& status) const;
 
 private:
-    enum class Format { first, second, third, fourth, fifth };  // See config/first_format.hpp and its successors.
-    enum class AgentHosts { current, third_format, old };
+    enum class Format { first, second, third, fourth, fifth, sixth };  // See config/first_format.hpp and its successors.
+    enum class AgentHosts { current, fifth_format, third_format, old };
+
+    Result<Done> check_defaults(Spec const& spec) const;
 
     NodeIndex self_;
     PeerMessages const& peer_;

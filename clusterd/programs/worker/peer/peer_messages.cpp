@@ -41,6 +41,8 @@ constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::has_third_format_hosts, "has agent hosts of format 3", PeerPayload::none},
     {PeerMessage::reads_fourth_format, "reads configuration format 4", PeerPayload::none},
     {PeerMessage::reads_fifth_format, "reads configuration format 5", PeerPayload::none},
+    {PeerMessage::has_fifth_format_hosts, "has agent hosts of format 5", PeerPayload::none},
+    {PeerMessage::reads_sixth_format, "reads configuration format 6", PeerPayload::none},
     {PeerMessage::duty, "duty", PeerPayload::follows},
 });
 static_assert(peer_keywords.size() == static_cast<std::size_t>(PeerMessage::event), "Every type except `event` needs a keyword.");

@@ -1,0 +1,42 @@
+#include "config/default_sets.hpp"
+
+#include "config/edit/xml_text.hpp"
+
+namespace clusterd {
+
+std::string name_of_defaults(Defaults defaults) {
+    return defaults == Defaults::v0_6 ? "0.6" : "0.5";
+}
+
+std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec) {
+    std::vector<DefaultChange> changes;
+    if (before == spec.defaults) return changes;
+    char const* const slow_standby = spec.defaults >= Defaults::v0_6
+                                         ? "writes stop waiting for a far slower standby, which cannot take over meanwhile"
+                                         : "writes keep waiting for a far slower standby";
+    for (GroupSpec const& group : spec.groups) {
+        for (ResourceSpec const& resource : group.resources) {
+            auto const& traits = resource.traits;
+            bool const commits_wait = traits.replicated && !traits.agent_replicates && !traits.acknowledges_early;
+            if (traits.mirrored || (commits_wait && resource.replication.mode == ReplicationMode::sync))
+                changes.push_back({resource.name, slow_standby});
+        }
+    }
+    return changes;
+}
+
+bool names_defaults(std::string const& xml) {
+    return xml.find("defaults") != std::string::npos && editing::outline_of(xml).attribute("defaults") != nullptr;
+}
+
+std::string with_newest_defaults(std::string const& xml) {
+    editing::ElementText const cluster = editing::outline_of(xml);
+    editing::TextEditor editor(xml);
+    if (editing::AttributeText const* const given = cluster.attribute("defaults"))
+        editor.change(*given, name_of_defaults(newest_defaults));
+    else
+        editor.add(cluster, "defaults", name_of_defaults(newest_defaults));
+    return editor.result();
+}
+
+}  // namespace clusterd
