@@ -25,6 +25,12 @@ TEST(StallMeter, OccasionalReadsDoNotHideAHang) {
     EXPECT_TRUE(ever_stalls(forever, [](std::uint64_t second) { return DiskCounters{.reads = second, .pending_writes = 1}; }));
 }
 
+TEST(StallMeter, RequestsThatAreCountedAtTheirSubmissionDoNotHideAHang) {
+    EXPECT_TRUE(ever_stalls(forever, [](std::uint64_t n) { return DiskCounters{.writes = n, .pending_writes = n}; }));
+    EXPECT_TRUE(ever_stalls(forever, [](std::uint64_t n) { return DiskCounters{.reads = n, .pending_reads = n}; }));
+    EXPECT_FALSE(ever_stalls({}, [](std::uint64_t n) { return DiskCounters{.writes = n, .pending_writes = n, .write_ms = n}; }));
+}
+
 TEST(StallMeter, APauseOfTheMachineIsNoStall) {
     StallMeter meter;
     meter.sample({}, {}, {});

@@ -12,7 +12,16 @@ namespace clusterd {
 struct DiskCounters {
     std::uint64_t reads = 0, writes = 0;
     std::uint64_t pending_reads = 0, pending_writes = 0;
-    std::uint64_t complaints = 0;  // The errors and warnings of an ext4 filesystem.
+    std::uint64_t complaints = 0;             // The errors and warnings of an ext4 filesystem.
+    std::uint64_t read_ms = 0, write_ms = 0;  // The time that the completed requests took.
+
+    // On Linux 6.1, device-mapper, RAID and DRBD count a request when it is submitted, and only its time when it is completed.
+    [[nodiscard]] bool has_written_since(DiskCounters const& earlier) const {
+        return write_ms != earlier.write_ms || (writes != earlier.writes && pending_writes <= earlier.pending_writes);
+    }
+    [[nodiscard]] bool has_read_since(DiskCounters const& earlier) const {
+        return read_ms != earlier.read_ms || (reads != earlier.reads && pending_reads <= earlier.pending_reads);
+    }
 };
 
 class StallMeter {
@@ -23,7 +32,7 @@ public:
     void sample(Instant now, DiskCounters const& counters, Instant probe_began) {
         // A frozen filesystem still reads, so reads count only while they keep the disk busy.
         bool const has_progressed =
-            counters.writes != last_.writes || (counters.reads != last_.reads && counters.pending_reads > 0);
+            counters.has_written_since(last_) || (counters.has_read_since(last_) && counters.pending_reads > 0);
         bool const was_paused = now - sampled_ >= stall_after && !is_stalled();
         if (has_progressed || was_paused) progress_ = now;
         pending_since_ = counters.pending_reads + counters.pending_writes > 0 ? std::min(pending_since_, now) : forever;

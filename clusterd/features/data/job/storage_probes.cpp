@@ -71,7 +71,8 @@ DiskCounters read_disk_counters(dev_t disk) {
     if (disk == 0) return counters;
     std::string const folder = fmt::format("/sys/dev/block/{}:{}", major(disk), minor(disk));
     std::uint64_t skipped = 0;
-    std::ifstream(folder + "/stat") >> counters.reads >> skipped >> skipped >> skipped >> counters.writes;
+    std::ifstream(folder + "/stat") >> counters.reads >> skipped >> skipped >> counters.read_ms >> counters.writes >> skipped >>
+        skipped >> counters.write_ms;
     std::ifstream(folder + "/inflight") >> counters.pending_reads >> counters.pending_writes;
     std::error_code ignored;
     std::filesystem::path const ext4 = "/sys/fs/ext4" / std::filesystem::read_symlink(folder, ignored).filename();
