@@ -370,6 +370,7 @@ struct Cluster {
     std::map<std::string, std::shared_ptr<CopiedFiles>> copied;          // by resource, from its first action on
     std::array<std::optional<StorageFault>, 2> storage;
     std::array<Ns, 2> storage_changed{};
+    Ns storage_latency = 0;  // What the tests of the storage report on both nodes.
     SyncChannel sync;
     Memory memory;
     Ns now = 0;

@@ -19,7 +19,9 @@ void Cluster::test_storage(Machine& tester, Ns takes) {
         for (GroupSpec const& group : spec().groups)
             for (ResourceSpec const& resource : group.resources)
                 if (resource.traits.replicated || resource.traits.copied || resource.traits.mirrored)
-                    deliver_to(tester, instance, event::StorageObserved{resource.name, fault, "the disk is ill", since, began});
+                    deliver_to(
+                        tester, instance,
+                        event::StorageObserved{resource.name, fault, "the disk is ill", since, began, Duration{storage_latency}});
     });
 }
 

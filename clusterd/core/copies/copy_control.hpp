@@ -35,6 +35,7 @@ public:
     [[nodiscard]] GroupSpec const& group() const { return *group_; }
     [[nodiscard]] ResourceSpec const& resource() const { return *resource_; }
     [[nodiscard]] CopyState const& state() const { return state_; }
+    [[nodiscard]] Synchrony const& synchrony() const { return synchrony_; }
     [[nodiscard]] CopyReport report() const;
     // Why the resource must not be started now. It is empty if the promotion may begin.
     [[nodiscard]] Reason hold() const;

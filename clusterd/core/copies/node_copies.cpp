@@ -54,6 +54,7 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.storage_is_ill = storage_.is_ill(control.group().name);
     s.storage_may_recover = storage_.may_recover(control.group().name);
     s.peer_is_blocked = is_blocked(*spec_, control.resource(), {rights.peer});
+    s.gives_up_slow_replica = spec_->defaults >= Defaults::v0_6 && s.resource.replication.mode == ReplicationMode::sync;
     s.may_run = rights.may_run;
     s.may_start = rights.may_start;
     s.must_stop = round.leaving || !control.resource().possible[at(self_)];
@@ -88,7 +89,10 @@ bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects&
             reconciler_.block_held_start(now, name, obstacle_of(control.state()));
             changed = true;
         }
-        CopySituation const situation = situation_of(control, now, rights, round);
+        CopySituation situation = situation_of(control, now, rights, round);
+        Synchrony const& synchrony = control.synchrony();
+        situation.storage_is_quick = synchrony.suspects_replica(control.resource()) && storage_.is_quick(control.group().name, out);
+        if (synchrony.delays_commits(control.resource())) storage_.note_waiting_writes(control.group().name, now.mono);
         control.advance(situation, spec_->timing.permit, next_action_, out);
         if (control.promotion_is_overdue(now.mono))
             reconciler_.fail_held_start(now, name, text_of(reasons::promotion_overdue()), false, out);
@@ -129,6 +133,11 @@ void Copies::report_problem(Now now, CopyControl const& control, CopyControl::Pr
 
 void Copies::forget_states() {
     for (auto& [name, control] : controls_) control.forget();
+}
+
+StandbyPace Copies::pace_of_replica(std::string const& resource) const {
+    CopyControl const* const control = copy_entry(controls_, resource);
+    return control != nullptr ? control->synchrony().pace() : StandbyPace::normal;
 }
 
 bool Copies::any_server_may_run() const {

@@ -32,6 +32,7 @@ public:
     [[nodiscard]] StorageHealth const& storage() const { return storage_; }
 
     [[nodiscard]] bool empty() const { return controls_.empty(); }
+    [[nodiscard]] StandbyPace pace_of_replica(std::string const& resource) const;
     [[nodiscard]] bool any_server_may_run() const;
     [[nodiscard]] bool quiet(std::set<std::string> const& resources) const;
     [[nodiscard]] Instant next_wakeup(Now now) const;

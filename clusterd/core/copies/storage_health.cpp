@@ -1,5 +1,6 @@
 #include "clusterd/core/copies/storage_health.hpp"
 
+#include "clusterd/core/copies/standby_cost.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -21,6 +22,8 @@ constexpr Duration full_storage_spares_for = std::chrono::minutes(1);
 constexpr Duration held_command_lifetime = std::chrono::seconds(4);  // The duty repeats a command that it still needs.
 constexpr Duration stop_on_hung_storage = std::chrono::seconds(10);
 constexpr Duration stop_on_failed_storage = std::chrono::seconds(45);
+constexpr Duration speed_test_interval = std::chrono::seconds(2);
+constexpr Duration excuse_after_waiting = std::chrono::seconds(5);  // The application has a backlog of requests then.
 
 bool fault_has_lasted(event::StorageObserved const& storage, GroupSpec const& group, Instant now) {
     if (storage.fault == StorageFault::none) return false;
@@ -47,6 +50,24 @@ void StorageHealth::observe(event::StorageObserved const& observed) {
     Watched& group = groups_[found.group->name];
     group.spec = found.group;
     group.resources[observed.resource] = observed;
+    if (observed.test_took * StandbyCost::times_slower > StandbyCost::shortest_wait)
+        group.last_slow_test = std::max(group.last_slow_test, observed.tested + observed.test_took);
+}
+
+void StorageHealth::note_waiting_writes(std::string const& group, Instant now) {
+    if (auto const found = groups_.find(group); found != groups_.end()) found->second.writes_waited = now;
+}
+
+bool StorageHealth::is_quick(std::string const& group, Effects& out) {
+    if (!groups_.contains(group)) return false;
+    Watched& watched = groups_.at(group);
+    if (watched.speed_requested <= now_ - speed_test_interval) {
+        watched.speed_requested = now_;
+        out.emplace_back(effect::TestStorage{});
+    }
+    Instant const recent = now_ - storage_test_patience;
+    auto const is_tested = [recent](auto const& entry) { return entry.second.tested >= recent; };
+    return !is_ill(group) && watched.last_slow_test < recent && std::ranges::all_of(watched.resources, is_tested);
 }
 
 void StorageHealth::advance(Now now, Rights const& rights, Decision const* decision) {
@@ -101,6 +122,7 @@ void StorageHealth::tell_reconciler(Now now, Watched const& group, GroupDecision
                        .holds_starts = group.spares_peer && group.worst.fault != StorageFault::none,
                        .hurries_stops = has_lasted && group.spares_peer};
         }
+        trouble.excuses_checks = trouble.excuses_checks || group.writes_waited > now_ - excuse_after_waiting;
         reconciler_.note_storage(now, name, trouble);
     }
 }

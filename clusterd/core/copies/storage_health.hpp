@@ -24,6 +24,11 @@ public:
     bool holds(Command const& command, Effects& out);
     std::vector<Command> release_commands(Effects& out);
 
+    // The cluster itself delays the group's writes, so its checks say nothing about the application.
+    void note_waiting_writes(std::string const& group, Instant now);
+    // Whether a recent test has found this node's storage quick. It orders the tests that it needs.
+    bool is_quick(std::string const& group, Effects& out);
+
     [[nodiscard]] bool is_ill(std::string const& group) const;
     // The storage is stalled, but not yet for the group's timeout.
     [[nodiscard]] bool may_recover(std::string const& group) const;
@@ -44,6 +49,7 @@ private:
         std::map<std::string, HeldCommand> commands;  // By resource.
         std::string mark;                             // The database's newest request, and its time.
         Instant mark_requested = long_ago;
+        Instant speed_requested = long_ago, last_slow_test = long_ago, writes_waited = long_ago;
 
         event::StorageObserved worst;
         bool has_lasted = false;

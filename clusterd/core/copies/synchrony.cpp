@@ -20,8 +20,35 @@ Duration stall_limit(ResourceSpec const& resource, Duration permit) {
 }  // namespace
 
 void Synchrony::end() {
+    if (phase_ != Phase::none) cost_ = {};
     phase_ = Phase::none;
     request_.reset();
+    pace_ = StandbyPace::normal;
+}
+
+// A replica that was given up is measured too, so that it rejoins only when it has recovered.
+void Synchrony::observe(Instant sampled, CopyState const& primary) {
+    lag_.observe(sampled, primary);
+    bool const counts =
+        primary.acknowledged && (phase_ == Phase::in_sync || phase_ == Phase::catching_up || pace_ == StandbyPace::given_up);
+    cost_.sample(sampled, counts ? lag_.without_progress() : Duration{});
+}
+
+bool Synchrony::delays_commits(ResourceSpec const& resource) const {
+    bool const waits = phase_ != Phase::apart || resource.replication.mode == ReplicationMode::strict;
+    return phase_ != Phase::none && waits && !has_bounded_loss(resource) && lag_.without_progress() >= StandbyCost::shortest_wait;
+}
+
+bool Synchrony::suspects_replica(ResourceSpec const& resource) const {
+    return !has_bounded_loss(resource) && cost_.waiting_for_standby() >= StandbyCost::most_waiting / 4;
+}
+
+void Synchrony::judge_pace(CopySituation const& s) {
+    if (pace_ == StandbyPace::given_up && pause_.lasts(s.now.mono)) return;
+    if (!suspects_replica(s.resource)) pace_ = StandbyPace::normal;
+    if (pace_ == StandbyPace::given_up || !cost_.is_too_high() || !s.storage_is_quick) return;
+    pace_ = s.gives_up_slow_replica ? StandbyPace::given_up : StandbyPace::slow;
+    if (pace_ == StandbyPace::given_up) pause_.begin(s.now.mono);
 }
 
 void Synchrony::begin_after_promotion(Instant now) {
@@ -46,6 +73,7 @@ void Synchrony::request_mark(Instant now, MarkCause cause, MarkNames& names) {
 std::optional<ActionKind> Synchrony::advance(CopySituation const& s, Duration permit, MarkNames& names) {
     if (s.record == nullptr || !s.owns) return std::nullopt;
     if (phase_ == Phase::none) adopt_primary(s, names);
+    judge_pace(s);
     if (phase_ == Phase::catching_up && s.mark == nullptr) phase_ = Phase::in_sync;
     if (phase_ == Phase::catching_up || phase_ == Phase::in_sync) {
         if (auto const cause = cause_to_leave(s, permit)) request_mark(s.now.mono, *cause, names);
@@ -83,6 +111,7 @@ std::optional<MarkCause> Synchrony::cause_to_leave(CopySituation const& s, Durat
     if (s.resource.replication.mode == ReplicationMode::strict) return std::nullopt;
     if (!s.own.acknowledged) return MarkCause::replica_disconnected;
     if (replica_is_slow(s.resource, stall_limit(s.resource, permit))) return MarkCause::replica_behind;
+    if (pace_ == StandbyPace::given_up) return MarkCause::replica_behind;
     return s.may_start && !s.joined ? std::optional(MarkCause::peer_lost) : std::nullopt;
 }
 
@@ -92,6 +121,7 @@ bool Synchrony::replica_is_slow(ResourceSpec const& resource, Duration limit) co
 
 bool Synchrony::may_enter(CopySituation const& s, Duration permit) const {
     if (s.peer == nullptr || s.peer->role != CopyRole::replica || s.peer->id == 0 || s.peer->needs_rebuild) return false;
+    if (pace_ == StandbyPace::given_up) return false;
     bool const connected = s.peer->streaming && s.own.acknowledged && s.peer->position.history == s.own.position.history;
     return connected && lag_.behind() <= stall_limit(s.resource, permit) / 2;
 }

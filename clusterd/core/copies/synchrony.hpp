@@ -10,6 +10,8 @@
 
 #include "clusterd/core/copies/lag_monitor.hpp"
 #include "clusterd/core/copies/promotion.hpp"
+#include "clusterd/core/copies/standby_cost.hpp"
+#include "clusterd/core/model/storage_fault.hpp"
 
 namespace clusterd {
 
@@ -19,7 +21,7 @@ public:
     void end();
     // This worker has ordered the promotion, under a mark for which no target was ever reported.
     void begin_after_promotion(Instant now);
-    void observe(Instant sampled, CopyState const& primary) { lag_.observe(sampled, primary); }
+    void observe(Instant sampled, CopyState const& primary);
 
     // Call this only while the server is the primary. It returns the call that the driver should get now.
     [[nodiscard]] std::optional<ActionKind> advance(CopySituation const& situation, Duration permit, MarkNames& names);
@@ -33,6 +35,10 @@ public:
     // Clients are admitted until this time, so that a failover loses at most `max_loss` of their writes.
     [[nodiscard]] Instant admit_until(ResourceSpec const& resource) const;
 
+    [[nodiscard]] bool delays_commits(ResourceSpec const& resource) const;
+    [[nodiscard]] bool suspects_replica(ResourceSpec const& resource) const;
+    [[nodiscard]] StandbyPace pace() const { return pace_; }
+
 private:
     enum class Phase : std::uint8_t { none, apart, enabling, catching_up, in_sync, marking, releasing };
 
@@ -40,12 +46,16 @@ private:
     void request_mark(Instant now, MarkCause cause, MarkNames& names);
     std::optional<MarkCause> cause_to_leave(CopySituation const& situation, Duration permit) const;
     bool replica_is_slow(ResourceSpec const& resource, Duration limit) const;
+    void judge_pace(CopySituation const& situation);
     bool may_enter(CopySituation const& situation, Duration permit) const;
 
     Phase phase_ = Phase::none;
     std::optional<MarkRequest> request_;
     SyncTarget target_;
     LagMonitor lag_;
+    StandbyCost cost_;
+    StandbyPace pace_ = StandbyPace::normal;
+    RejoinPause pause_;
     Instant not_before_ = long_ago;  // After a failed call. The driver's next report provides the wake-up.
 };
 

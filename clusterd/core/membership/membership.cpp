@@ -226,6 +226,7 @@ void Membership::become_joined(Now now, Term term, ReasonCode because) {
     gateway_.forget_rounds();
     joined_with_ = peer_view_.incarnation();
     peer_brought_ = peer().newest;
+    apart_until_ = long_ago;
     r_last_ = last_grant_ = joined_since_ = now.mono;
     offer_ = {};
     forcing_ = forced_ = false;

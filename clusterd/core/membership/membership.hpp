@@ -74,6 +74,8 @@ public:
     // The permit is given up: at a clean leave, once nothing runs here any more, or because something here can't be stopped. The
     // slot will carry the stop mark once nothing runs.
     void step_down(Now now, ReasonCode because, Effects& out);
+    // A joined node seeks, keeps its permit, and does not join again for a while. It does nothing unless the disk can make it alone.
+    void leave_peer(Now now);
     // A node that leaves, or has given up its permit, abstains: it makes no offers, takes none and claims nothing.
     void abstain() { abstains_ = true; }
     void take_part() { abstains_ = false; }
@@ -209,6 +211,7 @@ private:
     Instant peer_awaited_until() const;
     bool can_be_alone(Now now) const { return only_vote() || tiebreaker_.peer_off() || on_gateway_vote() || (disk_votes() && disk_answers(now) && !peer_decided_apart()); }
     bool peer_decided_apart() const;
+    bool prefers_to_be_alone(Now now) const;
     // Their term has no decision that both have, and can't get one. The leader goes, too: the follower may be waiting for what only that one has.
     bool joined_in_vain() const { return role_ == Role::joined && !around.can_talk && (around.newest.term < terms_.joined() || (peer().newest.term < terms_.joined() && may_claim())); }
     bool may_claim() const;
@@ -284,6 +287,7 @@ private:
     Duration worst_margin_ = Duration::max();
 
     // the peer
+    Instant apart_until_ = long_ago;  // See leave_peer().
     Instant doubted_at_ = long_ago;     // it showed that this machine had stood still: maybe after what gave the permit had begun
     Incarnation joined_with_ = 0;
     Offer offer_;  // mine; visible only when durable

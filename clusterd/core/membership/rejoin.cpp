@@ -33,11 +33,23 @@ bool Membership::peer_decided_apart() const {
     return theirs > std::max({around.newest, disk_.own_slot().newest, disk_.peer_slot().newest});
 }
 
+void Membership::leave_peer(Now now) {
+    if (role_ != Role::joined || !disk_votes() || !can_be_alone(now) || !may_claim()) return;
+    apart_until_ = now.mono + 2 * talk_patience();
+    seek(now, ReasonCode::peer_delays_mark);
+}
+
+// A node that has left its peer returns to it if the disk does not renew its permit in time.
+bool Membership::prefers_to_be_alone(Now now) const {
+    bool const stays_apart = now.mono < apart_until_ && permit_end_ > now.mono + P() / 2;
+    return (!around.can_talk || stays_apart) && can_be_alone(now);
+}
+
 // Seeking: whoever hears the peer joins it and needs no disk. But not for ever: it may be unable to store that it joins, or to say what it decided.
 Instant Membership::peer_awaited_until() const {
     Instant const heard_until = std::max(peer_view_.last_echo(), started_) + around.timing.suspect;
     if (peer_view_.last_echo() < started_) return heard_until;  // it may be about to be heard
-    if (!rejoin_possible()) return long_ago;
+    if (!rejoin_possible() || seeking_since_ < apart_until_) return long_ago;
     if (peer().role == Role::alone && peer_decided_apart()) return heard_until;
     Instant const since = std::max(seeking_since_, peer_view_.echoed_since());
     bool const serves = permit_end_ > since;  // what runs here is to go on
@@ -69,7 +81,7 @@ void Membership::consider_offer_to_me(Now now, Heartbeat const& h) {
     Term const t = h.offer.term;
     bool const good = t != 0 && h.offer.to == self_.incarnation && h.echo.incarnation == self_.incarnation && h.role != Role::joined &&
                       leader_of(t) == h.from && t >= terms_.wanted().highest && t > terms_.was_in() && t > terms_.alone() && !abstains_ && !peer_is_of_another_cluster() &&
-                      (around.can_talk || h.role == Role::alone || !can_be_alone(now));
+                      (h.role == Role::alone || !prefers_to_be_alone(now));
     if (!good) {
         terms_.stop_accepting();
         return;
@@ -91,7 +103,7 @@ void Membership::accept_when_durable(Now now, Effects& out) {
 }
 
 void Membership::make_offer_if_due(Now now) {
-    if (!echo_fresh(now) || !i_offer() || (!around.can_talk && can_be_alone(now))) {  // who is alone does more than two that can't talk
+    if (!echo_fresh(now) || !i_offer() || prefers_to_be_alone(now)) {  // who is alone does more than two that can't talk
         offer_ = {};
         return;
     }

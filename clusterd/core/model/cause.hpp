@@ -42,7 +42,9 @@ enum class Cause : std::uint8_t {
     // Groups and resources.
     storage_failed,
     storage_stalled,
+    standby_slow,
     mirror_not_started,
+    mirror_split,
     data_not_copied,
     outdated_replica,
     foreign_server,

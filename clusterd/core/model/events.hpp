@@ -199,7 +199,9 @@ struct StorageObserved {
     std::string message = {};
     Instant since = long_ago;   // When the fault began.
     Instant tested = long_ago;  // When the newest test began that has ended.
+    Duration test_took = {};
 };
+struct WritesWait { std::string group; };  // For the standby or for a mark. It is repeated every second while that lasts.
 }  // namespace event
 using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp, event::SyncDown, event::PeerLetsGo, event::PeerSays, event::SyncReceived, event::Persisted,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
@@ -207,7 +209,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
                            event::ReplicaRestartOrdered, event::FailbackObjections,
-                           event::FinishingChanged, event::StorageObserved>;
+                           event::FinishingChanged, event::StorageObserved, event::WritesWait>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

@@ -8,6 +8,9 @@ namespace clusterd {
 // A later value is the worse fault.
 enum class StorageFault : std::uint8_t { none, full, stalled, failed };
 
+// Whether the standby is far slower than the owner's storage, and whether writes still wait for it (copies/standby_cost.hpp).
+enum class StandbyPace : std::uint8_t { normal, slow, given_up };
+
 // In CopyView::properties: the server may be silent only because it waits for its disk.
 inline constexpr char const* storage_stalled_key = "storage-stalled";
 

@@ -249,6 +249,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     auto const before_round = out.size();
     surround();
     if (emergency.stops_admitting_peer(membership.surroundings().can_start)) step_down.release_disk_if_leftovers(out);
+    if (!leave.requested()) mark_watch.advance(operations.awaited_marks());
     membership.advance(now, out);
     peer_loss.observe(view);
     if (leave.has_tested_disk_for_peer()) replication.prove();
@@ -469,6 +470,10 @@ ConfigPtr Node::config() const { return impl_->config; }
 QuorumDiskView const& Node::quorum_disk() const { return impl_->membership.disk(); }
 Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }
+bool Node::may_start() const { return impl_->view.may_start(); }
+bool Node::hears_peer() const { return impl_->membership.peer_heard(impl_->last); }
+bool Node::has_leftovers() const { return impl_->emergency.leftovers(); }
+StandbyPace Node::pace_of_replica(std::string const& resource) const { return impl_->copies.pace_of_replica(resource); }
 bool Node::abandons_storage(std::string const& group) const { return impl_->copies.storage().is_abandoned(group); }
 DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }
 DecisionId Node::peer_newest() const { return impl_->membership.peer().newest; }

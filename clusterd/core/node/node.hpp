@@ -57,6 +57,10 @@ public:
     QuorumDiskView const& quorum_disk() const;
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here
+    bool may_start() const;        // It has a permit, and decision() is committed in the current term.
+    bool hears_peer() const;       // Its heartbeats arrive.
+    bool has_leftovers() const;    // An emergency stop has killed everything, but something is still there.
+    StandbyPace pace_of_replica(std::string const& resource) const;
     bool abandons_storage(std::string const& group) const;  // It is ill here, and the peer's copy is to take over as it is.
     DecisionId stored_id() const;    // newest stored here
     DecisionId peer_newest() const;  // newest the peer had stored when it was last heard

@@ -6,6 +6,7 @@
 #include "clusterd/core/node/clean_leave.hpp"
 #include "clusterd/core/node/handover.hpp"
 #include "clusterd/core/node/leader.hpp"
+#include "clusterd/core/node/mark_watch.hpp"
 #include "clusterd/core/node/network_states.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/core/node/node_view.hpp"
@@ -45,6 +46,7 @@ struct Node::Impl {
 
     NodeView const view{start, last, config, named, membership, replication, reconciler, copies, channel, emergency, peer_report};
     StepDown step_down{view, membership, emergency};
+    MarkWatch mark_watch{view, membership, replication};
     CleanLeave leave{view, membership};
     TiebreakWatch tiebreak{view};
     Handover handover{view, reconciler};
@@ -116,6 +118,7 @@ struct Node::Impl {
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::FinishingChanged const& e, Effects&) { reconciler.on_finishing(now, e); }
     void on(Now, event::StorageObserved const& e, Effects&) { copies.storage().observe(e); }
+    void on(Now now, event::WritesWait const& e, Effects&) { copies.storage().note_waiting_writes(e.group, now.mono); }
     void on(Now now, event::CopyObserved const& e, Effects& out);
     void on(Now now, event::CopyCallEnded const& e, Effects& out);
     void on(Now, event::ReplicaRestartOrdered const& e, Effects&) { copies.restart_replica(e.resource); }

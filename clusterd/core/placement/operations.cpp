@@ -45,6 +45,13 @@ void Operations::fail(std::string const& id, std::string why, Effects& out, Reas
     if (open_.erase(id) != 0) out.push_back(effect::CommandUpdate{id, Outcome::failed, std::move(why), code});
 }
 
+std::vector<std::string> Operations::awaited_marks() const {
+    std::vector<std::string> targets;
+    for (auto const& [id, open] : open_)
+        if (open.command.verb == Verb::outdate && open.command.on) targets.push_back(open.command.target);
+    return targets;
+}
+
 void Operations::leader_lost(Effects& out) {
     for (auto it = open_.begin(); it != open_.end();) {
         if (it->second.sent && !it->second.accepted) {

@@ -32,6 +32,7 @@ public:
     // The leader that was asked isn't any more: what has no answer may or may not be decided.
     void leader_lost(Effects& out);
     void observe(View const& view, Effects& out);
+    std::vector<std::string> awaited_marks() const;  // The targets of the open commands that mark a copy as outdated.
     bool any() const { return !open_.empty(); }
 
 private:

@@ -203,7 +203,7 @@ mutant("a-proposal-hides-what-was-forced",
        "Without a sync channel, a node discards the peer's forced decision once the peer has proposed a newer decision.",
        (REJOIN, "? «peer_brought_» :", "DecisionId{}"))
 mutant("joined-without-a-channel", "The nodes join although the sync channel is down, and then cannot commit decisions.",
-       (REJOIN, "!i_offer() || («!around.can_talk && can_be_alone(now)»)) {", "false"))
+       (REJOIN, "!i_offer() || «prefers_to_be_alone(now)») {", "false"))
 mutant("joined-in-vain-for-ever",
        "Nodes that joined without a sync channel while the disk was down stay joined after the disk returns.",
        (MEMBERSHIP, "else if («joined_in_vain() && can_be_alone(now) && now.mono - joined_since_ >= talk_patience()») seek", "false"))

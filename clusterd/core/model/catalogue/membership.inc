@@ -31,6 +31,11 @@ REASON(peer_grants_missing, "",
        "The other node did not acknowledge this node's heartbeats in time. The attribute 'suspect' of <timing> sets the time "
        "limit. The other node or the links may have failed.",
        "Check the other node and the links. 'clusterctl status' shows the state of each link.")
+REASON(peer_delays_mark, "",
+       "writes were waiting for a cluster state update that the other node did not confirm",
+       "The other node's copy of the data has to be marked as outdated before writes can continue. This node stores that mark with "
+       "the third vote instead. Its groups keep running, and the nodes join again automatically.",
+       "Check the other node's disk, and that the links carry TCP port 7780 and full-size packets (MTU).")
 REASON(joined_without_sync_channel, "",
        "the TCP connection between the nodes is down, so the nodes cannot update the cluster state together",
        "The nodes receive each other's heartbeats, but cannot exchange the cluster state over TCP. This node therefore tries to "

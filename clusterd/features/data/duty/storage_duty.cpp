@@ -4,6 +4,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/model/messages/storage_watch.hpp"
+#include "clusterd/features/data/model/slow_standby.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/values.hpp"
@@ -119,8 +120,10 @@ private:
         StorageState worst = states_[data.places.front()];
         for (std::size_t const place : data.places) {
             std::int64_t const tested = std::min(worst.tested_ns, states_[place].tested_ns);
+            std::int64_t const took = std::max(worst.test_took_ns, states_[place].test_took_ns);
             if (states_[place].fault > worst.fault) worst = states_[place];
             worst.tested_ns = tested;
+            worst.test_took_ns = took;
         }
         return worst;
     }
@@ -129,14 +132,17 @@ private:
         for (WatchedData const& data : watched_) {
             StorageState const state = worst_state(data);
             std::string const message = fmt::format("the disk of {} {}", state.path, storage_fault_text(state));
-            context_.order(
-                event::StorageObserved{data.resource, state.fault, message, Instant{state.since_ns}, Instant{state.tested_ns}});
+            context_.order(event::StorageObserved{data.resource, state.fault, message, Instant{state.since_ns},
+                                                  Instant{state.tested_ns}, Duration{state.test_took_ns}});
         }
     }
 
     void report() {
         std::vector<Finding> findings;
         for (WatchedData const& data : watched_) {
+            if (StandbyPace const pace = context_.node.pace_of_replica(data.resource); pace != StandbyPace::normal)
+                findings.push_back(
+                    slow_standby(pace, name_of(config_->spec, other(context_.self)), data.group->name, data.resource));
             StorageState const state = worst_state(data);
             if (state.fault == StorageFault::none) continue;
             Finding finding = describe(*data.group, state);

@@ -55,6 +55,7 @@ public:
             state_.error = std::generic_category().message(error_);
         }
         state_.tested_ns = tested_.ns;
+        state_.test_took_ns = test_took_.count();
         return state_;
     }
 
@@ -72,6 +73,7 @@ private:
         lock.lock();
         probe_began_ = forever;
         if (is_test) tested_ = began;
+        if (is_test) test_took_ = boot_now() - began;
         if (std::exchange(error_, error) != error || is_test) ::eventfd_write(news_, 1);
     }
 
@@ -103,6 +105,7 @@ private:
     DiskCounters counters_;
     StallMeter meter_;
     Instant test_due_ = long_ago, probe_began_ = forever, tested_ = long_ago;
+    Duration test_took_{};
     int error_ = 0;
 };
 

@@ -23,7 +23,7 @@ struct StoragePlace {
 struct StorageState {
     StorageFault fault = StorageFault::none;
     std::string path = {}, error = {};
-    std::int64_t since_ns = 0, tested_ns = 0;  // As in event::StorageObserved.
+    std::int64_t since_ns = 0, tested_ns = 0, test_took_ns = 0;  // As in event::StorageObserved.
     bool operator==(StorageState const&) const = default;
 };
 

@@ -1,0 +1,106 @@
+// A peer or a link that half works, in the simulator.
+#include "tests/unit/core/synced_pair.hpp"
+
+#include <gtest/gtest.h>
+
+namespace clusterd::sim::replicated_tests {
+namespace {
+
+ConfigPtr checked_database(Defaults defaults, ReplicationMode mode) {
+    auto config = std::make_shared<Config>(*replicated_config({.mode = mode}, false));
+    config->spec.defaults = defaults;
+    config->spec.groups[0].resources[1].health.emplace_back().type = "tcp";
+    return config;
+}
+
+struct BurdenedPair : ReplicatedPair {
+    explicit BurdenedPair(NodeIndex node, Defaults defaults = Defaults::v0_5, ReplicationMode mode = ReplicationMode::sync)
+        : ReplicatedPair(checked_database(defaults, mode)), owner(node) {
+        start();
+        for (NodeIndex const each : {alpha, beta}) cluster.set_storage(each, StorageFault::none);
+        EXPECT_TRUE(heals());
+        EXPECT_EQ(order(alpha, Verb::move, "db", cluster.spec().nodes[at(owner)].name), Outcome::done);
+        EXPECT_TRUE(heals());
+        run(10 * second);
+    }
+    bool heals() {
+        return run_until([this] { return is_in_sync(); }, 120 * second);
+    }
+    bool keeps_running(Ns time) {
+        return !run_until([this] { return !cluster.active(owner, "db-ip") || !is_primary(owner); }, time, ms);
+    }
+    bool acknowledges() {
+        std::size_t const before = service.acknowledged.length;
+        return keeps_running(second) && service.acknowledged.length > before;
+    }
+    // Each stall is shorter than the permit.
+    StandbyPace pace_after_stalls(int count) {
+        for (int stall = 0; stall < count; ++stall) {
+            service.slow_until = cluster.now + 850 * ms;
+            run(950 * ms);
+        }
+        return cluster.machine(owner).node->pace_of_replica("store");
+    }
+
+    NodeIndex owner;
+};
+
+// One node leads, so the two owners are a leader and a follower.
+TEST(HalfWorkingPeer, TheOwnerCommitsItsMarkWithTheThirdVote) {
+    for (NodeIndex const owner : {alpha, beta}) {
+        for (int fault = 0; fault < 4; ++fault) {
+            SCOPED_TRACE(std::string(name_of(owner)) + ", fault " + std::to_string(fault));
+            BurdenedPair pair(owner);
+            Conditions& conditions = pair.cluster.conditions;
+            Conditions const healthy = conditions;
+            conditions.only_heartbeats = fault == 0;
+            conditions.only_small = fault == 1;
+            conditions.store[at(other(owner))] = {.failing = fault == 2, .stalls = fault == 3 ? 60 * second : 0};
+            pair.service.cut_until = never;
+            ASSERT_TRUE(pair.keeps_running(4 * second));
+            for (int each = 0; each < 60; ++each) ASSERT_TRUE(pair.acknowledges()) << each;
+            conditions = healthy;
+            pair.service.cut_until = 0;
+            EXPECT_TRUE(pair.heals());
+        }
+    }
+}
+
+TEST(HalfWorkingPeer, AnOwnerThatCannotStoreStaysJoined) {
+    for (NodeIndex const owner : {alpha, beta}) {
+        BurdenedPair pair(owner);
+        pair.cluster.conditions.store[at(owner)].stalls = 10 * second;
+        pair.service.cut_until = never;
+        EXPECT_TRUE(pair.keeps_running(9 * second));
+    }
+}
+
+TEST(SlowReplica, IsGivenUpOnlyWithTheNewDefaults) {
+    EXPECT_EQ(BurdenedPair(alpha).pace_after_stalls(30), StandbyPace::slow);
+    EXPECT_EQ(BurdenedPair(alpha, Defaults::v0_6, ReplicationMode::strict).pace_after_stalls(30), StandbyPace::slow);
+    BurdenedPair pair(alpha, Defaults::v0_6);
+    for (int round = 0; round < 5; ++round) {
+        EXPECT_EQ(pair.pace_after_stalls(30), StandbyPace::given_up);
+        EXPECT_FALSE(pair.is_current(beta, alpha));
+    }
+    EXPECT_TRUE(pair.heals());
+}
+
+TEST(SlowReplica, IsNotBlamedForALoadOnBothNodes) {
+    BurdenedPair pair(alpha, Defaults::v0_6);
+    pair.cluster.storage_latency = 400 * ms;
+    EXPECT_EQ(pair.pace_after_stalls(60), StandbyPace::normal);
+    EXPECT_TRUE(pair.is_current(beta, alpha));
+}
+
+TEST(SlowReplica, ChecksDoNotBlameTheApplicationWhileCommitsWait) {
+    BurdenedPair pair(alpha, Defaults::v0_5, ReplicationMode::strict);
+    pair.service.slow_until = pair.cluster.now + 120 * second;
+    pair.run(second);
+    pair.cluster.conditions.healthy[at(alpha)] = false;
+    EXPECT_TRUE(pair.keeps_running(119 * second));
+    EXPECT_FALSE(pair.keeps_running(120 * second));
+}
+
+}  // namespace
+}  // namespace clusterd::sim::replicated_tests
