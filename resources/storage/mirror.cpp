@@ -1,6 +1,7 @@
 // See mirror.hpp. DRBD's programs are run, by the guard; nothing of DRBD is linked.
 #include "resources/storage/mirror.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -19,7 +20,7 @@
 namespace clusterd {
 namespace {
 
-constexpr Duration look_takes = std::chrono::seconds(30), peer_steps_down = std::chrono::seconds(30), marks_every = std::chrono::seconds(10);
+constexpr Duration look_takes = std::chrono::seconds(30), peer_steps_down = std::chrono::seconds(30);
 constexpr Duration peer_connects = std::chrono::seconds(5);
 
 // Beside this program, or where the package has it.
@@ -36,14 +37,16 @@ public:
         : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes), drbd_(attributes_.text("drbd")), watch_(context_.guard, context_.events, context_.changed) {
         char const* const run = std::getenv("CLUSTERD_RUN_DIR");
         settings_.env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", fmt::format("CLUSTERD_SOCKET={}/clusterd.sock", run ? run : "/run/clusterd")};
+        if (char const* const state = std::getenv("CLUSTERD_STATE_DIR")) records_ = release_records(state, drbd_);
     }
 
     DriverOutcome probe(Instant deadline) override {
         watch_.end();
         OneShot shot(context_.guard, context_.events);
+        bool const is_released = is_being_released();  // Such a primary would write without a mark.
         auto const state = look(shot, before_deadline(deadline));
         if (!state) return {ResourceState::unknown, say(state.error()), true};
-        if (state->primary) return watched();
+        if (state->primary && !is_released) return watched();
         drop_empty_cgroup(context_.guard, resource_.name);
         return {ResourceState::offline, {}, true};
     }
@@ -53,6 +56,8 @@ public:
         Instant const until = before_deadline(deadline);
         OneShot shot(context_.guard, context_.events);
         shot.keep(256 << 10);
+        while (is_being_released() && boot_now() < until) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        if (is_being_released()) return {ResourceState::failed, say("this node's copy has not been demoted since the emergency stop; see fuser -vm /dev/drbd*"), false};
         auto state = look(shot, until);
         // A node that lost its permit lets go of it only after all else.
         for (Instant const patience = std::min(until, boot_now() + peer_steps_down); state && state->peer_primary && boot_now() < patience; state = look(shot, until)) std::this_thread::sleep_for(std::chrono::milliseconds(200));
@@ -69,9 +74,10 @@ public:
         if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
         // A former owner whose disk hangs cannot step down. Without the connection, DRBD suspends its writes.
         if (state->peer_primary && peer_counts_as_old(shot, until)) {
-            must_reconnect_ = true;
             [[maybe_unused]] auto const cut = run(shot, "start", {"drbdadm", "disconnect", "--force", drbd_}, until);
         }
+        if (std::error_code why; std::filesystem::exists(records_.released, why) && ((!std::filesystem::remove(records_.released, why) && why) || !os::sync_directory_of(records_.released)))
+            return {ResourceState::failed, say(records_.released + " cannot be removed"), false};
         if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
@@ -97,6 +103,10 @@ public:
     }
 
 private:
+    bool is_being_released() const {
+        std::error_code why;
+        return std::filesystem::exists(records_.releasing, why) || why;
+    }
     std::string say(std::string const& what) const { return fmt::format("mirror {}: {}", resource_.name, what); }
 
     // `kind`: the guard runs a status or stop also where nothing may be online.
@@ -127,17 +137,14 @@ private:
 
     DriverOutcome watched() {
         told_.clear();
-        peer_is_marked_ = false;
         behind_ = {};
-        watch_.begin({{attributes_.duration("check-every", std::chrono::seconds(5)), [this](OneShot& shot) { return look_again(shot); }}, {marks_every, [this](OneShot& shot) { return tell_caught_up(shot); }}});
+        watch_.begin({{attributes_.duration("check-every", std::chrono::seconds(5)), [this](OneShot& shot) { return look_again(shot); }}});
         return {ResourceState::online, {}, true};
     }
     DriverOutcome look_again(OneShot& shot) {
         auto state = look(shot, boot_now() + look_takes);
         if (!state) return {ResourceState::unknown, say(state.error()), true};
         if (!state->primary) return {ResourceState::failed, say("this node is no longer the DRBD primary; the DRBD role was changed outside the cluster"), true};
-        mark_diskless_peer(shot, *state);
-        reconnect(shot, *state);
         Instant const now = boot_now();
         double const seconds = std::chrono::duration<double>(now - behind_.at).count();
         double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;
@@ -148,37 +155,13 @@ private:
         return {ResourceState::online, {}, true};
     }
 
-    // DRBD calls no handler when the peer only loses its disk, and that disk may work again after a boot.
-    void mark_diskless_peer(OneShot& shot, MirrorState const& state) {
-        bool const lacks_disk = state.disk == "UpToDate" && (state.peer_disk == "Diskless" || state.peer_disk == "Failed");
-        peer_is_marked_ = lacks_disk && (peer_is_marked_ || peer_counts_as_old(shot, boot_now() + look_takes));
-    }
-
-    // DRBD gives up each time that it meets the former owner as a primary.
-    void reconnect(OneShot& shot, MirrorState& state) {
-        if (state.mirrored()) must_reconnect_ = false;
-        if (!must_reconnect_ || state.connection != "StandAlone") return;
-        if (run(shot, "status", {"drbdadm", "connect", drbd_}, boot_now() + look_takes)) state.connection = "Connecting";
-    }
-
-    // First by which mark the peer's copy counts as old, and then whether it does still: a mark that is set in between is another one, and stays.
-    DriverOutcome tell_caught_up(OneShot& shot) const {
-        DriverOutcome const well{ResourceState::online, {}, true};
-        auto const until = [] { return boot_now() + look_takes; };
-        auto mark = run(shot, "status", {clusterctl(), "mirror", "mark", drbd_}, until());
-        while (mark && !mark->empty() && mark->back() == '\n') mark->pop_back();
-        if (!mark || mark->empty()) return well;
-        if (auto const state = look(shot, until()); state && state->primary && state->mirrored()) [[maybe_unused]] auto const said = run(shot, "status", {clusterctl(), "mirror", "caught-up", drbd_, *mark}, until());
-        return well;
-    }
-
     ResourceSpec const resource_;
     DriverContext const context_;
     Attributes const attributes_;
     std::string const drbd_;
     CommandSettings settings_;
     std::string told_;  // what isn't well, last time; the watch's
-    bool peer_is_marked_ = false, must_reconnect_ = false;
+    ReleaseRecords records_;
     struct {
         Instant at = long_ago;
         std::uint64_t kib = 0;

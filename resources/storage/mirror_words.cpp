@@ -80,13 +80,21 @@ MirrorState read_mirror_state(std::string_view events) {
             s.size_kib += kib_field(line, "size");
             s.written_kib += kib_field(line, "written");
             s.read_kib += kib_field(line, "read");
+            s.minors.push_back(static_cast<std::uint32_t>(kib_field(line, "minor")));
+            s.pending_on_own_disk += kib_field(line, "lower-pending");
         } else if (line.starts_with("exists peer-device ")) {
             worst(s.peer_disk, field(line, "peer-disk"));
             s.behind_kib += kib_field(line, "out-of-sync");
+            s.replicates |= field(line, "replication") != "Off";
             s.verifying |= field(line, "replication").starts_with("Verify");
         }
     }
     return s;
+}
+
+ReleaseRecords release_records(std::string const& state_directory, std::string const& name) {
+    std::string const stem = state_directory + "/mirror-" + name;
+    return {stem + ".releasing", stem + ".released"};
 }
 
 std::vector<Finding> what_mirror_lacks(std::string_view dump) {
@@ -111,9 +119,7 @@ std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
 
 std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
     if (s.frozen) return "writes are suspended: DRBD has lost the connection to the other node and is waiting for the cluster's permission to continue alone";
-    if (s.connection == "StandAlone")
-        return fmt::format("not mirrored: DRBD has stopped connecting to the other node, usually because of a split brain (see dmesg). A split brain is not repaired automatically. Each copy may have changes that exist nowhere else. On the node whose changes you want to discard, back up the disk, and run: "
-                           "drbdadm disconnect {0}; drbdadm connect --discard-my-data {0}. Then run on this node: drbdadm connect {0}", name);
+    if (s.connection == "StandAlone") return fmt::format("not mirrored: the DRBD resource {} is disconnected. Except in maintenance, clusterd connects it again when the other node is ready", name);
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
     if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}, so DRBD is using the other node's disk. See dmesg, or move the group", s.disk.empty() ? "not attached" : s.disk);
     if (s.peer_disk == "UpToDate") return {};

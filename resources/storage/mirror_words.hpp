@@ -21,11 +21,22 @@ struct MirrorState {
     std::uint64_t written_kib = 0;  // since the disk was attached
     std::uint64_t read_kib = 0;
     bool verifying = false;
+    bool replicates = false;
+    std::vector<std::uint32_t> minors = {};
+    std::uint64_t pending_on_own_disk = 0;  // Requests.
+    bool has_disk() const { return disk == "UpToDate" || disk == "Consistent" || disk == "Outdated" || disk == "Inconsistent"; }
+    bool has_met_peer() const { return connection == "Connected" && replicates; }  // DRBD compares the halves after it has connected.
     bool mirrored() const { return connection == "Connected" && disk == "UpToDate" && peer_disk == "UpToDate"; }
 };
 
 // Of `drbdsetup events2 --now --statistics NAME`.
 MirrorState read_mirror_state(std::string_view events);
+
+// The paths of the records that features/data/job/mirrors/half_release.hpp describes.
+struct ReleaseRecords {
+    std::string releasing, released;
+};
+ReleaseRecords release_records(std::string const& state_directory, std::string const& name);
 
 // What its configuration must have, or the cluster can't know which copy is old. `dump`: of `drbdadm -d dump NAME`; without -d, the settings
 // that the resource inherits from the section `common` are missing.

@@ -39,7 +39,7 @@ TEST(MirrorWords, TroubleIsTold) {
     };
     EXPECT_THAT(told("role:Primary suspended:fencing", "connection:Connecting role:Unknown", "replication:Off peer-disk:DUnknown"), HasSubstr("permission to continue alone"));
     EXPECT_THAT(told("role:Primary suspended:no", "connection:Connecting role:Unknown", "replication:Off peer-disk:Outdated"), HasSubstr("cannot reach the other node (Connecting)"));
-    EXPECT_THAT(told("role:Primary suspended:no", "connection:StandAlone role:Unknown", "replication:Off peer-disk:DUnknown"), HasSubstr("connect --discard-my-data r0"));
+    EXPECT_THAT(told("role:Primary suspended:no", "connection:StandAlone role:Unknown", "replication:Off peer-disk:DUnknown"), HasSubstr("r0 is disconnected"));
     EXPECT_THAT(told("role:Primary suspended:no", "connection:Connected role:Secondary", "replication:SyncSource peer-disk:Inconsistent", 1634.4), HasSubstr(": 0% done, 16.0 MiB left, about 10 s"));
 }
 

@@ -18,8 +18,8 @@ std::unique_ptr<Duty> make_accounts_duty(DutyContext const& context, DutyPost& p
 // duty tells the job who owns each group, and carries its messages, its findings and the operator's requests.
 std::unique_ptr<Duty> make_files_duty(DutyContext const& context, DutyPost& post);
 
-// The duty "mirror". It starts DRBD for the mirrors that `clusterctl add mirror` has made, and lets root perform the steps of
-// messages/mirror_step.hpp with the verb "step".
+// The duty "mirror". It starts DRBD for the mirrors that `clusterctl add mirror` has made, has a MirrorKeeper for every mirror, and
+// lets root perform the steps of messages/mirror_step.hpp with the verb "step".
 std::unique_ptr<Duty> make_mirror_duty(DutyContext const& context, DutyPost& post);
 
 // The duty "storage". It watches the storage below this node's databases, mirrors and copied directories, names a fault in status,

@@ -2,13 +2,16 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/data/duty/duties.hpp"
+#include "clusterd/features/data/duty/mirror_keeper.hpp"
 #include "clusterd/features/data/duty/mirror_positions.hpp"
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
+#include "clusterd/features/data/model/messages/mirror_watch.hpp"
 #include "clusterd/features/data/model/mirror_differences.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
 
+#include <sys/utsname.h>
 #include <algorithm>
 #include <list>
 #include <map>
@@ -23,13 +26,19 @@ public:
     MirrorDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) {}
 
     void follow() override {
+        for (auto const& [name, keeper] : keepers_) keeper->follow();
         if (followed_ == context_.node.config()) return;
         followed_ = context_.node.config();
         mirrors_.clear();
         for (GroupSpec const& group : context_.node.spec().groups)
             for (ResourceSpec const& resource : group.resources)
                 if (resource.traits.mirrored) mirrors_[resource.name] = resource.attributes.at("drbd");
-        for (auto const& [resource, name] : mirrors_) start(name);
+        std::erase_if(keepers_, [this](auto const& keeper) { return !is_configured(keeper.first); });
+        for (auto const& [resource, name] : mirrors_)
+            if (!keepers_.contains(name))
+                keepers_[name] = std::make_shared<MirrorKeeper>(context_, post_, name, [this] { report(); });
+        host_name_.reset();
+        start_under_host_name();
         report();
     }
 
@@ -56,6 +65,7 @@ public:
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         if (request.verb == "recall") return answer_recall(positions_.hear_peer(request.body), reply);
+        if (request.verb == "test") return test_for_peer(request.body, reply);
         if (request.verb == "read") return positions_.read_for_peer(request.body, reply);
         if (!needs(request.verb) && request.verb != "prove") return Duty::answer(request, reply);
         auto step = parse_mirror_request(request.body);
@@ -108,6 +118,22 @@ private:
             for (ResourceSpec const& resource : group.resources)
                 if (resource.attributes.contains("device")) around.reserved_devices.push_back(resource.attributes.at("device"));
         return around;
+    }
+
+    // drbdadm refuses to work unless its file has the present name of the host.
+    void start_under_host_name() {
+        utsname names{};
+        ::uname(&names);
+        if (std::exchange(host_name_, std::string(names.nodename)) != names.nodename)
+            for (auto const& [resource, name] : mirrors_) start(name);
+        if (!mirrors_.empty())
+            host_name_check_ = context_.loop.at(boot_now() + std::chrono::seconds(2), [this] { start_under_host_name(); });
+    }
+
+    void test_for_peer(std::string const& body, DutyReply const& reply) {
+        auto const order = parse_mirror_order(body);
+        if (!order || !keepers_.contains(order->mirror)) return reply(Error{"the mirror is unknown"});
+        keepers_.at(order->mirror)->test_for_peer(reply);
     }
 
     void prove(std::string const& name, DutyReply const& reply) {
@@ -261,6 +287,7 @@ private:
         for (auto const& [name, each] : verifications_)
             if (each.different_bytes > 0 && is_configured(name))
                 findings.emplace_back(different_halves(name, each.different_bytes)).group = group_of_mirror(spec, name)->name;
+        for (auto const& [name, keeper] : keepers_) std::ranges::copy(keeper->findings(), std::back_inserter(findings));
         post_.report(std::move(findings));
         if (failures_.empty()) return;
         retry_ = context_.loop.at(boot_now() + std::chrono::seconds(10), [this] {
@@ -273,6 +300,9 @@ private:
     ConfigPtr followed_;
     std::map<std::string, std::string> mirrors_;  // DRBD's names, by resource.
     MirrorPositions positions_{context_, post_, [this](std::string const& name) { recheck(name, [](auto const&) {}); }};
+    std::map<std::string, std::shared_ptr<MirrorKeeper>> keepers_;
+    std::optional<std::string> host_name_;
+    Loop::HandlePtr host_name_check_;
     std::map<std::string, HeldStart> held_;
     std::list<Queued> queue_;
     bool is_busy_ = false;  // The first of the queue is being performed.

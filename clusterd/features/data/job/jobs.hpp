@@ -39,6 +39,8 @@ void offer_disk_actions(procedures::Performer& performer);
 }  // namespace disks
 
 namespace mirrors {
+// The job "mirror-watch": it follows DRBD for one mirror, and performs the orders of messages/mirror_watch.hpp.
+void run_watch_job(JobChannel& channel);
 // This node's side of the actions in features/data/model/messages/growth.hpp.
 void offer_growth_actions(procedures::Performer& performer);
 }  // namespace mirrors

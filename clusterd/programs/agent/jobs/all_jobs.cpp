@@ -24,6 +24,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"mirror-position", mirrors::run_position_job});
+    all.push_back({"mirror-watch", mirrors::run_watch_job});
     all.push_back({"procedure", procedures::run_action_job<procedures::perform_procedure_action>});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});

@@ -51,6 +51,8 @@ int fence_peer(Options options) {
             Status const s = status_of(options);
             if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0)
                 until = std::chrono::steady_clock::now() + patience;
+            else if (s.old_copies.contains(mirror) && s.old_copies.at(mirror).node == s.self)
+                return no_word;  // The peer has taken over.
             else if (outdate(options, mirror, s.nodes[at(other(s.self))].name, true) == exit_done)
                 return peer_is_outdated;
         } catch (Stop const& stop) {

@@ -142,11 +142,7 @@ public:
     }
 
 private:
-    MirrorState state() const {
-        auto const events = try_tool({"drbdsetup", "events2", "--now", name_});
-        return events ? read_mirror_state(*events) : MirrorState{};
-    }
-
+    MirrorState state() const { return state_of_mirror(name_); }
     static bool has_disk(MirrorState const& state) { return !state.disk.empty() && state.disk != "Diskless"; }
     bool is_stored() const { return stored_ && stored_->id == request_.record.id; }
     bool is_group_volume() const { return stored_->mount.starts_with(mirror_mounts_directory); }

@@ -27,4 +27,9 @@ void run_tool(std::vector<std::string> const& argv) {
     value_or_throw(try_tool(argv));
 }
 
+MirrorState state_of_mirror(std::string const& mirror) {
+    auto const events = try_tool({"drbdsetup", "events2", "--now", "--statistics", mirror});
+    return events ? read_mirror_state(*events) : MirrorState{};
+}
+
 }  // namespace clusterd::mirrors

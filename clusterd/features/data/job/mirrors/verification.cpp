@@ -17,11 +17,6 @@ constexpr std::chrono::seconds verification_margin{30};
 // DRBD counts the sectors that it has read in 32 bits.
 constexpr std::int64_t read_counter_kib = std::int64_t{1} << 31;
 
-MirrorState state_with_statistics(std::string const& mirror) {
-    auto const events = try_tool({"drbdsetup", "events2", "--now", "--statistics", mirror});
-    return events ? read_mirror_state(*events) : MirrorState{};
-}
-
 bool shows_checksum(std::vector<std::string> const& command) {
     return value_or_throw(try_tool(command)).find("verify-alg") != std::string::npos;
 }
@@ -48,7 +43,7 @@ std::string verification_note(std::string const& mirror) {
 }
 
 void expect_verification(std::string const& mirror, bool is_hand_written) {
-    MirrorState const state = state_with_statistics(mirror);
+    MirrorState const state = state_of_mirror(mirror);
     if (!state.mirrored())
         throw std::runtime_error("the halves of " + mirror + " are not connected and synchronised. See 'clusterctl status'");
     if (state.verifying) throw std::runtime_error("DRBD is already verifying " + mirror + ". See 'drbdadm status'");
@@ -69,7 +64,7 @@ void begin_verification(std::string const& mirror) {
 std::optional<MirrorVerification> follow_verification(std::string const& mirror, bool is_hand_written) {
     std::string const note = verification_note(mirror);
     if (!std::filesystem::exists(note)) return std::nullopt;
-    MirrorState const state = state_with_statistics(mirror);
+    MirrorState const state = state_of_mirror(mirror);
     auto const now = std::filesystem::file_time_type::clock::now();
     bool const is_settled = std::chrono::abs(now - std::filesystem::last_write_time(note)) > verification_margin;
     bool const is_connected = state.connection == "Connected";

@@ -1,0 +1,97 @@
+#include "clusterd/core/copies/mirror_course.hpp"
+
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration mirror_step_pause = std::chrono::seconds(2);
+constexpr Duration fence_handler_patience = std::chrono::seconds(1);
+constexpr Duration shortest_hang_of_standby = std::chrono::seconds(3);
+constexpr Duration standby_test_pause = std::chrono::seconds(5);
+// If its mark cannot be committed for so long, even a slow standby is better than none.
+constexpr Duration longest_chosen_suspension = std::chrono::seconds(15);
+// DRBD logs each refusal, and may send a mail.
+constexpr int most_failed_connections = 3;
+constexpr Duration split_mirror_pause = std::chrono::hours(1);
+
+bool takes_turn(Instant& last, Instant now, Duration pause = mirror_step_pause) {
+    if (last > now - pause) return false;
+    last = now;
+    return true;
+}
+
+}  // namespace
+
+MirrorSteps MirrorCourse::next(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    observe(now, sight, facts);
+    if (suspended_since_ != forever && facts.users_are_killed) {
+        if (!takes_turn(last_act_, now)) return {};
+        return {facts.peers_mark.empty() ? MirrorAct::release_with_proof : MirrorAct::release};
+    }
+    if (sight.is_being_released) return {};
+    if (sight.is_primary && sight.has_current_disk && facts.is_committed && facts.is_owner && !facts.is_marked) {
+        if (gives_up_standby(now, sight, facts)) return {MirrorAct::disconnect};
+        MirrorSteps steps = sight.is_suspended ? end_suspension(now, facts) : keep_mark_true(now, sight, facts);
+        if (steps.act || steps.marks_peer || !steps.withdrawn_mark.empty()) return steps;
+    }
+    return reconnect(now, sight, facts);
+}
+
+void MirrorCourse::observe(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    if (suspended_since_ == forever) mark_at_suspension_ = facts.peers_mark;
+    suspended_since_ = sight.is_primary && sight.is_suspended && !sight.is_connected ? std::min(suspended_since_, now) : forever;
+    alone_since_ = sight.stands_alone ? std::min(alone_since_, now) : forever;
+    if (sight.is_connected || sight.is_primary || !facts.has_peer) failed_connections_ = 0;
+    is_split_ = failed_connections_ >= most_failed_connections && (is_split_ || sight.stands_alone);
+    if (pace_ != StandbyPace::given_up || !sight.stands_alone || !sight.is_primary)
+        pace_ = sight.is_too_slow ? StandbyPace::slow : StandbyPace::normal;
+}
+
+// DRBD's handler usually does this first. It cannot run after a change of the host's name, and it gives up after a minute.
+MirrorSteps MirrorCourse::end_suspension(Instant now, MirrorFacts const& facts) {
+    if (suspended_since_ > now - fence_handler_patience) return {};
+    if (facts.peers_mark.empty() || facts.peers_mark == mark_at_suspension_) return {.marks_peer = takes_turn(last_command_, now)};
+    return takes_turn(last_act_, now) ? MirrorSteps{MirrorAct::resume} : MirrorSteps{};
+}
+
+// DRBD calls no handler after an orderly disconnection, or when the peer only loses its disk.
+MirrorSteps MirrorCourse::keep_mark_true(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    if (sight.is_mirrored == facts.peers_mark.empty()) {
+        last_command_ = long_ago;
+        return {};
+    }
+    if (!sight.is_mirrored) return {.marks_peer = takes_turn(last_command_, now)};
+    if (std::exchange(mark_before_look_, facts.peers_mark) != facts.peers_mark) return {MirrorAct::look};
+    return {.withdrawn_mark = takes_turn(last_command_, now) ? facts.peers_mark : ""};
+}
+
+// After the disconnection, DRBD suspends the writes until the mark is committed.
+bool MirrorCourse::gives_up_standby(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    Duration const limit = std::max(facts.permit, shortest_hang_of_standby);
+    bool const hangs = sight.is_standbys_fault && sight.waited >= limit;
+    if (!sight.is_connected || !(hangs || (sight.is_too_slow && facts.gives_up_slow_standby))) return false;
+    if (!takes_turn(last_act_, now)) return false;
+    if (!facts.hears_peer) return true;  // It is gone, and not slow.
+    pace_ = StandbyPace::given_up;
+    pause_.begin(now);
+    return true;
+}
+
+void MirrorCourse::note_healthy_standby() {
+    if (pace_ == StandbyPace::given_up) pace_ = StandbyPace::normal;
+}
+
+MirrorSteps MirrorCourse::reconnect(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    if (alone_since_ > now - (is_split_ ? split_mirror_pause : mirror_step_pause)) return {};
+    if (!sight.has_disk || !facts.has_peer || facts.is_in_maintenance) return {};
+    if (pace_ == StandbyPace::given_up && suspended_since_ > now - longest_chosen_suspension)
+        return {.tests_standby = !pause_.lasts(now) && takes_turn(last_test_, now, standby_test_pause)};
+    if (!facts.is_committed || (sight.is_primary && !facts.is_owner)) return {};
+    alone_since_ = now;
+    ++failed_connections_;
+    bool const discards = !sight.is_primary && sight.has_proof && facts.is_marked && !facts.is_owner;
+    return {discards ? MirrorAct::discard : MirrorAct::connect};
+}
+
+}  // namespace clusterd

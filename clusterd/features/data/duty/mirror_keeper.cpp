@@ -1,0 +1,154 @@
+#include "clusterd/features/data/duty/mirror_keeper.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/model/messages/mirror_watch.hpp"
+#include "clusterd/features/data/model/slow_standby.hpp"
+#include "clusterd/features/update/duty/operation_driver.hpp"
+#include "clusterd/programs/worker/history/event_recorder.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration unsettled_mirror_pace = std::chrono::milliseconds(250);
+constexpr Duration mirror_watch_restart_pause = std::chrono::seconds(2);
+constexpr Duration standby_test_patience = std::chrono::seconds(4);
+
+// The test's request and answer must need full-size packets, also with jumbo frames.
+std::string in_large_packets(std::string json) {
+    json.insert(1, R"("padding":")" + std::string(20'000, ' ') + "\",");
+    return json;
+}
+
+}  // namespace
+
+MirrorKeeper::MirrorKeeper(DutyContext const& context, DutyPost& post, std::string mirror, std::function<void()> findings_changed)
+    : context_(context), post_(post), mirror_(std::move(mirror)), findings_changed_(std::move(findings_changed)) {
+    start_job();
+}
+
+void MirrorKeeper::start_job() {
+    auto const ended = [this](std::string const& /*why*/) {
+        sight_ = {};
+        ordered_ = MirrorAct::look;
+        restart_ = context_.loop.at(context_.loop.now().mono + mirror_watch_restart_pause, [this] { start_job(); });
+    };
+    job_ = context_.jobs.start("mirror-watch", {[this](std::string const& line) { take(line); }, ended});
+    order(MirrorAct::look);
+}
+
+void MirrorKeeper::order(MirrorAct act) {
+    ordered_ = act;
+    job_->send(mirror_json(MirrorOrder{mirror_, context_.options.state_dir, act}));
+}
+
+void MirrorKeeper::take(std::string const& line) {
+    auto const sight = parse_mirror_sight(line);
+    if (!sight) return;
+    sight_ = *sight;
+    std::optional<MirrorAct> const done = sight_.is_answer ? std::exchange(ordered_, std::nullopt) : std::nullopt;
+    auto const note = [this](Severity severity, std::string const& text) {
+        context_.recorder.record({.severity = severity, .message = fmt::format("mirror {}: {}", mirror_, text)});
+    };
+    if (done == MirrorAct::test_disk)
+        peers_test_(in_large_packets(line));
+    else if (done && std::exchange(last_error_, sight_.error) != sight_.error && !last_error_.empty())
+        note(Severity::warning, last_error_);
+    else if (done == MirrorAct::discard && last_error_.empty())
+        note(Severity::info, "this former owner gives up its last writes, none of which was acknowledged");
+    follow();
+}
+
+void MirrorKeeper::follow() {
+    timer_ = context_.loop.at(context_.loop.now().mono, [this] { advance(); });
+}
+
+void MirrorKeeper::advance() {
+    GroupSpec const* const group = group_of_mirror(context_.node.spec(), mirror_);
+    if (group == nullptr) return;
+    Instant const now = context_.loop.now().mono;
+    MirrorFacts const facts = facts_of(*group);
+    bool const writes_wait = sight_.is_primary && (sight_.is_suspended || sight_.waited > Duration{});
+    bool const is_settled = !sight_.stands_alone && (!sight_.is_primary || sight_.is_mirrored == facts.peers_mark.empty());
+    if (writes_wait || !is_settled) timer_ = context_.loop.at(now + unsettled_mirror_pace, [this] { advance(); });
+    MirrorSteps const steps = ordered_ ? MirrorSteps{} : course_.next(now, sight_, facts);
+    if (steps.act) order(*steps.act);
+    if (steps.tests_standby) test_standby();
+    if (std::vector<Finding> found = describe(*group); std::exchange(findings_, found) != found) findings_changed_();
+    if (writes_wait) context_.order(event::WritesWait{group->name});
+    if (steps.marks_peer) give_command(true, name_of(context_.node.spec(), other(context_.self)));
+    if (!steps.withdrawn_mark.empty()) give_command(false, steps.withdrawn_mark);
+}
+
+MirrorFacts MirrorKeeper::facts_of(GroupSpec const& group) const {
+    Node const& node = context_.node;
+    DecisionPtr const decision = node.decision();
+    if (!decision || !decision->groups.contains(group.name)) return {};
+    GroupDecision const& placed = decision->groups.at(group.name);
+    auto const mark = decision->old_copies.find(mirror_);
+    bool const has_mark = mark != decision->old_copies.end();
+    bool const guard_stops_all = std::ranges::count(group.resources, "zfs", &ResourceSpec::type) == 0;
+    return {.is_committed = node.may_start(),
+            .is_owner = placed.owner == context_.self,
+            .peers_mark = has_mark && mark->second.node != context_.self ? mark->second.mark : "",
+            .is_marked = has_mark && mark->second.node == context_.self,
+            .has_peer = post_.has_peer(),
+            .hears_peer = node.hears_peer(),
+            .users_are_killed = node.has_leftovers() && guard_stops_all,
+            .is_in_maintenance = placed.maintenance_until != 0,
+            .gives_up_slow_standby = node.spec().defaults >= Defaults::v0_6,
+            .permit = node.timing().permit};
+}
+
+void MirrorKeeper::give_command(bool marks, std::string const& to) {
+    context_.order(event::CommandGiven{Command{.id = "mirror-" + ops::random_id() + ops::random_id(),
+                                               .verb = Verb::outdate,
+                                               .target = mirror_,
+                                               .to = to,
+                                               .user = "clusterd",
+                                               .on = marks}});
+}
+
+void MirrorKeeper::test_standby() {
+    Instant const late = context_.loop.now().mono + standby_test_patience / 2;
+    auto const judge = [keeper = weak_from_this(), late](Result<std::string> const& answer) {
+        auto const self = keeper.lock();
+        if (!self || !self->post_.has_peer() || self->context_.loop.now().mono > late) return;
+        // Version 0.5.0 answers with an error, because it has no such test.
+        if (auto const sight = parse_mirror_sight(answer ? *answer : ""); !sight || sight->error.empty())
+            self->course_.note_healthy_standby();
+    };
+    post_.ask(other(context_.self), {"mirror", "test", in_large_packets(mirror_json(MirrorOrder{mirror_}))}, standby_test_patience,
+              judge);
+}
+
+void MirrorKeeper::test_for_peer(DutyReply const& reply) {
+    if (ordered_) return reply(mirror_json(MirrorSight{.error = "the mirror is busy"}));
+    peers_test_ = reply;
+    order(MirrorAct::test_disk);
+}
+
+std::vector<Finding> MirrorKeeper::describe(GroupSpec const& group) const {
+    Spec const& spec = context_.node.spec();
+    if (course_.pace() != StandbyPace::normal && context_.node.hears_peer())
+        return {slow_standby(course_.pace(), name_of(spec, other(context_.self)), group.name, "the mirror " + mirror_)};
+    if (!course_.is_split()) return {};
+    std::string const& node = name_of(spec, context_.self);
+    std::string next = fmt::format("See 'dmesg' on {}.", node);
+    if (facts_of(group).is_marked)  // Only a mark says which half may be given up.
+        next += fmt::format(
+            " After a split brain, back up that half, and then discard its changes on {}: drbdadm connect "
+            "--discard-my-data {}",
+            node, mirror_);
+    return {{.cause = Cause::mirror_split,
+             .message = fmt::format("DRBD refuses to connect the halves of {}. The half on {} is kept, because it may have writes "
+                                    "that exist nowhere else.",
+                                    mirror_, node),
+             .next = next,
+             .group = group.name}};
+}
+
+}  // namespace clusterd
