@@ -200,7 +200,11 @@ void FoundPaths::add_mentions(std::string_view text, std::vector<ServiceAccount>
             note(path, false, unreadable_reason);
             continue;
         }
-        mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path);
+        std::string const& name = *mentioned_.insert(path.starts_with("/var/run/") ? path.substr(4) : path).first;
+        // A link can lead to a server's socket, as /run/php/php-fpm.sock does.
+        if (std::string const end = name.starts_with("/run/") ? way_to(name, is_on_network_filesystem).end : "";
+            end.starts_with("/run/"))
+            mentioned_.insert(end);
         if (is_setting)
             add_named_setting(path, authors);
         else if (PathFacts* const found = add(path, Clue::mentioned, authors))

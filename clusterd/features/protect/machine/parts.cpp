@@ -112,7 +112,8 @@ private:
     std::string reason_to_stay(Part const& part) const {
         Zone const zone = zone_of(part.name);
         if (!part.facts.stays.empty()) return part.facts.stays;
-        if (part.kind == "link" && part.name.starts_with("/etc/alternatives/")) return {};
+        if (part.kind == "link" && part.name.starts_with("/etc/alternatives/"))
+            return part.facts.state.starts_with(std::string(link_state) + "/run/") ? "it leads to a file of a running service" : "";
         if (zone == Zone::machine || objection_to_path(part.name, {"*"})) return "each machine needs its own";
         if (part.facts.state.starts_with(std::string(link_state) + "private/")) return "systemd makes it at each start";
         if (part.kind == "link" && std::ranges::any_of(plan_.services, [&part](UnitFacts const& unit) {
