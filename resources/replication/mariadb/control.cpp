@@ -5,6 +5,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <filesystem>
+
 #include <mysqld_error.h>
 #include <algorithm>
 
@@ -259,6 +262,25 @@ Result<Done> Control::create_replication_account(Instant deadline) {
         if (!granted) return granted;
     }
     return Done{};
+}
+
+// While commits wait, so would a logged statement and the log's lock.
+Result<Done> Control::repair_for_replica(bool commits_wait, Instant deadline) {
+    Result<Done> done = commits_wait ? session_.run({"SET sql_log_bin = 0"}, deadline) : Done{};
+    if (done) done = create_replication_account(deadline);
+    if (commits_wait && !session_.run({"SET sql_log_bin = 1"}, deadline)) session_.close();
+    if (commits_wait || !done) return done;
+    auto logs = session_.query("SHOW BINARY LOGS", deadline);
+    if (!logs) return logs.failure();
+    auto const has_file = [this](Row& log) {
+        std::error_code unreadable;
+        return std::filesystem::exists(settings_.data + "/" + log["Log_name"], unreadable) || unreadable;
+    };
+    if (!logs->empty() && !has_file(logs->back())) return session_.run({"FLUSH LOCAL BINARY LOGS"}, deadline);
+    // This deletes no file. While the index names a missing one, the replica retries instead of learning that it needs a rebuild.
+    auto const first = std::ranges::find_if(*logs, has_file);
+    if (first == logs->begin() || first == logs->end()) return Done{};
+    return session_.run({"PURGE BINARY LOGS TO " + literal((*first)["Log_name"])}, deadline);
 }
 
 // The setting is in effect when the statement returns, even if no replica is connected. A server that has fallen back to

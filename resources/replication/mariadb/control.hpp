@@ -74,6 +74,8 @@ public:
     // Writes the first event of a new history.
     Result<Done> begin_history(Instant deadline);
     Result<Done> create_replication_account(Instant deadline);
+    // Restores what a replica needs on a running primary: its account, and a binary log that still has a file.
+    Result<Done> repair_for_replica(bool commits_wait, Instant deadline);
     Result<Done> set_waiting(bool waiting, Instant deadline);
     Result<Done> allow_writes(bool run_events, Instant deadline);
     // Lets the oldest waiting commit finish without an acknowledgement, provided that the replica has received the whole log.

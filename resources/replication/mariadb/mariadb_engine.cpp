@@ -49,6 +49,7 @@ constexpr Duration lost_acknowledgement_after = std::chrono::milliseconds(500);
 constexpr Duration slow_check_interval = std::chrono::seconds(1);
 // A stopped server asks for a rebuild only for this long. If there is no primary to copy, the old data is started again.
 constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
+constexpr Duration shut_out_replica_patience = std::chrono::seconds(5);
 constexpr int failures_before_rebuild = 3;
 constexpr int failures_before_dump = 3;
 constexpr std::uint64_t notable_backlog = 100;
@@ -325,6 +326,7 @@ private:
         Instant listener_check_due = long_ago;
         std::string listener_warning;
         Instant upkeep_due = long_ago;
+        Instant repair_due = forever;
         ScheduledEvents events;
         std::string event_warning;
         BacklogMeter replay;
@@ -575,6 +577,7 @@ private:
         replica_.set_active(!status->read_only && status->acknowledging_replicas != 0);
         if (!status->read_only) {
             describe_primary(state, *status, deadline);
+            let_replica_in(state, *status, deadline);
         } else if (check_relay_log(*status)) {
             describe_replica(state, *status);
         } else {
@@ -713,6 +716,17 @@ private:
         if (run_.stalled_since == forever || now - run_.stalled_since < lost_acknowledgement_after) return;
         run_.stalled_since = now;
         (void)control_.release_commit(*received, deadline);
+    }
+
+    // Nothing is touched while replication works, because a restore may be writing the accounts.
+    void let_replica_in(CopyState const& state, ServerStatus const& status, Instant deadline) {
+        std::optional<CopyState> const peer = context_.copy_view().peer;
+        bool const will_stop_waiting = status.waiting && settings_.replication.mode != ReplicationMode::strict;
+        bool const is_shut_out = !state.acknowledged && peer && peer->role != CopyRole::unknown && !will_stop_waiting;
+        run_.repair_due = is_shut_out ? std::min(run_.repair_due, boot_now() + shut_out_replica_patience) : forever;
+        if (boot_now() < run_.repair_due) return;
+        run_.repair_due = forever;
+        if (control_.repair_for_replica(status.waiting, deadline)) problem_.clear();
     }
 
     void describe_replica(CopyState& state, ServerStatus const& status) {

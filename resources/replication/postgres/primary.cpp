@@ -20,7 +20,7 @@ constexpr char const* still_replaying = "the server is still replaying its log. 
 // The functions are those that pg_rewind needs. The peer requests a checkpoint before it runs pg_rewind.
 constexpr std::string_view role_statements = R"(
     DO $$ BEGIN IF to_regrole('{0}') IS NULL THEN CREATE ROLE {0}; END IF; END $$;
-    ALTER ROLE {0} LOGIN REPLICATION PASSWORD {1};
+    ALTER ROLE {0} LOGIN REPLICATION CONNECTION LIMIT -1 PASSWORD {1} VALID UNTIL 'infinity';
     DO $$ BEGIN IF current_setting('transaction_timeout', true) IS NOT NULL THEN
         ALTER ROLE {0} SET transaction_timeout = 0; END IF; END $$;
     DO $$ BEGIN IF to_regrole('pg_use_reserved_connections') IS NOT NULL THEN
@@ -169,9 +169,11 @@ Result<Done> Primary::set_waiting(bool waiting, Instant deadline) {
 Result<Done> Primary::provide_role(Instant deadline) {
     auto const password = installation_.password();
     if (!password) return password.failure();
-    auto const exists = server_.query(fmt::format("SELECT to_regrole('{}') IS NOT NULL", replication_role), deadline);
-    if (!exists) return exists.failure();
-    if (exists->is_true(0) && *password == password_) return Done{};
+    // A restored dump or an administrator may have changed the role. Each change gives its row a new xmin.
+    std::string const version = fmt::format("SELECT xmin FROM pg_authid WHERE rolname = '{}'", replication_role);
+    auto const found = server_.query(version, deadline);
+    if (!found) return found.failure();
+    if (found->exists && found->text(0) == role_version_ && *password == password_) return Done{};
     auto const verifier = server_.verifier(*password);
     if (!verifier) return verifier.failure();
     // A failed statement must not bring the verifier into the server's log.
@@ -181,6 +183,7 @@ Result<Done> Primary::provide_role(Instant deadline) {
     if (!made) return made.failure();
     (void)server_.query(fmt::format(rewind_filter_statement, rewind_application), deadline);
     password_ = *password;
+    if (auto const row = server_.query(version, deadline); row && row->exists) role_version_ = row->text(0);
     return Done{};
 }
 

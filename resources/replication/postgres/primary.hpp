@@ -33,6 +33,7 @@ private:
     LocalServer& server_;
     std::optional<bool> waiting_;  // It is unknown until the first look of a new agent host.
     std::string password_;         // The role was last given this password.
+    std::string role_version_;     // What its row in pg_authid had then.
     Instant next_repair_ = long_ago;
     std::string problem_;
     bool restore_hung_ = false;

@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/detached_work.hpp"
 
 #include <fmt/format.h>
 
@@ -171,8 +172,8 @@ void Provenance::observe(DataLayout const& layout, Info const& server) {
     std::string note =
         fmt::format("{} {} {}\n", name_of_this_boot(), file_stamp(directory_, layout.snapshot).value_or(FileStamp{}).modified_ns,
                     is_certain ? server.position().history : any_history);
-    if (note == noted_) return;
-    directory_.write_unsynced(history_note_file, note);
+    if (note == noted_ || (noting_.valid() && !has_result(noting_))) return;
+    noting_ = std::async(std::launch::async, [this, note] { directory_.write_unsynced(history_note_file, note); });
     noted_ = std::move(note);
 }
 

@@ -7,6 +7,7 @@
 #include "resources/replication/redis/data_files.hpp"
 #include "resources/replication/redis/info.hpp"
 
+#include <future>
 #include <set>
 
 namespace clusterd::redis {
@@ -42,6 +43,7 @@ private:
 
     DataDirectory const& directory_;
     std::string noted_;
+    std::future<void> noting_;  // Even an unsynced write waits for a frozen filesystem.
 };
 
 // Whether the file was created at another time than its content, so that no server has saved it here.
