@@ -98,7 +98,7 @@ void feed_systemd(std::int64_t now) {
     notify("WATCHDOG=1");
     if (g.permit_end - now <= g.watchdog / 2) return;
     Text<64> text;
-    text.add("WATCHDOG_USEC=%lld", static_cast<long long>((g.permit_end - now + g.watchdog) / 1000));
+    text.add("WATCHDOG_USEC=%lld", static_cast<long long>((g.permit_end - now + g.watchdog / 2) / 1000));
     notify(text.s);
 }
 
