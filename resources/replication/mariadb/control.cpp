@@ -9,7 +9,6 @@
 #include <filesystem>
 
 #include <mysqld_error.h>
-#include <algorithm>
 
 namespace clusterd::mariadb {
 namespace {
