@@ -7,6 +7,7 @@
 // Each change is checked against protocol.md's invariants in true time (checks.cpp); a breach throws Violation.
 #pragma once
 
+#include "clusterd/core/copies/mirror_course.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/simulation/digest.hpp"
 #include "clusterd/simulation/random.hpp"
@@ -225,6 +226,7 @@ struct Mirror {
     std::string asked;                    // by which command it was asked to
     Ns ask_again = 0, cut_until = 0;
     std::uint64_t asks = 0;
+    MirrorCourse course;
     Random random{4711};                  // of its own: what else is drawn stays what it was
 };
 

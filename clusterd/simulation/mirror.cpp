@@ -6,6 +6,13 @@ namespace clusterd::sim {
 
 namespace {
 std::string const& drbd_of(Running const& r) { return r.spec->attributes.at("drbd"); }
+
+MirrorFacts facts_for_keeper(Machine const& m, std::string const& drbd) {
+    auto const& marks = m.node->decision()->old_copies;
+    auto const mark = marks.find(drbd);
+    bool const is_marked = mark != marks.end() && mark->second.node == m.self;
+    return {.is_committed = m.node->may_start(), .is_owner = true, .peers_mark = mark == marks.end() || is_marked ? "" : mark->second.mark, .is_marked = is_marked};
+}
 }  // namespace
 
 bool Cluster::mirrored(Mirror const& mirror) const {
@@ -20,6 +27,7 @@ void Cluster::promote(Machine& m, Running const& r) {
         throw Violation("mirror", std::string(name_of(m.self)) + " uses a copy of " + r.spec->name + " that lacks what was written on " + name_of(other(m.self)));
     mirror.alone = false;
     mirror.asked.clear();
+    mirror.course = {};
     use_mirror(m.self, r.spec->name, ++mirror.serial);
 }
 
@@ -41,6 +49,20 @@ void Cluster::use_mirror(NodeIndex n, std::string const& name, std::uint64_t ser
         if (on) mirror.asked = c.id;
         after(r.between(0, 400) * ms, [this, n, c] { command(n, c); });
     };
+    if (serial % 3 == 0) {  // DRBD's handler cannot run, so the keeper's rules decide alone.
+        bool const is_connected = mirrored(mirror);
+        mirror.alone = mirror.alone && !is_connected;
+        if (mirror.alone) ++mine;
+        if (is_connected && (theirs >= mine || r.chance(0.2))) theirs = ++mine;
+        if (!m.node || !m.node->decision() || m.paused) return;
+        MirrorSight const sight{.is_primary = true, .is_suspended = !is_connected && !mirror.alone, .has_disk = true, .has_current_disk = true,
+                                .is_connected = is_connected, .is_mirrored = is_connected && theirs == mine};
+        MirrorSteps const chosen = mirror.course.next(Instant{} + std::chrono::nanoseconds(now), sight, facts_for_keeper(m, drbd));
+        if (chosen.act == MirrorAct::resume) mirror.alone = true, probe("a keeper resumed a mirror's writes");
+        if (chosen.marks_peer) ask(true, spec().nodes[at(other(n))].name);
+        if (!chosen.withdrawn_mark.empty()) ask(false, chosen.withdrawn_mark);
+        return;
+    }
     if (!mirrored(mirror)) {
         if (mirror.alone) {
             ++mine;
