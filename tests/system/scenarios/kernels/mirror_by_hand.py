@@ -2,9 +2,8 @@
 import time
 
 from harness.network import switch_drops
-from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, move, output_of,
+from scenarios.kernels.steps import (SPARE, app, await_mirror, await_owner, await_status, move,
                                      refuses, start, succeeds, with_kernels)
-from tools import wait_for
 
 pytestmark = with_kernels(storage="mirror")
 DRBD = f"""resource r0 {{
@@ -68,6 +67,7 @@ def test_outdated_copy(pair):
     assert served_by(alpha) == "second"
 
     beta.boot()
-    wait_for("a report of the split", lambda: "stopped connecting to the other node" in output_of(alpha, "clusterctl status")
-             or "StandAlone" in output_of(alpha, "clusterctl check-standby"), 300, 3)
+    await_status(alpha, "discard its changes on beta: drbdadm connect --discard-my-data r0")
+    beta.sh(f"grep -aq third {SPARE}; drbdadm connect --discard-my-data r0")
+    await_mirror(pair)
     assert served_by(alpha) == "second"

@@ -193,8 +193,6 @@ def owners_disk_hangs(pair, owner, _):
     expect_blamed(pair, owner)
     owner.sh(f"{DMSETUP} resume data")
     await_further_writes(pair)
-    say(output_of(owner, "cat /proc/drbd; clusterctl status"))
-    reboot(pair, owner)
 
 
 def disks_fill(pair, owner, standby):

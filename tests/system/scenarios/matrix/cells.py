@@ -19,7 +19,7 @@ REGULAR = {
         sync-port-reload/owner database-port/standby large-packets/both slow-disk/standby hung-disk/standby full-disk/owner
         killed/standby reloaded/owner""",
 }
-# They are played, and their failure does not fail the run.
+# The cells that are played but may fail, each with the reason.
 KNOWN_FAILURES = {}
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.

@@ -3,6 +3,7 @@ import contextlib
 import dataclasses
 import functools
 import pathlib
+import time
 from collections.abc import Callable
 
 from harness.network import THIRD, ip, switch_drops
@@ -24,10 +25,12 @@ def reboot(_site, machine):
 
 
 @contextlib.contextmanager
-def freeze(_site, machine):
+def freeze(site, machine):
     freezer = pathlib.Path(machine.payload(), "cgroup.freeze")
     freezer.write_text("1")
     yield
+    if "address-gate" in machine.usual_warnings:  # Without the gate, its kernel answers for the address until it has woken up.
+        site.unguarded.append((time.time(), time.time() + 2))
     freezer.write_text("0")
 
 

@@ -99,11 +99,11 @@ class Play:
         if self.cell.can_serve():
             await_service(self.site, limit)
 
-    def incidents(self, *kinds):
+    def incidents(self, *kinds, outside=()):
         for node in self.pair.both:
             node.collect_events()
         return [message for (when, _, message), kind in sorted(self.pair.incidents.seen.items())
-                if when >= self.began and kind in kinds]
+                if when >= self.began and kind in kinds and not any(start <= when <= end for start, end in outside)]
 
     def expect_undisturbed(self, ended):
         if interruptions := self.incidents(*INTERRUPTIONS):
@@ -122,7 +122,7 @@ class Play:
 
     def expect_one_history(self):
         """A frozen node keeps its own half of a mirror mounted, so only addresses and acknowledged writes count."""
-        if doubled := [each for each in self.incidents("two-owners") if "address" in each]:
+        if doubled := [each for each in self.incidents("two-owners", outside=self.site.unguarded) if "address" in each]:
             raise LabError(doubled[0])
         if (crashes := self.incidents("crash")) and not any(name in ("killed", "failing-disk") for name, _ in self.cell.blows):
             raise LabError(crashes[0])

@@ -18,7 +18,7 @@ class Site:
     permit_s, vote = 6, None
 
     def __init__(self, pair):
-        self.pair = pair
+        self.pair, self.unguarded = pair, []  # The periods in which a kernel that lacks the address gate has resumed.
         if pair.options.machines == "qemu":
             self.permit_s = 15
         self.clients = self.build()

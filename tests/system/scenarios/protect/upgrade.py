@@ -35,6 +35,16 @@ def install_package(node, package):
     node.install_clusterd()
 
 
+def adopt_defaults(node):
+    node.sh("clusterctl show config >/root/older.xml")
+    processes = node.pids("mosquitto")
+    assert "slow" in node.clusterctl("apply --new-defaults")
+    assert 'add defaults="0.6"' in node.clusterctl("apply /root/older.xml")
+    node.clusterctl("apply --new-defaults")
+    assert 'defaults="0.6"' in node.clusterctl("show config")
+    assert node.pids("mosquitto") == processes
+
+
 def upgraded(pair, older, *kinds):
     """The standby comes first. The installation replaces a node's worker, and the restart its drivers."""
     alpha, beta = pair.both
@@ -50,10 +60,12 @@ def upgraded(pair, older, *kinds):
         install_package(node, pair.package)
         expect(node.sh("clusterd --version") != version, "a newer version", version)
         move_both_ways(apps, f"{node.name}-installed")
+        assert "'defaults'" in node.clusterctl("apply --new-defaults", code=5)
         settle(node)
         node.systemctl("restart", "clusterd", timeout=300)
         settle(node)
         move_both_ways(apps, f"{node.name}-restarted")
+    adopt_defaults(alpha)
     after = [identities(node) for node in (alpha, beta)]
     expect(after == before, f"the same files as before, {before}", after)
     await_all_well(pair)
