@@ -52,6 +52,8 @@ class Play:
             booted = time.time()
             owner = await_redundancy(self.site)
             self.figures["healed"] = time.time() - booted
+            if self.figures["healed"] > HEALING_S * tools.slowness:  # The last look may have begun in time.
+                raise LabError(f"the pair has needed {self.figures['healed']:.0f} s to heal")
             await_service(self.site, 30)
         self.figures["outage"] = max(max(client.pauses(self.began, time.time())) for client in self.site.clients)
         if self.cell.spares_owner():
