@@ -38,7 +38,7 @@ def install_package(node, package):
 def adopt_defaults(node):
     node.sh("clusterctl show config >/root/older.xml")
     processes = node.pids("mosquitto")
-    assert "slow" in node.clusterctl("apply --new-defaults")
+    assert "0.5 -> 0.6" in node.clusterctl("apply --new-defaults")
     assert 'add defaults="0.6"' in node.clusterctl("apply /root/older.xml")
     node.clusterctl("apply --new-defaults")
     assert 'defaults="0.6"' in node.clusterctl("show config")
