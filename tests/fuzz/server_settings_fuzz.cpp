@@ -1,5 +1,6 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
+#include "clusterd/features/data/model/messages/mirror_watch.hpp"
 #include "clusterd/features/standby/job/starts/line_formats.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -30,6 +31,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const probe = clusterd::parse_position_probe(text); probe && probe->mirror.find('/') != std::string::npos)
         std::abort();
     static_cast<void>(clusterd::parse_mirror_memories(text));
+    static_cast<void>(clusterd::parse_mirror_order(text));
+    static_cast<void>(clusterd::parse_mirror_sight(text));
     if (auto const assignment = clusterd::unit_assignment(text); assignment && assignment->first.empty()) std::abort();
     if (clusterd::os::most_telling_line(text).find_first_of("\n\033") != std::string::npos) std::abort();
     if (clusterd::os::remark_on_denial(text).find_first_of("\n\033") != std::string::npos) std::abort();
