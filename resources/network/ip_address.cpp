@@ -7,6 +7,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/net/macvlan.hpp"
 #include "clusterd/platform/net/neighbours.hpp"
+#include "clusterd/platform/net/routes.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 
 #include <fmt/format.h>
@@ -26,6 +27,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds start_patience{50};  // for an answer where nobody was asked ahead, or somebody answered: clients are waiting
 // `ip address flush` repeats until the interface is empty. An address that came back at once would be removed again and again.
 constexpr milliseconds before_repair{30};
+constexpr milliseconds delivery_patience{500};
 constexpr int asks_ahead = 3;
 constexpr milliseconds between_asks{3};     // start() may be waiting already
 constexpr Duration answered_within = milliseconds(10);  // of what is asked ahead: no start goes on sooner
@@ -184,8 +186,16 @@ private:
             if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit to run resources expires too soon; see 'clusterctl show timing'");
             if (auto const added = net::add_address(wanted_.address, wanted_.length, link.index, lifetime, deprecated, options_on(link)); !added)
                 return failed(added.error());
+            if (wanted_.address.v6) await_delivery(link, deadline);
         }
         return watch(link, announcements_, stands.empty() || has_lifetime(stands.front()), deprecated);
+    }
+
+    // A kernel thread adds an IPv6 address's local route later. A SYN that an announcement draws here before that would be lost.
+    void await_delivery(net::Link const& link, Instant deadline) const {
+        Instant const until = boot_now() + patience(delivery_patience, deadline);
+        while (!net::is_delivered_here(wanted_.address, link.index) && boot_now() < until)
+            std::this_thread::sleep_for(milliseconds(1));
     }
 
     net::AddressOptions options_on(net::Link const& link) const {

@@ -144,6 +144,21 @@ bool goes_first(Route const& route) { return (!route.to.address.v6 && route.to.l
 
 Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) { return routes_of_protocol(to, table, route_protocol); }
 
+bool is_delivered_here(IpAddress const& address, int link) {
+    NetlinkMessage const message(nlmsg_alloc_simple(RTM_GETROUTE, 0));
+    rtmsg question{};
+    question.rtm_family = address.v6 ? AF_INET6 : AF_INET;
+    question.rtm_dst_len = address.v6 ? 128 : 32;
+    if (!message || nlmsg_append(message.get(), &question, sizeof question, NLMSG_ALIGNTO) < 0) return true;
+    nla_put(message.get(), RTA_DST, static_cast<int>(size_of(address)), address.bytes.data());
+    nla_put_u32(message.get(), RTA_OIF, static_cast<std::uint32_t>(link));
+    bool is_local = false;
+    auto const asked = send_request(NETLINK_ROUTE, message.get(), [&is_local](nlmsghdr* route) {
+        if (route->nlmsg_type == RTM_NEWROUTE) is_local = static_cast<rtmsg const*>(nlmsg_data(route))->rtm_type == RTN_LOCAL;
+    });
+    return is_local || !asked;
+}
+
 Result<Done> add_route(Route const& route) {
     auto const message = request_about(RTM_NEWROUTE, goes_first(route) ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_EXCL, route);
     if (!message) return Error{message.error()};

@@ -1,5 +1,6 @@
 // A cluster address, for real: on an interface of a namespace with a neighbour at the other end of the cable.
 #include "resources/network/ip_address.hpp"
+#include "clusterd/platform/net/routes.hpp"
 #include "resources/network/lifetime.hpp"
 #include "clusterd/platform/net/netlink.hpp"
 #include "tests/unit/resources/fake_guard.hpp"
@@ -476,6 +477,18 @@ TEST_F(IpAddress_, AnInterfaceThatIsSetDownOrRemovedIsAnObstacle) {
     EXPECT_NE(told->obstacle, "");
     EXPECT_EQ(d->probe(in_time()).state, ResourceState::offline) << "where the interface is gone, so is the address";
     EXPECT_EQ(d->stop(in_time()).state, ResourceState::offline);
+}
+
+TEST_F(IpAddress_, AnIpv6AddressReceivesPacketsAsSoonAsItIsOnline) {
+    int const link = (*net::find_link("eth0"))->index;
+    for (char const* text : {"fd77::100/64", "fd79::100/128", "fe80::100/64"}) {
+        auto const driver = make(text);
+        IpAddress const address = parse_address_prefix(text)->address;
+        EXPECT_FALSE(net::is_delivered_here(address, link)) << text;
+        ASSERT_EQ(driver->start(in_time()).state, ResourceState::online);
+        EXPECT_TRUE(net::is_delivered_here(address, link)) << text;
+        ASSERT_EQ(driver->stop(in_time()).state, ResourceState::offline);
+    }
 }
 
 TEST_F(IpAddress_, AnIpv6AddressIsTheSourceOnlyUntilTheNodeHasItsOwn) {
