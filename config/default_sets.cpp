@@ -14,12 +14,16 @@ std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec
     char const* const slow_standby = spec.defaults >= Defaults::v0_6
                                          ? "writes stop waiting for a far slower standby, which cannot take over meanwhile"
                                          : "writes keep waiting for a far slower standby";
+    char const* const crawling_disk = spec.defaults >= Defaults::v0_6 ? "its group leaves a disk that completes hardly any I/O"
+                                                                      : "its group stays on a disk that completes hardly any I/O";
     for (GroupSpec const& group : spec.groups) {
         for (ResourceSpec const& resource : group.resources) {
             auto const& traits = resource.traits;
             bool const commits_wait = traits.replicated && !traits.agent_replicates && !traits.acknowledges_early;
             if (traits.mirrored || (commits_wait && resource.replication.mode == ReplicationMode::sync))
                 changes.push_back({resource.name, slow_standby});
+            if (traits.mirrored || traits.copied || (traits.replicated && !traits.agent_replicates))
+                changes.push_back({resource.name, crawling_disk});
         }
     }
     return changes;

@@ -31,6 +31,7 @@ std::vector<StoragePlace> storage_places_of(ResourceSpec const& resource) {
 
 std::string storage_fault_text(StorageState const& state) {
     if (state.fault == StorageFault::failed) return "has failed: " + state.error;
+    if (state.crawls) return "completes hardly any I/O";
     return state.fault == StorageFault::full ? "is full" : "completes no I/O";
 }
 
@@ -74,7 +75,8 @@ private:
         for (GroupSpec const& group : config_->spec.groups) {
             for (ResourceSpec const& resource : group.resources) {
                 WatchedData data{&group, resource.name};
-                for (StoragePlace const& place : storage_places_of(resource)) {
+                for (StoragePlace& place : storage_places_of(resource)) {
+                    place.must_be_quick = config_->spec.defaults >= Defaults::v0_6;
                     data.places.push_back(static_cast<std::size_t>(std::ranges::find(places, place) - places.begin()));
                     if (data.places.back() == places.size()) places.push_back(place);
                 }

@@ -14,7 +14,9 @@ struct DiskCounters {
     std::uint64_t pending_reads = 0, pending_writes = 0;
     std::uint64_t complaints = 0;             // The errors and warnings of an ext4 filesystem.
     std::uint64_t read_ms = 0, write_ms = 0;  // The time that the completed requests took.
+    std::uint64_t sectors = 0;
 
+    [[nodiscard]] std::uint64_t pending() const { return pending_reads + pending_writes; }
     // On Linux 6.1, device-mapper, RAID and DRBD count a request when it is submitted, and only its time when it is completed.
     [[nodiscard]] bool has_written_since(DiskCounters const& earlier) const {
         return write_ms != earlier.write_ms || (writes != earlier.writes && pending_writes <= earlier.pending_writes);
@@ -35,7 +37,7 @@ public:
             counters.has_written_since(last_) || (counters.has_read_since(last_) && counters.pending_reads > 0);
         bool const was_paused = now - sampled_ >= stall_after && !is_stalled();
         if (has_progressed || was_paused) progress_ = now;
-        pending_since_ = counters.pending_reads + counters.pending_writes > 0 ? std::min(pending_since_, now) : forever;
+        pending_since_ = counters.pending() > 0 ? std::min(pending_since_, now) : forever;
         waiting_since_ = std::max(progress_, std::min(pending_since_, probe_began));
         last_ = counters;
         sampled_ = now;

@@ -1,3 +1,4 @@
+#include "clusterd/features/data/job/crawl_meter.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/storage_probes.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -40,6 +41,8 @@ public:
         std::lock_guard const lock(mutex_);
         DiskCounters const before = std::exchange(counters_, read_disk_counters(location_.disk));
         meter_.sample(now, counters_, probe_began_);
+        if (place_.must_be_quick)
+            crawl_.sample(now, location_.disk_of_file != 0 ? read_disk_counters(location_.disk_of_file) : counters_);
         if (counters_.writes >= before.writes + busy_disk_writes) test_due_ = std::min(test_due_, now + busy_test_interval);
         if (meter_.waiting_since() <= now - storage_glance_interval || counters_.complaints != before.complaints)
             test_due_ = long_ago;
@@ -47,13 +50,15 @@ public:
 
     StorageState const& state() {
         std::lock_guard const lock(mutex_);
-        bool const is_stalled = meter_.is_stalled() && !location_.path.empty();
+        bool const is_stalled = (meter_.is_stalled() || crawl_.is_crawling()) && !location_.path.empty();
         StorageFault const fault = std::max(storage_fault_of(error_), is_stalled ? StorageFault::stalled : StorageFault::none);
         if (std::exchange(state_.fault, fault) != fault) {
             state_.since_ns = (fault == StorageFault::stalled ? meter_.waiting_since() : boot_now()).ns;
             state_.path = location_.path;
             state_.error = std::generic_category().message(error_);
         }
+        state_.crawls = fault == StorageFault::stalled && crawl_.is_crawling();
+        if (state_.crawls) state_.since_ns = std::min(state_.since_ns, crawl_.since().ns);
         state_.tested_ns = tested_.ns;
         state_.test_took_ns = test_took_.count();
         return state_;
@@ -104,6 +109,7 @@ private:
     StorageLocation location_{place_.directory};
     DiskCounters counters_;
     StallMeter meter_;
+    CrawlMeter crawl_;
     Instant test_due_ = long_ago, probe_began_ = forever, tested_ = long_ago;
     Duration test_took_{};
     int error_ = 0;

@@ -52,6 +52,17 @@ dev_t disk_mounted_above(std::string const& path) {
     return nearest.type == "btrfs" && ::stat(nearest.source.c_str(), &source) == 0 ? source.st_rdev : 0;
 }
 
+dev_t disk_of_path(std::string const& path, struct stat const& status) {
+    return major(status.st_dev) != 0 ? status.st_dev : disk_mounted_above(path);
+}
+
+dev_t disk_below_loop(dev_t loop) {
+    std::string path;
+    std::getline(std::ifstream(fmt::format("/sys/dev/block/{}:{}/loop/backing_file", major(loop), minor(loop))), path);
+    struct stat file{};
+    return ::stat(path.c_str(), &file) == 0 ? disk_of_path(path, file) : 0;
+}
+
 }  // namespace
 
 StorageLocation locate_storage(StoragePlace const& place, StorageLocation known) {
@@ -61,9 +72,9 @@ StorageLocation locate_storage(StoragePlace const& place, StorageLocation known)
     struct stat own{};
     struct stat parent{};
     if (::stat(path.c_str(), &own) != 0) return {path, known.disk};
-    if (!place.drbd.empty()) return {path, own.st_rdev};
+    if (!place.drbd.empty()) return {path, own.st_rdev, disk_below_loop(own.st_rdev)};
     if (!place.folder.empty() && ::stat(base.c_str(), &parent) == 0 && parent.st_dev == own.st_dev) return {};
-    return {path, major(own.st_dev) != 0 ? own.st_dev : disk_mounted_above(path)};
+    return {path, disk_of_path(path, own)};
 }
 
 DiskCounters read_disk_counters(dev_t disk) {
@@ -71,8 +82,10 @@ DiskCounters read_disk_counters(dev_t disk) {
     if (disk == 0) return counters;
     std::string const folder = fmt::format("/sys/dev/block/{}:{}", major(disk), minor(disk));
     std::uint64_t skipped = 0;
-    std::ifstream(folder + "/stat") >> counters.reads >> skipped >> skipped >> counters.read_ms >> counters.writes >> skipped >>
-        skipped >> counters.write_ms;
+    std::uint64_t written = 0;
+    std::ifstream(folder + "/stat") >> counters.reads >> skipped >> counters.sectors >> counters.read_ms >> counters.writes >>
+        skipped >> written >> counters.write_ms;
+    counters.sectors += written;
     std::ifstream(folder + "/inflight") >> counters.pending_reads >> counters.pending_writes;
     std::error_code ignored;
     std::filesystem::path const ext4 = "/sys/fs/ext4" / std::filesystem::read_symlink(folder, ignored).filename();

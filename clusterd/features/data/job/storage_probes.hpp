@@ -11,6 +11,7 @@ namespace clusterd {
 struct StorageLocation {
     std::string path = {};  // It is empty if there is nothing to watch.
     dev_t disk = 0;
+    dev_t disk_of_file = 0;  // For a mirror in a file, whose `disk` is a loop device.
 };
 
 // What can no longer be read keeps its `known` value.

@@ -20,9 +20,7 @@ REGULAR = {
         killed/standby reloaded/owner""",
 }
 # The cells that are played but may fail, each with the reason.
-KNOWN_FAILURES = {
-    "recommended/slow-disk/owner": "No group leaves a disk that is only slow, and a write takes longer than the client waits.",
-}
+KNOWN_FAILURES = {}
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
 SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect")

@@ -17,6 +17,7 @@ struct StoragePlace {
     std::string postgres_cluster = {};  // Debian's VERSION/NAME, which stands for its data directory.
     std::string drbd = {};              // It stands for this node's disk of that mirror.
     std::string folder = {};            // Only this part of the directory is meant, and only if it is on another filesystem.
+    bool must_be_quick = false;         // A disk that crawls counts as stalled.
     bool operator==(StoragePlace const&) const = default;
 };
 
@@ -24,6 +25,7 @@ struct StorageState {
     StorageFault fault = StorageFault::none;
     std::string path = {}, error = {};
     std::int64_t since_ns = 0, tested_ns = 0, test_took_ns = 0;  // As in event::StorageObserved.
+    bool crawls = false;
     bool operator==(StorageState const&) const = default;
 };
 
