@@ -206,8 +206,7 @@ void begin_stop(char const* reason) {
     look_at_stop(now);
 }
 
-void look_at_stop(std::int64_t now) {
-    if (!g.stop.active) return;
+static void look_and_kill_again(std::int64_t now) {
     Line left = what_is_left();
     if (left.empty()) {
         int const escaped = kill_descendants();
@@ -227,6 +226,19 @@ void look_at_stop(std::int64_t now) {
     std::int64_t const longest = g.stop.reported ? second : 50 * ms;
     g.stop.pause = g.stop.pause * 2 > longest ? longest : g.stop.pause * 2;
     g.stop.look_again = now + g.stop.pause;
+}
+
+// A look reads all of /proc at real-time priority, and a killed process needs the processor to end. A stop that lasts therefore
+// takes at most a quarter of the time.
+void look_at_stop(std::int64_t now) {
+    static std::int64_t rests_until = 0;
+    bool const has_lasted = now - g.stop.begun > second;
+    if (!g.stop.active || (has_lasted && now < rests_until)) return;
+    look_and_kill_again(now);
+    if (!has_lasted) return;
+    std::int64_t const ended = boot_now(), rest = 3 * (ended - now);
+    rests_until = ended + (rest < second ? rest : second);
+    if (g.stop.look_again < rests_until) g.stop.look_again = rests_until;
 }
 
 }  // namespace clusterd::guard
