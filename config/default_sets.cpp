@@ -33,6 +33,15 @@ bool names_defaults(std::string const& xml) {
     return xml.find("defaults") != std::string::npos && editing::outline_of(xml).attribute("defaults") != nullptr;
 }
 
+std::optional<std::string> addition_to_fifth_format(std::string const& xml) {
+    if (names_defaults(xml)) return "the attribute 'defaults' of <cluster>";
+    if (xml.find("grow") == std::string::npos) return std::nullopt;
+    for (editing::ElementText const& group : editing::outline_of(xml).children)
+        for (editing::ElementText const& each : group.children)
+            if (each.attribute("grow") != nullptr) return "the attribute 'grow' of <mirror>";
+    return std::nullopt;
+}
+
 std::string with_newest_defaults(std::string const& xml) {
     editing::ElementText const cluster = editing::outline_of(xml);
     editing::TextEditor editor(xml);

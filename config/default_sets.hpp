@@ -23,6 +23,8 @@ std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec
 
 // `xml` is valid in these two. Version 0.5.0 cannot read the attribute.
 bool names_defaults(std::string const& xml);
+// What version 0.5.0 could not read.
+std::optional<std::string> addition_to_fifth_format(std::string const& xml);
 std::string with_newest_defaults(std::string const& xml);
 
 }  // namespace clusterd

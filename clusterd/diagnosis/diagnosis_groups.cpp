@@ -82,6 +82,10 @@ private:
     }
 
     void report_held_offline(ResourceStatus const& first) {
+        for (Finding const& each : found_.status.typed_warnings)
+            if (each.cause == Cause::filesystem_damaged && each.group == group_.name)
+                return add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
+                           fmt::format(", and its filesystem {} needs a repair.", each.resource), each.next);
         auto const others = static_cast<std::size_t>(std::ranges::count_if(group_.resources, &ResourceStatus::held_offline)) - 1;
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
             fmt::format(": an operator's command keeps {}{} offline.", first.name,

@@ -56,11 +56,12 @@ bool follows_from_disk(Status const& status, Finding const& disk, Finding const&
 
 bool may_have_consequences(Finding const& finding) {
     return is_disk_fault(finding) || is_lost_contact(finding) || is_vote_fault(finding) ||
-           has_cause_among(finding, {Cause::data_not_copied, Cause::outdated_replica});
+           has_cause_among(finding, {Cause::data_not_copied, Cause::outdated_replica, Cause::filesystem_damaged});
 }
 
 bool follows_from(Status const& status, Finding const& cause, Finding const& finding) {
     if (is_disk_fault(cause)) return follows_from_disk(status, cause, finding);
+    if (cause.cause == Cause::filesystem_damaged) return finding.cause == Cause::group_offline && finding.group == cause.group;
     if (is_lost_contact(cause)) return is_lagging_copy(finding) || finding.cause == Cause::resource_stale;
     if (is_vote_fault(cause)) return is_inspection_of_vote(status, finding);
     if (cause.cause == Cause::outdated_replica)

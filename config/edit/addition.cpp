@@ -393,7 +393,9 @@ private:
 
     void write_mirror() {
         std::string const mirror = unused_name(new_.stem + "-disk");
-        write_element("mirror", mirror, {{"drbd", wanted_.drbd}}, "");
+        Attributes attributes = wanted_.disk;
+        attributes.emplace(attributes.begin(), "drbd", wanted_.drbd);
+        write_element("mirror", mirror, attributes, "");
         write_element(new_.type, unused_name(new_.stem + "-data"), new_.attributes, mirror);
     }
 

@@ -41,7 +41,7 @@ struct Addition {
     std::vector<std::pair<std::string, int>> listeners = {};  // The service's addresses (empty for all) and ports, for a default.
     bool has_processes = false;                               // A service without a port then gets a check of its processes.
     Profile profile = {};                                     // The service's.
-    Attributes disk = {};                                     // Of the <disk> below a filesystem.
+    Attributes disk = {};                                     // Of the <disk> or <mirror> below a filesystem.
 };
 
 struct ServiceElement {

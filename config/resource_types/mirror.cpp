@@ -15,6 +15,9 @@ TypeInfo mirror_type() {
          .default_value = "5s",
          .min = "1s",
          .max = "1h"},
+        {.name = "grow",
+         .kind = AttributeKind::yes_no,
+         .description = "yes: a group's mirror in files or in a volume group is enlarged when it is half full"},
     };
     return {
         .name = "mirror",

@@ -157,6 +157,7 @@ private:
             if (!known) return failed(known.error());
         }
         if (seal.is_recorded()) seal.open();
+        if (seal_.is_wanted()) seal.leave_note();
         UniqueFd const point = open_real_directory(place_.path, true);
         if (mapped) attach_mount(mapped, point.get(), place_.path);
         DriverOutcome outcome = mount_->start(deadline);

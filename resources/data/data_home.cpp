@@ -145,8 +145,9 @@ bool DataHome::has_files() const {
 procedures::DataFacts DataHome::facts() const {
     DataContents contents = DataContents::missing;
     if (Seal(place_.path).top() != Seal::Top::seal && std::filesystem::is_directory(place_.path))
-        contents = holds_only(place_.path, [](std::string const& name) { return name == "lost+found"; }) ? DataContents::empty
-                                                                                                         : DataContents::filled;
+        contents = holds_only(place_.path, [](std::string const& name) { return name == "lost+found" || name == Seal::note_name; })
+                       ? DataContents::empty
+                       : DataContents::filled;
     return {contents, has_files(), marked_home(prepared_mark) == place_.home, marked_home(covered_mark), details()};
 }
 

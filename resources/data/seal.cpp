@@ -12,6 +12,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <algorithm>
 #include <filesystem>
 #include <thread>
 
@@ -26,6 +27,24 @@ bool has_entry(std::string const& path) {
 void make_closed_directory(std::string const& path, mode_t mode) {
     require_call(::mkdir(path.c_str(), mode) == 0 || errno == EEXIST, "create", path);
 }
+
+bool has_only_note(std::string const& path) {
+    return std::ranges::all_of(std::filesystem::directory_iterator(path),
+                               [](auto const& each) { return each.path().filename() == Seal::note_name; });
+}
+
+constexpr char rescue_note[] = R"(clusterd mounts the data of {0} here while this machine owns it.
+The other node may have newer data. Without clusterd, look in these places:
+
+A mirror:       mount -t ext4 -o loop,ro,noload {1}/mirrors/GROUP-volume.img /mnt
+                The files are in /mnt/clusterd-data/{2}/files.
+                /etc/drbd.d/GROUP-volume.json names the "disk" of a mirror in another place.
+                After a crash, mount a copy without "ro,noload" to see the last writes too.
+A shared disk:  clusterd-data/{2}/files on that disk
+Copies:         {1}/copies/{2}/files
+
+Whatever is in {1}/sealed is older.
+)";
 
 }  // namespace
 
@@ -57,7 +76,7 @@ void Seal::record() const {
 
 bool Seal::is_placeholder() const {
     struct stat status{};
-    return ::lstat(path_.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && std::filesystem::is_empty(path_) &&
+    return ::lstat(path_.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && has_only_note(path_) &&
            ((status.st_mode & 0777) == 0 || has_entry(folder_ + "/original"));
 }
 
@@ -95,12 +114,19 @@ void Seal::prepare() const {
     if (is_placeholder()) make_closed_directory(folder_ + "/original", 0700);
 }
 
+void Seal::leave_note() const {
+    if (top() != Top::nothing || !is_placeholder()) return;
+    UniqueFd const note(::openat(open_real_directory(path_).get(), note_name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400));
+    if (note) (void)os::write_all(note.get(), fmt::format(rescue_note, path_, data_directory, data_home_name(path_)));
+}
+
 void Seal::close() const {
     Top const found = top();
     if (found == Top::other || (found == Top::seal && is_recorded() && has_entry(folder_ + "/original"))) return;
     prepare();
     if (top() == Top::seal) return;
     open();
+    leave_note();
     UniqueFd const point = open_real_directory(path_);
     int error = 0;
     std::thread([&] {
@@ -119,6 +145,7 @@ void Seal::open() const {
 void Seal::lift() const {
     if (!is_recorded() || top() == Top::other) return;
     open();
+    if (is_placeholder()) ::unlinkat(open_real_directory(path_).get(), note_name, 0);
     std::string const original = folder_ + "/original";
     bool const is_beside = std::filesystem::is_symlink(original);
     std::filesystem::path const kept = is_beside ? std::filesystem::read_symlink(original) : std::filesystem::path(original);

@@ -27,6 +27,9 @@ public:
     void open() const;
     // Makes the path an ordinary directory again, with the files that it had before.
     void lift() const;
+    // For a rescue system: a file in the bare directory says where the data is. It does nothing under a mount.
+    void leave_note() const;
+    static constexpr char note_name[] = "WHERE-IS-THE-DATA.txt";
 
 private:
     bool is_placeholder() const;

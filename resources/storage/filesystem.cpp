@@ -10,6 +10,7 @@
 #include "resources/common/patience.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/storage/block_reader.hpp"
+#include "resources/storage/damage.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
@@ -170,6 +171,8 @@ private:
         if (!quotas.options.empty()) argv.insert(argv.end(), {"-o", quotas.options});
         argv.insert(argv.end(), {"--", path_, point_});
         auto const result = run("start", argv, until);
+        if (!result.succeeded() && result.output.find("Structure needs cleaning") != std::string::npos)
+            return truncated(until).value_or(needs_repair(said("mount", result)));
         if (!result.succeeded()) return truncated(until).value_or(failed(said("mount", result)));
         auto const after = look(*device);
         if (!after) return unknown(after.error());
@@ -323,9 +326,12 @@ private:
             return {ResourceState::offline, {}, true};
         bool const damaged =
             result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 4;
-        return {ResourceState::failed,
-                say(said("e2fsck", result) + (damaged ? "; the filesystem needs manual repair: run `e2fsck " + path_ + "`" : "")),
-                !damaged};
+        bool const could_read = result.output.find("Error reading") == std::string::npos;
+        if (damaged && could_read && superblock_has_errors(path_, until)) return needs_repair(said("e2fsck", result));
+        return {ResourceState::failed, say(said("e2fsck", result)), !damaged};
+    }
+    DriverOutcome needs_repair(std::string const& evidence) const {
+        return {ResourceState::failed, say(fmt::format("it is damaged{}{}; {}", needs_repair_words, resource_.name, evidence)), false};
     }
 
     DriverOutcome online(DeviceNumber device) {

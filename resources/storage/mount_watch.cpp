@@ -1,6 +1,8 @@
 // See mount_watch.hpp.
 #include "resources/storage/mount_watch.hpp"
 
+#include "resources/storage/freeze_order.hpp"
+
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
@@ -50,6 +52,7 @@ void MountWatch::run() {
             lost_(what);
             break;
         }
+        keep_freeze_order(point_, makedev(device_.major, device_.minor));
         pollfd fds[2] = {{wake_fd_, POLLIN, 0}, {mounts, POLLPRI, 0}};
         poll(fds, 2, look_every_ms);
         if (fds[0].revents) break;

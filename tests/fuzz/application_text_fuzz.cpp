@@ -1,7 +1,8 @@
-// Any bytes as a profile, a preparation, a cron file, apt's sources and a server's configuration.
+// Any bytes as a profile, a preparation, a cron file, a backup script, apt's sources and a server's configuration.
 // A guard keeps the jobs, and is added only once.
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/preparation_text.hpp"
+#include "clusterd/platform/machine/backup_tools.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/packages/vendors.hpp"
 #include "config/edit/edits.hpp"
@@ -25,6 +26,13 @@ void check_mentions(std::string const& text) {
     for (int const port : local_ports_in(text))
         if (port < 1 || port > 65535) std::abort();
     if (databases_in(text).size() > 3) std::abort();
+}
+
+void check_backups(std::string const& text) {
+    auto const read = [&text](std::string const& path) { return std::map<std::string, std::string>{{path, text.substr(0, 300)}}; };
+    for (auto const& run : clusterd::backups::backups_in("job", text, read))
+        for (std::string const& root : run.roots)
+            if (!root.empty() && !root.starts_with('/')) std::abort();
 }
 
 // No address with a password may be copied.
@@ -54,6 +62,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (has_unguarded_cron_job(*guarded, format) || group_of_cron_guard(*guarded, format) != "shop") std::abort();
         if (with_cron_guard(*guarded, format, "shop") != guarded) std::abort();
     }
+    check_backups(text);
     check_mentions(text);
     check_preparation(text);
     check_repository(text);

@@ -42,6 +42,7 @@ enum class Cause : std::uint8_t {
     // Groups and resources.
     storage_failed,
     storage_stalled,
+    filesystem_damaged,
     standby_slow,
     mirror_not_started,
     mirror_split,
@@ -90,6 +91,7 @@ enum class Cause : std::uint8_t {
     server_warning,
     state_unprotected,
     storage_filling,
+    backup_incomplete,
     link_flapping,
     link_down,
     only_vote,

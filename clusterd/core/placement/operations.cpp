@@ -171,6 +171,11 @@ bool Operations::owner_is_away(View const& view, Report const* owners, Open& o) 
 Operations::Verdict Operations::judge_online(View const& view, Open& o) const {
     Looked const l = look(view, o.command.target);
     if (!l.decision) return {Outcome::failed, reasons::command_target_removed(o.command.target)};
+    // The command has released these. clusterd takes a damaged filesystem offline again, and the group is then not online.
+    auto const is_held = [&l](ResourceSpec const& r) {
+        return (l.resource ? &r == l.resource : r.traits.on_shared_disk) && l.decision->held_offline.contains(r.name);
+    };
+    if (std::ranges::any_of(l.group->resources, is_held)) return {Outcome::failed, reasons::online_overridden()};
     Reason stuck = l.held_back;
     bool done = false;
     if (l.resource) {

@@ -1,5 +1,6 @@
 #include "clusterd/platform/machine/system.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
 
@@ -17,6 +18,13 @@ std::string text_of_file(std::string const& path) {
 
 std::vector<std::string> paths_matching(std::string const& pattern) {
     return os::glob_paths(pattern, 0);
+}
+
+std::vector<std::string> cron_files() {
+    std::vector<std::string> files = paths_matching("/etc/crontab");
+    for (std::string const folder : {"/etc/cron.*", system_names().cron_tables})
+        std::ranges::copy(paths_matching(folder + "/*"), std::back_inserter(files));
+    return files;
 }
 
 std::vector<std::string> own_addresses() {

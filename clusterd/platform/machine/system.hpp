@@ -19,6 +19,9 @@ std::string text_of_file(std::string const& path);
 
 std::vector<std::string> paths_matching(std::string const& pattern);
 
+// The tables and scripts in cron's folders.
+std::vector<std::string> cron_files();
+
 // All but the loopback addresses.
 std::vector<std::string> own_addresses();
 

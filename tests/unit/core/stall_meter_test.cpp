@@ -1,5 +1,5 @@
-#include "clusterd/features/data/job/crawl_meter.hpp"
 #include "clusterd/features/data/job/stall_meter.hpp"
+#include "clusterd/features/data/job/crawl_meter.hpp"
 
 #include <gtest/gtest.h>
 

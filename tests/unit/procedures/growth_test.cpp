@@ -1,6 +1,7 @@
 #include "clusterd/features/data/model/growth.hpp"
 
 #include "clusterd/features/data/model/messages/mirrors.hpp"
+#include "clusterd/features/data/model/volume_size.hpp"
 #include "config/parse.hpp"
 #include "config/text/sizes.hpp"
 #include "tests/unit/procedures/configured_world.hpp"
@@ -139,6 +140,17 @@ TEST(Grow, EachNameLeadsToItsStorage) {
     }
     EXPECT_EQ(storage_named(*spec, status, "bare").filesystem.mount, "");
     for (char const* const name : {"copied", "other", "g", "unknown"}) EXPECT_THROW(storage_named(*spec, status, name), Stop);
+}
+
+TEST(Grow, AVolumeStartsWithAQuarterAndDoublesUpToItsShareOfTheCeiling) {
+    constexpr std::int64_t gib = 1 << 30;
+    EXPECT_EQ(first_volume_size(gib, {40 * gib}, true), 10 * gib);
+    EXPECT_EQ(first_volume_size(gib, {2 * gib}, true), gib);
+    EXPECT_EQ(first_volume_size(gib, {400 * gib}, false), 16 * gib);
+    EXPECT_EQ(next_volume_size(10 * gib, 40 * gib, 1, true), 20 * gib);
+    EXPECT_EQ(next_volume_size(30 * gib, 40 * gib, 1, true), 40 * gib);
+    EXPECT_EQ(next_volume_size(30 * gib, 40 * gib, 2, true), 35 * gib);
+    EXPECT_EQ(next_volume_size(30 * gib, 20 * gib, 1, true), 30 * gib);
 }
 
 TEST(Grow, SizesNeedAUnit) {

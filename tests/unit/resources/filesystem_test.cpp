@@ -282,7 +282,7 @@ TEST_P(FilesystemDriver, ADamagedOneIsLeftToTheAdministrator) {
     auto const outcome = driver->start(in(20s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_FALSE(outcome.restart_here) << "a second try can't help";
-    EXPECT_THAT(outcome.message, HasSubstr("run `e2fsck " + device->path));
+    EXPECT_THAT(outcome.message, HasSubstr("it needs a repair: clusterctl repair"));
     EXPECT_FALSE(mounted());
     make({{"fsck", "never"}});
     EXPECT_THAT(driver->start(in(20s)).message, Not(HasSubstr("e2fsck")));

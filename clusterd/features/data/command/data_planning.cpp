@@ -4,6 +4,7 @@
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/failover_verdict.hpp"
+#include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/copy_effort.hpp"
 #include "config/builder/problems.hpp"
 #include "config/file_sets.hpp"
@@ -46,7 +47,10 @@ void DataPlanning::choose_storage() {
         std::int64_t const bytes =
             requested_.size.empty() ? volume_size_for(size_.bytes, size_.entries) : *parse_size(requested_.size);
         require_volume_place(pair_, requested_.place, bytes, active_.spec, {path_});
-        volume_ = plan_volume(pair_, {running_.name, bytes, size_.entries, requested_.place});
+        VolumeSize const chosen =
+            requested_.size.empty() ? default_volume_size(pair_, active_.spec, requested_.place, bytes) : VolumeSize{bytes};
+        ceiling_ = chosen.ceiling;
+        volume_ = plan_volume(pair_, {running_.name, chosen.bytes, size_.entries, requested_.place, ceiling_ != 0});
         storage_ = volume_->filesystem;
         mount_ = volume_->mount;
         is_mirrored_ = true;
@@ -81,10 +85,14 @@ Spec DataPlanning::checked_edit() const {
     return *parsed.spec;
 }
 
-std::string DataPlanning::shown_paths() const {
+procedures::Texts DataPlanning::paths() const {
     procedures::Texts paths;
     for (auto const& each : copied_) paths.push_back(each.first);
-    return paths.empty() ? path_ : listed(paths);
+    return paths.empty() ? procedures::Texts{path_} : paths;
+}
+
+std::string DataPlanning::shown_paths() const {
+    return listed(paths());
 }
 
 std::string DataPlanning::command() const {
@@ -205,12 +213,14 @@ void DataPlanning::show_plan(procedures::Procedure const& procedure) {
                                  size_.bytes < (1 << 20) ? "less than 1 MiB" : disk_size_text(size_.bytes)),
                      "Data     ");
     pair_.dialog.say(storage_text(), "Storage  ");
+    if (ceiling_ != 0) pair_.dialog.say(ceiling_text(ceiling_), "         ");
     if (is_copy()) pair_.dialog.say(copy_promise, "Promise  ");
     if (is_mirrored_ && !volume_) pair_.dialog.say("DRBD's traffic between the nodes is not encrypted.", "         ");
     Spec const planned = checked_edit();
     FailoverDesign const design = failover_design(third_vote_of(planned), *find_group(planned, running_.name));
     pair_.dialog.say(verdict_sentences(planned_verdict(design)), "Failover ");
     pair_.dialog.say(copy_time_text(size_), "Time     ");
+    show_backup_plan(pair_, {paths(), is_copy(), requested_.place});
     pair_.dialog.print("\nThe steps are:\n");
     pair_.list(changes_of(procedure));
     pair_.dialog.print("New lines in the configuration:\n");

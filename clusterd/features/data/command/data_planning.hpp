@@ -57,6 +57,7 @@ protected:
     std::string mount_;    // Of the filesystem. It is empty for a copy.
     bool is_mirrored_ = false;
     std::optional<VolumePlan> volume_;  // Only if it is new.
+    std::int64_t ceiling_ = 0;
     std::string mapping_obstacle_;
     editing::Edit edit_;
     std::set<std::string> users_;
@@ -70,6 +71,7 @@ private:
     void check_copy_limits() const;
     void check_room(std::string const& node, std::int64_t needed, procedures::InspectDataTarget::Reply const& found) const;
     void check_accounts(procedures::InspectDataTarget::Reply const& found);
+    procedures::Texts paths() const;
     std::string storage_text() const;
     void show_plan(procedures::Procedure const& procedure);
 };

@@ -3,6 +3,9 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/data/duty/damage_watch.hpp"
+#include "clusterd/features/data/duty/volume_grower.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/sizes.hpp"
 
@@ -16,6 +19,7 @@ namespace {
 
 constexpr Duration first_measurement_after = std::chrono::seconds(2);  // A group that has just arrived is still starting.
 constexpr Duration measurement_interval = std::chrono::seconds(10);
+constexpr Duration pause_for_growing = std::chrono::milliseconds(200);  // The job itself waits.
 
 std::int64_t low_space_bytes(FilesystemSpace const& space) {
     return std::max(space.total_bytes / 100, std::min(space.total_bytes / 10, std::int64_t{2} << 30));
@@ -40,11 +44,24 @@ Finding as_failure(Finding warning, FilesystemSpace const& space) {
     return warning;
 }
 
+FilesystemSpace question_about(GroupSpec const& group, ResourceSpec const& filesystem, GroupDecision const& placed) {
+    ResourceSpec const* const mirror = mirror_of_volume(group, filesystem);
+    Attributes const given(filesystem.attributes);
+    return {.resource = filesystem.name,
+            .path = given.text("mount"),
+            .grows = mirror != nullptr && Attributes(mirror->attributes).yes("grow", false),
+            .is_held = placed.held_offline.contains(filesystem.name),
+            .device = given.text("type").starts_with("ext") ? given.text("device") : ""};
+}
+
 class SpaceDuty final : public Duty {
 public:
     SpaceDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
+    bool withholds(Event const& event) override { return damage_.withholds(event); }
+
     void follow() override {
+        damage_.follow();
         if (!post_.has_peer()) measured_[at(other(context_.self))].clear();
         std::vector<FilesystemSpace> next = filesystems_to_watch();
         if (next == watched_) return;
@@ -89,7 +106,7 @@ private:
                 if (resource.type != "filesystem" || !resource.traits.on_shared_disk || !decision) continue;
                 auto const placed = decision->groups.find(group.name);
                 if (placed != decision->groups.end() && placed->second.owner == context_.self && placed->second.wanted_online)
-                    filesystems.push_back({resource.name, resource.attributes.at("mount")});
+                    filesystems.push_back(question_about(group, resource, placed->second));
             }
         }
         if (has_copies) filesystems.push_back({"", std::string(data_copies_directory)});
@@ -99,11 +116,16 @@ private:
     // A job that waits for a disk cannot be killed, so the next one does not start soon after a failure.
     void measure() {
         if (watched_.empty()) return task_.finish();
-        job_ = context_.jobs.run("space", space_json(watched_), std::chrono::minutes(1), [this](Result<std::string> const& line) {
+        std::vector<FilesystemSpace> asked = watched_;
+        for (FilesystemSpace& each : asked)
+            for (FilesystemSpace const& last : measured_[at(context_.self)])
+                if (last.resource == each.resource && each.grows && last.grows && last.is_held == each.is_held) each = last;
+        job_ = context_.jobs.run("space", space_json(asked), std::chrono::minutes(1), [this](Result<std::string> const& line) {
             auto const measured = line ? parse_space(*line) : line.failure();
             if (measured) take(*measured);
             task_.set_interval(measured ? measurement_interval : std::chrono::minutes(5));
             task_.finish();
+            if (measured && std::ranges::any_of(watched_, &FilesystemSpace::grows)) task_.run_within(pause_for_growing);
             job_.reset();
         });
     }
@@ -113,13 +135,15 @@ private:
             return std::ranges::find(watched_, space.resource, &FilesystemSpace::resource) == watched_.end();
         });
         std::set<std::string> still_short;
-        std::vector<Finding> findings;
+        std::vector<Finding> findings = damage_.findings(measured);
+        std::erase_if(measured, [](FilesystemSpace const& space) { return space.total_bytes == 0; });
         for (FilesystemSpace const& space : measured) {
             Shortage const shortage = shortage_of(space, short_.contains(space.resource));
             GroupSpec const* const group = find_by_name(context_.node.spec(), space.resource).group;
-            if (shortage == Shortage::none || (group == nullptr && !space.resource.empty())) continue;
+            std::optional<Finding> const stuck = grower_.follow(space);
+            if ((shortage == Shortage::none && !stuck) || (group == nullptr && !space.resource.empty())) continue;
             still_short.insert(space.resource);
-            findings.push_back(describe(space, shortage, group));
+            findings.push_back(stuck.value_or(describe(space, shortage, group)));
             findings.back().node = name_of(context_.node.spec(), context_.self);
             if (group != nullptr && is_exhausted(space)) findings.push_back(as_failure(findings.back(), space));
         }
@@ -148,6 +172,8 @@ private:
     std::vector<FilesystemSpace> watched_;
     std::array<std::vector<FilesystemSpace>, 2> measured_;  // By node.
     std::set<std::string> short_;
+    VolumeGrower grower_{context_, post_};
+    DamageWatch damage_{context_};
     std::unique_ptr<Job> job_;
     ScheduledTask task_{context_.scheduler, {}, [this] { measure(); }};
 };

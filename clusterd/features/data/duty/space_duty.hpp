@@ -1,4 +1,5 @@
 // The duty "space". It warns before a filesystem with a group's data is full, and adds the sizes to GroupStatus::data.
+// Its measurements also drive volume_grower.hpp and damage_watch.hpp.
 // A job does the measuring, because statvfs can wait for a disk that hangs.
 #pragma once
 

@@ -15,6 +15,9 @@ void run_mirror_job(JobChannel& channel);
 // Measures the free space of filesystems (features/data/duty/space_duty.hpp).
 void run_space_job(JobChannel& channel);
 
+// The job "grow" (duty/volume_grower.hpp). Its order is a list of the daemon's socket, a <filesystem> and a percentage.
+void run_grow_job(JobChannel& channel);
+
 // The job "storage" (messages/storage_watch.hpp). Each place has a thread, which may hang. The main thread touches no disk.
 void run_storage_job(JobChannel& channel);
 
@@ -22,6 +25,12 @@ namespace accounts {
 // The job "accounts": it watches the local accounts, keeps the record, and applies it (messages/accounts.hpp).
 void run_accounts_job(JobChannel& channel);
 }  // namespace accounts
+
+namespace backups {
+// Both answer a FindBackups: the first for the duty "backups", and the second for a plan.
+void run_backups_job(JobChannel& channel);
+void offer_backup_search(procedures::Performer& performer);
+}  // namespace backups
 
 namespace copying {
 // The job `copies`, which sends and receives the moments of all <data storage="copy"> for the duty of the same name.

@@ -2,6 +2,7 @@
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/storage_probes.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "config/resource_types/data_layout.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -92,6 +93,8 @@ private:
         test_has_failed_ = false;
         if (location_.path.empty()) return 0;
         bool const is_directory = place_.drbd.empty();
+        // A frozen machine still reads its mirror's disk. This waits for the thaw, so that no check blames the application.
+        if (!is_directory) glance_at_directory(std::string(data_directory), false);
         int const seen = is_directory ? glance_at_directory(location_.path, error_ == ENOSPC) : 0;
         if (!is_test) return seen;
         int const tested = is_directory ? test_directory(location_.path) : test_block_device(location_.path);

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/data/model/messages/mirrors.hpp"
+#include "clusterd/features/data/model/volume_size.hpp"
 #include "config/text/sizes.hpp"
 
 #include <fmt/format.h>
@@ -60,29 +61,43 @@ void require_one_disk_size(MachinePair& pair, std::string const& device) {
                                      disk_size_text(bytes[smaller]), pair.nodes[smaller]->name));
 }
 
-void survey_files(MachinePair& pair, GrowthSurvey& survey, MirrorRecord record, std::int64_t smallest, std::int64_t largest,
+void survey_files(MachinePair& pair, GrowthSurvey& survey, MirrorRecord const& record, std::int64_t smallest, std::int64_t largest,
                   std::int64_t wanted) {
     if (wanted != 0 && wanted < largest)
-        throw growth_refusal(fmt::format("the mirror's file already has {}, and cannot shrink", disk_size_text(largest)));
-    survey.without_growth = fmt::format("The mirror's files have {}.{}", disk_size_text(largest),
+        throw growth_refusal(fmt::format("the mirror already has {}, and cannot shrink", disk_size_text(largest)));
+    survey.without_growth = fmt::format("The mirror's halves have {}.{}", disk_size_text(largest),
                                         wanted == 0 ? " To enlarge them, give a larger --size." : "");
-    record.file_bytes = std::max(wanted, largest);
-    if (*record.file_bytes == smallest) return;
-    survey.plan.file_bytes = *record.file_bytes;
-    for (auto const& node : pair.nodes) node->perform(InspectMirrorRoom{record});
+    // A logical volume may be larger because of its extents, or by the user's choice.
+    if (std::max(wanted, largest) == smallest || (wanted == 0 && !record.file_bytes)) return;
+    survey.plan.file_bytes = std::max(wanted, largest);
+    for (Machine* const node : growing_nodes(pair, survey.plan))
+        require_room_for(*node, record, survey.plan.file_bytes, exit_refused);
+}
+
+std::array<MirrorSizes, 2> sizes_of_halves(MachinePair& pair, StorageGrowth const& plan, MirrorReply const& own) {
+    if (plan.is_alone) {
+        if (!own.record || !own.record->can_be_enlarged() || own.connected)
+            throw growth_refusal("this mirror needs both nodes to grow. Start clusterd on the other node");
+        MirrorSizes const sizes{own.record->own_bytes(), own.disk.bytes};
+        return {sizes, sizes};
+    }
+    std::array const sizes{pair.nodes[0]->perform(MeasureMirror{plan.mirror}), pair.nodes[1]->perform(MeasureMirror{plan.mirror})};
+    if (!sizes[0].is_synchronised || !sizes[1].is_synchronised)
+        throw growth_refusal(fmt::format("the mirror {} is not synchronised. See 'clusterctl status'", plan.mirror));
+    return sizes;
 }
 
 void survey_mirror(MachinePair& pair, GrowthSurvey& survey, std::int64_t file_bytes) {
     StorageGrowth& plan = survey.plan;
-    std::array const sizes{pair.nodes[0]->perform(MeasureMirror{plan.mirror}), pair.nodes[1]->perform(MeasureMirror{plan.mirror})};
-    if (!sizes[0].is_synchronised || !sizes[1].is_synchronised)
-        throw growth_refusal(fmt::format("the mirror {} is not synchronised. See 'clusterctl status'", plan.mirror));
+    MirrorReply const own = pair.node(plan.owner).perform(ReadMirror{plan.mirror});
+    std::array const sizes = sizes_of_halves(pair, plan, own);
     auto const [smallest, largest] = std::minmax(sizes[0].disk, sizes[1].disk);
-    auto const record = pair.node(plan.owner).perform(ReadMirror{plan.mirror}).record;
-    if (record && record->file_bytes)
+    auto const& record = own.record;
+    if (record && record->can_be_enlarged())
         survey_files(pair, survey, *record, smallest, largest, file_bytes);
     else if (file_bytes != 0)
-        throw Stop{exit_usage, "--size is only for a mirror in files. Enlarge both disks, and repeat the command without it"};
+        throw Stop{exit_usage,
+                   "--size is only for a mirror in files or a volume group. Enlarge both disks, and repeat the command without it"};
     else
         survey.without_growth =
             fmt::format("The mirror's disks have {} on {} and {} on {}. To get more space, enlarge both first.",
@@ -94,7 +109,8 @@ void survey_mirror(MachinePair& pair, GrowthSurvey& survey, std::int64_t file_by
 }
 
 void resize_mirror(MachinePair& pair, StorageGrowth const& plan) {
-    pair.node(plan.owner).perform(ResizeMirror{plan.mirror});
+    pair.node(plan.owner)
+        .perform(ResizeMirror{plan.mirror, plan.file_bytes != 0 ? std::optional(plan.file_bytes) : std::nullopt, plan.is_alone});
     pair.await(
         std::chrono::minutes(1),
         [&] {
@@ -105,6 +121,24 @@ void resize_mirror(MachinePair& pair, StorageGrowth const& plan) {
 }
 
 }  // namespace
+
+std::vector<Machine*> growing_nodes(MachinePair& pair, StorageGrowth const& storage) {
+    if (storage.is_alone) return {&pair.node(storage.owner)};
+    return {pair.nodes[0].get(), pair.nodes[1].get()};
+}
+
+void require_room_for(Machine& node, MirrorRecord record, std::int64_t bytes, int code) try {
+    if (record.file_bytes) {
+        record.file_bytes = bytes;
+        node.perform(InspectMirrorRoom{record});
+    } else if (std::int64_t const limit = node.perform(MeasureMirrorRoom{record}).limit; bytes > limit) {
+        throw growth_refusal(
+            fmt::format("{} on {} can reach only {}. Extend its volume group", record.disk, node.name, disk_size_text(limit)));
+    }
+} catch (Stop& stop) {
+    if (stop.code == exit_refused) stop.code = code;
+    throw;
+}
 
 StorageGrowth storage_named(Spec const& spec, Status const& status, std::string const& name) {
     Found found = find_by_name(spec, name);
@@ -140,7 +174,8 @@ GrowthSurvey survey_growth(MachinePair& pair, StorageGrowth storage, std::int64_
         require_one_disk_size(pair, plan.filesystem.device);
     if (!plan.filesystem.mount.empty()) {
         FilesystemSizes const sizes = pair.node(plan.owner).perform(MeasureFilesystem{plan.filesystem});
-        if (std::int64_t const room = std::max(sizes.device, plan.mirror_bytes); room - sizes.occupied >= mirror_file_unit / 2)
+        std::int64_t const least = plan.mirror.empty() || plan.mirror_bytes != 0 ? mirror_file_unit / 2 : unusable_end_bytes;
+        if (std::int64_t const room = std::max(sizes.device, plan.mirror_bytes); room - sizes.occupied >= least)
             plan.filesystem_bytes = room;
         if (plan.mirror.empty())
             survey.without_growth = fmt::format("The filesystem fills {} ({}). To get more space, enlarge that disk first.",
@@ -158,14 +193,18 @@ Procedure growth_procedure(StorageGrowth const& plan) {
     ProcedureSteps& steps = procedure.steps;
     if (plan.file_bytes != 0) {
         steps.push_back({"reserve the space", "", "Reserving the space", [=](MachinePair& pair) {
-                             for (auto const& node : pair.nodes)
+                             for (Machine* const node : growing_nodes(pair, plan))
                                  node->perform(ReserveMirrorRoom{plan.mirror, plan.file_bytes}, ReserveMirrorRoom{plan.mirror, 0});
                          }});
-        steps.push_back({"enlarge the files",
-                         fmt::format("Enlarge the mirror's file on each node to {}.", disk_size_text(plan.file_bytes)), "",
-                         [=](MachinePair& pair) {
-                             for (auto const& node : pair.nodes) node->perform(EnlargeMirrorFile{plan.mirror, plan.file_bytes});
-                         }});
+        steps.push_back(
+            {"enlarge the files",
+             fmt::format("Enlarge the mirror's half on {} to {}.{}", plan.is_alone ? plan.owner : "each node",
+                         disk_size_text(plan.file_bytes),
+                         plan.is_alone ? " The other node needs that space too, or it cannot catch up when it returns." : ""),
+             "", [=](MachinePair& pair) {
+                 for (Machine* const node : growing_nodes(pair, plan))
+                     node->perform(EnlargeMirrorFile{plan.mirror, plan.file_bytes});
+             }});
     }
     if (plan.mirror_bytes != 0)
         steps.push_back({"enlarge the mirror",

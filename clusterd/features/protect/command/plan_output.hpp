@@ -42,6 +42,8 @@ struct Surroundings {
     Texts supplied = {};                             // The other node cannot download these packages.
     std::vector<PlannedRepository> repositories = {};
     std::string failover = {};  // The group's verdict, in sentences.
+    std::string backups = {};
+    Texts backup_risks = {};
 };
 
 // `spec` has the plan's services.

@@ -203,6 +203,8 @@ std::vector<PlanRow> plan_rows(Plan const& plan, Facts const& facts, Surrounding
     add.list("Jobs", plan.cron_files, ": edited to run on the owner only");
     add_rows_of_peer(add, plan, surroundings);
     add.list("Stays", plan.local, "", fixed, false);
+    add("Backups", "", surroundings.backups);
+    for (std::string const& risk : surroundings.backup_risks) add("At risk", "", risk);
     // A form lists the risks apart from the rows.
     for (LeftBehind const& each : plan.left)
         add.rows.push_back({"At risk", each.name + ": " + each.reason + ".", std::vector<PlanEntry>()});
@@ -243,6 +245,8 @@ JsonObject plan_members(Plan const& plan, Surroundings const& surroundings) {
             {"jobs", jobs_of(plan)},
             {"stays", plan.local},
             {"at_risk", left},
+            {"backups", surroundings.backups},
+            {"backup_risks", surroundings.backup_risks},
             {"notes", plan.notes},
             {"peer", JsonValue::encoded(procedures::pack(surroundings.equipment))},
             {"supplied_packages", surroundings.supplied},

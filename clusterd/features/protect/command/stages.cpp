@@ -146,7 +146,7 @@ private:
 
     procedures::Procedure plan_mirror() {
         require_group_here(*pair_, plan_.group);
-        VolumePlan const volume = plan_volume(*pair_, {plan_.group, storage_.new_mirror_bytes, 0, storage_.place});
+        VolumePlan const volume = plan_volume(*pair_, {plan_.group, storage_.new_mirror_bytes, 0, storage_.place, storage_.grows});
         storage_.name = volume.filesystem;
         storage_.mount = volume.mount;
         return volume.procedure;

@@ -116,6 +116,9 @@ void plan_new_mirror(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, 
     Texts following(plan.data.begin(), plan.data.end());
     for (FilesSpec const& files : plan.files) following.push_back(files.path);
     require_volume_place(pair, choice.place, choice.new_mirror_bytes, spec, following);
+    VolumeSize const chosen = default_volume_size(pair, spec, choice.place, choice.new_mirror_bytes);
+    choice.new_mirror_bytes = chosen.bytes;
+    choice.grows = chosen.ceiling != 0;
     std::string link = daemons == nullptr ? link_of_first_volume(spec) : "";
     if (daemons != nullptr) {
         VolumePlan const volume = plan_volume(*daemons, {plan.group, choice.new_mirror_bytes, size.entries, choice.place});
@@ -125,6 +128,7 @@ void plan_new_mirror(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, 
         choice.new_mirror_bytes = volume.bytes;
         link = volume.link;
     }
+    if (choice.grows) link.insert(0, ceiling_text(chosen.ceiling) + "\n");
     bool const knows_size = daemons != nullptr || !choice.place.starts_with("/dev/");
     choice.promise = fmt::format("On a new mirror{}{}.\n{}", knows_size ? " of " + disk_size_text(choice.new_mirror_bytes) : "",
                                  choice.place.empty() ? "" : ", " + volume_place_text(choice.place) + " on each node", link);

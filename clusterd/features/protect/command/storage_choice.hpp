@@ -13,6 +13,7 @@ struct StorageChoice {
     std::string promise = {};
     std::string place = {};  // Of a new mirror.
     Texts large = {};        // The directories whose originals take a disk, or much space.
+    bool grows = false;
 };
 
 // Why one of the nodes could not mount a <data> at the path, or an empty text.

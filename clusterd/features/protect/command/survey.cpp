@@ -3,6 +3,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/failover_verdict.hpp"
+#include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/data/machine/files/model/manifest.hpp"
 #include "clusterd/features/databases/command/adoption_audit.hpp"
@@ -90,6 +91,7 @@ public:
         found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise, .reach = reach_};
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
+        preview_backups();
         supply_missing_parts(site_, requested_, found_);
         preview_requirements();
         list_differences(site_.pair, found_, false);
@@ -101,6 +103,16 @@ public:
 private:
     procedures::Machine& here() const { return *site_.pair.nodes[0]; }
     procedures::Machine& peer() const { return *site_.pair.nodes[1]; }
+
+    void preview_backups() {
+        Plan const& plan = found_.plan;
+        MountedDirectories directories{
+            {plan.data.begin(), plan.data.end()}, found_.storage.name == "copy", found_.storage.place, plan.timers};
+        std::ranges::copy(plan.cron_files, std::back_inserter(directories.following));
+        BackupPlan backups = plan_backups(site_.pair, directories, site_.active.xml);
+        found_.surroundings.backups = std::move(backups.advice);
+        found_.surroundings.backup_risks = std::move(backups.risks);
+    }
 
     Texts named_units() const {
         Texts names = found_.request.requested.units;

@@ -3,8 +3,10 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/platform/machine/backup_tools.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/service/unit_script.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
@@ -50,6 +52,20 @@ bool names_marked_path(JobMarks const& marks, NamedPaths const& paths) {
     return std::ranges::any_of(paths, [&marks](auto const& each) { return marks.paths.contains(application_root(each.first)); });
 }
 
+// A backup that saves a directory above the application's is the machine's own, even if it names the application's too.
+bool is_unwanted_backup(JobMarks const& marks, std::string const& command) {
+    auto const read = [](std::string const& path) {
+        std::error_code error;
+        bool const is_text = std::filesystem::file_size(path, error) <= backups::longest_script;
+        return std::map<std::string, std::string>{{path, is_text ? machine::text_of_file(path) : ""}};
+    };
+    for (backups::BackupRun const& run : backups::backups_in("", command, read))
+        for (std::string const& root : run.roots)
+            for (std::string const& path : marks.paths)
+                if (root == "/" || path.starts_with(root + "/") || (marks.omits_backups && lies_within(root, path))) return true;
+    return false;
+}
+
 // Most programs have the name of their package, such as certbot.
 bool runs_marked_package(JobMarks const& marks, std::string const& command) {
     return std::ranges::any_of(machine::words_between(command, ";&|(\n"), [&marks](std::string const& part) {
@@ -80,7 +96,7 @@ void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobF
     JobFacts job{.name = unit, .service = timer.property("Unit"), .package = package_of(timer.property("FragmentPath"))};
     NamedPaths paths = with_paths_of_scripts(paths_of_commands(service), "");
     if (!is_marked_whole(marks, job) && !marks.users.contains(service.property("User")) &&
-        !(job.package.empty() && names_marked_path(marks, paths)))
+        !(job.package.empty() && names_marked_path(marks, paths) && !is_unwanted_backup(marks, script_of_unit(service))))
         return;
     if (timer.property("Transient") == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
     if (!job.package.empty()) job.plugins = plugins_of_package(job.package);
@@ -107,7 +123,8 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
     NamedPaths paths;
     for (CronJob const& each : all) {
         NamedPaths its = with_paths_of_scripts(paths_in(each.command), path);
-        bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command));
+        bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command)) &&
+                              !is_unwanted_backup(marks, each.command);
         if (!is_whole && !marks.users.contains(each.user) && !is_named) continue;
         ++own;
         paths.merge(its);
@@ -150,15 +167,8 @@ std::vector<JobFacts> find_jobs(JobMarks const& marks, NamedPaths& named) {
     if (!timers) throw procedures::Stop{procedures::exit_failed, "systemd does not list its timers"};
     for (systemctl::ListedUnit const& timer : *timers) find_timer(marks, timer.name, jobs, named);
     if (machine::program_path(machine::system_names().cron_program).empty()) return jobs;
-    for (std::string const& path : cron_files()) find_cron_file(marks, path, jobs, named);
+    for (std::string const& path : machine::cron_files()) find_cron_file(marks, path, jobs, named);
     return jobs;
-}
-
-Texts cron_files() {
-    Texts files;
-    for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
-        std::ranges::copy(machine::paths_matching(pattern), std::back_inserter(files));
-    return files;
 }
 
 void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit) {

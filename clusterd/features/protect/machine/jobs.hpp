@@ -11,6 +11,7 @@ struct JobMarks {
     Names paths;  // The job or its script names something there.
     Names stems;  // The units' names without their suffix. The job's name begins with one.
     Names wanted;
+    bool omits_backups = false;  // Also those of only `paths`, which the duty "backups" judges.
 };
 
 // Each path has the cron file or script that names it, or an empty text for a unit.
@@ -31,9 +32,6 @@ inline bool is_cron_unit(std::string const& unit) {
 void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit);
 // Takes the guard out of this node's cron files that depend on the unit, if there are any. Throws Stop.
 void release_cron_jobs(std::string const& unit);
-
-// The files in which find_jobs() looks for cron jobs.
-Texts cron_files();
 
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.
 Texts own_unit_files(ServiceDescription const& service);

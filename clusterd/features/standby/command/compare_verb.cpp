@@ -148,9 +148,14 @@ std::string without_acknowledgement(std::string const& xml, std::string const& n
     return editor.result();
 }
 
-// Status finds such state without a comparison, and it has no values.
+// Status finds these without a comparison, and they have no values.
+bool is_found_by_status(std::string const& name) {
+    return name.starts_with("state:") || name.starts_with("backup:/") || (name.starts_with("backup:") && name.ends_with(".timer"));
+}
+
 std::string with_acknowledged_state(std::string const& xml, std::string const& name) {
-    if (!name.starts_with("state:/") && !name.starts_with("state:setting:") && !name.ends_with(".service"))
+    if (name.starts_with("state:") && !name.starts_with("state:/") && !name.starts_with("state:setting:") &&
+        !name.ends_with(".service"))
         throw Stop{exit_usage, "'" + name + "': expected an absolute path or a unit, such as state:/var/lib/shop"};
     // An element with values is one that `protect` has written for a single group.
     for (editing::ElementText const& child : editing::outline_of(xml).children)
@@ -179,7 +184,7 @@ std::string with_acknowledged_audit(std::string const& xml, std::vector<AuditFin
 
 std::string with_acknowledgement(std::string const& xml, machine::Comparison const& comparison, std::string const& name,
                                  bool always) {
-    if (name.starts_with("state:")) return with_acknowledged_state(xml, name);
+    if (is_found_by_status(name)) return with_acknowledged_state(xml, name);
     auto const found =
         std::ranges::find_if(comparison.differences, [&](auto const& each) { return names_difference(name, each.id); });
     if (found == comparison.differences.end())
@@ -203,7 +208,7 @@ int change_acknowledgements(Options const& options, CompareRequest const& reques
     }
     auto const is_of_audit = [](std::string const& name) { return name.starts_with("database:"); };
     bool const compares = std::ranges::any_of(
-        request.acknowledged, [&](std::string const& name) { return !name.starts_with("state:") && !is_of_audit(name); });
+        request.acknowledged, [&](std::string const& name) { return !is_found_by_status(name) && !is_of_audit(name); });
     machine::Comparison const comparison = compares ? fresh_comparison(daemon) : machine::Comparison();
     bool const audits = std::ranges::any_of(request.acknowledged, is_of_audit);
     std::vector<AuditFinding> const audit = audits ? fresh_audit(daemon) : std::vector<AuditFinding>();

@@ -28,6 +28,7 @@ inline std::string perform_procedure_action(std::string const& line) {
 inline std::string perform_data_action(std::string const& line) {
     Performer performer({});
     offer_data_actions(performer);
+    backups::offer_backup_search(performer);
     offer_hand_back_actions(performer);
     offer_container_actions(performer);
     offer_requirement_actions(performer);

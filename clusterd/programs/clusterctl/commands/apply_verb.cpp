@@ -2,6 +2,7 @@
 //
 // The command names the configuration that the operator's eyes were on: where it was changed meanwhile it is refused.
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/text/change_text.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
@@ -189,7 +190,8 @@ void run_editor(std::string const& path) {
 int adopt_defaults(Options const& options, How how) {
     std::string const before = what_counts(options).xml;
     how.edited_from = hash_config(before);
-    return apply_checked(options, checked_text(with_newest_defaults(before), "the configuration", MachineChecks::skipped), "this command", how);
+    std::string const adopted = with_growing_mirrors(options, with_newest_defaults(before), how.yes);
+    return apply_checked(options, checked_text(adopted, "the configuration", MachineChecks::skipped), "this command", how);
 }
 
 int edit(Options const& options, How const& how) {

@@ -1,6 +1,7 @@
 // `clusterctl mirror ...`: which copy of a disk that DRBD mirrors is old. DRBD itself, and the driver, say so and take it back; an
 // operator can do without what a copy lacks.
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
@@ -105,6 +106,7 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
     caught_up.callback(
         [&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
     add_grow(app, options, chosen);
+    add_repair(app, options, chosen);
     add_quota(app, options, chosen);
 }
 

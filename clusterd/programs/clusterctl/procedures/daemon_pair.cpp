@@ -10,6 +10,7 @@
 #include "clusterd/features/data/command/commands.hpp"
 #include "clusterd/features/data/command/copy_effort.hpp"
 #include "clusterd/features/data/command/files_verb.hpp"
+#include "clusterd/features/data/model/messages/backups.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
 #include "clusterd/features/databases/command/commands.hpp"
@@ -40,10 +41,11 @@ void offer_node_actions(Performer& performer, NodeDuties const& duties) {
     performer.delegate<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem, ExamineSharedDisk, ExamineMountPoint,
                        SetMountPoint, SetFstabLine, SetMounted, FormatDisk, UnformatDisk, WriteDiskToken, HasDiskToken, SetDiskKey,
                        HasDiskKey, RequireQuotas>([duties](PackedAction const& action) { return duties.perform(action); });
-    performer.delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
-                       InspectDataTarget, YieldDataDisk, DiscardCopyBack, UncoverData, ReleaseJobs, PreviewRequirements,
-                       AskServices, DescribeParts, ProvisionPeer, FindOffers, AddRepository, ReloadUnitFiles, ChangeUnits>(
-        [duties](PackedAction const& action) { return duties.perform_long(action, false); });
+    performer
+        .delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
+                  InspectDataTarget, YieldDataDisk, DiscardCopyBack, UncoverData, ReleaseJobs, PreviewRequirements, AskServices,
+                  DescribeParts, ProvisionPeer, FindOffers, FindBackups, AddRepository, ReloadUnitFiles, ChangeUnits>(
+            [duties](PackedAction const& action) { return duties.perform_long(action, false); });
     performer.delegate<RetireData, StartReleasedUnit, ReleaseContainers>(
         [duties](PackedAction const& action) { return duties.perform_long(action, true); });
     offer_database_actions(performer, duties);
@@ -80,11 +82,12 @@ private:
 
 }  // namespace
 
-DaemonPair::DaemonPair(Options const& given, bool yes) : TerminalPair(given, yes) {
+DaemonPair::DaemonPair(Options const& given, bool yes, Journals journals) : TerminalPair(given, yes) {
     Status const status = value_or_stop(parse_status(Daemon(options.socket).get("/v1/status")));
     std::array const names{status.nodes[at(status.self)].name, status.nodes[at(other(status.self))].name};
     // Each runner takes its own node's lock before it looks at the peer's, so at most one continues.
-    if (::geteuid() == 0 && ::access(options.socket.c_str(), F_OK) == 0) lock_ = take_procedure_lock(cluster_lock(options.socket));
+    if (journals == Journals::stored && ::geteuid() == 0 && ::access(options.socket.c_str(), F_OK) == 0)
+        lock_ = take_procedure_lock(cluster_lock(options.socket));
     for (std::size_t index = 0; index < 2 && lock_; ++index) {
         Texts running;
         if (attempt([&] { running = ask_procedure_duty({options.socket, names[index]}, FindProcedures{}).running; })) lock_.reset();

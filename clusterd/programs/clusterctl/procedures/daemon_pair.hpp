@@ -9,10 +9,13 @@
 
 namespace clusterd::tool {
 
+// Work that needs no undo after a crash keeps its journals in memory, and so neither waits for other procedures nor blocks them.
+enum class Journals : std::uint8_t { stored, in_memory };
+
 class DaemonPair final : public TerminalPair {
 public:
     // Throws Stop while another procedure runs on either node.
-    DaemonPair(Options const& given, bool yes);
+    DaemonPair(Options const& given, bool yes, Journals journals = Journals::stored);
 
     // False if a node is down or older than 0.4.0, or if the caller is not root on a node. The journals are then only in memory.
     bool stores_journals() const { return static_cast<bool>(lock_); }

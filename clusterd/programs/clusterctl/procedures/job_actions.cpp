@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/procedures/job_actions.hpp"
 
+#include "clusterd/features/data/model/messages/backups.hpp"
 #include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
 #include "clusterd/features/protect/command/offer.hpp"
@@ -47,10 +48,12 @@ MirrorReply ask_mirror_job(MirrorRequest const& request) {
 void offer_job_actions(procedures::Performer& performer) {
     using namespace procedures;
     performer.delegate<LookAtData, MeasureData, InspectDataTarget, PreviewRequirements, AskServices, DescribeParts, FindOffers,
-                       PreviewContainers>(
+                       FindBackups, PreviewContainers>(
         [](PackedAction const& action) { return reply_or_stop(answer_of_job("data", pack(action))); });
     performer.offer<ReadMirror>([](auto const& given) { return ask_mirror_job({MirrorStep::look, {.name = given.mirror}}); });
     performer.offer<InspectMirrorRoom>([](auto const& given) { ask_mirror_job({MirrorStep::inspect_room, given.record}); });
+    performer.offer<MeasureMirrorRoom>(
+        [](auto const& given) { return ask_mirror_job({MirrorStep::measure_room, given.record}).room.value(); });
     performer.offer<InspectDatabases>([](auto const& given) {
         return machine::perform_database_request({DatabaseStep::inspect, {.type = given.type}, given.root_password});
     });

@@ -60,8 +60,7 @@ void MixedVersions::found_fifth_format_hosts(NodeIndex node) {
     if (node == self_) peer_.send(PeerMessage::has_fifth_format_hosts);
 }
 
-Result<Done> MixedVersions::check_defaults(Spec const& spec) const {
-    std::string const addition = "the attribute 'defaults' of <cluster>";
+Result<Done> MixedVersions::check_sixth_format(Spec const& spec, std::string const& addition) const {
     if (peer_.connected() && peer_format_ < Format::sixth) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
     for (std::size_t node = 0; node < hosts_.size(); ++node)
         if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(spec.nodes[node], addition);
@@ -87,7 +86,8 @@ Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& 
         if (hosts_[node] != AgentHosts::old) continue;
         if (auto const addition = addition_to_first_format(xml)) return drivers_cannot_read(spec.nodes[node], *addition);
     }
-    return names_defaults(xml) ? check_defaults(spec) : Done{};
+    auto const addition = addition_to_fifth_format(xml);
+    return addition ? check_sixth_format(spec, *addition) : Done{};
 }
 
 Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& next, bool on_trial) const {

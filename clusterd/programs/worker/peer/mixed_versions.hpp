@@ -38,7 +38,7 @@ private:
     enum class Format { first, second, third, fourth, fifth, sixth };  // See config/first_format.hpp and its successors.
     enum class AgentHosts { current, fifth_format, third_format, old };
 
-    Result<Done> check_defaults(Spec const& spec) const;
+    Result<Done> check_sixth_format(Spec const& spec, std::string const& addition) const;
 
     NodeIndex self_;
     PeerMessages const& peer_;

@@ -12,4 +12,6 @@ void add_quota(Syntax const& app, Options const& options, Chosen& chosen);
 // Throws Stop unless both nodes can enforce quotas on this type of filesystem.
 void require_quotas(procedures::MachinePair& pair, std::string const& type);
 
+void add_repair(Syntax const& app, Options const& options, Chosen& chosen);
+
 }  // namespace clusterd::tool

@@ -1,5 +1,6 @@
 // `clusterctl add filesystem`: finds a shared disk on both nodes, chooses its protection, and adds it to the configuration.
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/features/data/command/mirrors/creation.hpp"
 #include "clusterd/features/data/model/filesystem_steps.hpp"
@@ -257,6 +258,7 @@ private:
         pair_.say(contents_text() + ".");
         pair_.list(changes_of(procedure));
         show_new_lines(pair_, edit_);
+        show_backup_plan(pair_, {{filesystem_.mount}});
         for (std::string const& note : notes_) pair_.warn(note);
         pair_.say(protection_text_);
     }

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
@@ -47,7 +48,9 @@ public:
             throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
         choose_identity();
         choose_link();
+        if (record_.file_bytes) record_.sector_bytes = small_sector_bytes;
         for (NodeIndex const node : {self_, other(self_)}) inspect(node);
+        if (std::max(disks_[0].sector_bytes, disks_[1].sector_bytes) != small_sector_bytes) record_.sector_bytes.reset();
         check_contents();
         if (requested_.quota) require_quotas(pair_, type_);
         choose_size();
@@ -147,7 +150,7 @@ private:
     void choose_size() {
         MirrorDisk const& own = disks_[at(self_)];
         MirrorDisk const& peer = disks_[at(other(self_))];
-        if (own.sector_bytes != peer.sector_bytes)
+        if (own.sector_bytes != peer.sector_bytes && !record_.file_bytes)
             throw mirror_refusal(fmt::format("the disks have sectors of {} and {} bytes. Choose disks with the same sector size",
                                              own.sector_bytes, peer.sector_bytes));
         bytes_ = mirror_capacity(std::min(own.bytes, peer.bytes));
@@ -182,6 +185,8 @@ private:
         // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
         if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
         if (requested_.quota) addition.attributes.emplace_back("quota", "yes");
+        if (record_.can_be_enlarged() && survey_.active.spec.defaults >= Defaults::v0_6)
+            addition.disk = {{"grow", requested_.grows ? "yes" : "no"}};
         addition.drbd = record_.name;
         addition.preferred = survey_.name(self_);
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);
@@ -287,6 +292,7 @@ void show_mirror_plan(DaemonPair& pair, MirrorPlan const& plan) {
         fmt::format("The mirror {} will have {}. {}", plan.record.name, disk_size_text(plan.bytes), mirror_link_text(plan.record)));
     pair.list(changes_of(plan.procedure));
     show_new_lines(pair, plan.edit);
+    show_backup_plan(pair, {{plan.record.mount}});
 }
 
 int create_mirror(Options const& options, MirrorOptions const& requested) {

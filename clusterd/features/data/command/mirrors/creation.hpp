@@ -19,6 +19,7 @@ struct MirrorOptions : MirrorConsent {
     int port = 0;
     bool keep_data = false;
     bool quota = false;
+    bool grows = false;
     std::int64_t volume_bytes = 0;  // It is set for a group's volume, whose disks and mount point follow from `place`.
     std::string place;
 };

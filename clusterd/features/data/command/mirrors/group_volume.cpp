@@ -2,6 +2,7 @@
 
 #include "clusterd/features/data/command/mirrors/creation.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
+#include "clusterd/features/data/model/volume_size.hpp"
 #include "config/attributes.hpp"
 #include "config/file_sets.hpp"
 
@@ -84,11 +85,25 @@ std::int64_t volume_size_for(std::int64_t data_bytes, std::int64_t entries) {
     return rounded_up(std::max(2 * std::max(data_bytes, entries * bytes_per_inode) + gibibyte / 4, gibibyte), gibibyte);
 }
 
+VolumeSize default_volume_size(procedures::MachinePair& pair, Spec const& spec, std::string const& place, std::int64_t needed) {
+    procedures::MeasureMirrorRoom const question{trial_in(place, needed).record};
+    if (spec.defaults < Defaults::v0_6 || !question.record.can_be_enlarged()) return {needed};
+    MirrorRoom const room = common_room(pair.nodes[0]->perform(question), pair.nodes[1]->perform(question));
+    return {first_volume_size(needed, room, question.record.file_bytes.has_value()), std::max(needed, room.ceiling)};
+}
+
+std::string ceiling_text(std::int64_t ceiling) {
+    return ceiling == 0
+               ? ""
+               : fmt::format("It grows by itself up to {}, which it shares with any other mirror.", disk_size_text(ceiling));
+}
+
 VolumePlan plan_volume(DaemonPair& pair, VolumeOptions const& requested) {
     if (requested.bytes < smallest_volume) throw Stop{exit_usage, "a mirrored volume needs a --size of at least 32M"};
     MirrorOptions mirror;
     mirror.group = requested.group;
     mirror.name = requested.group.empty() ? "volume" : requested.group.substr(0, 40) + "-volume";
+    mirror.grows = requested.grows;
     mirror.place = requested.place;
     mirror.volume_bytes = rounded_up(requested.bytes, mirror_file_unit);
     MirrorSurvey const survey{std::nullopt, pair.nodes[0]->status(), parsed_configuration(pair.nodes[0]->configuration())};

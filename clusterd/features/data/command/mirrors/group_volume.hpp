@@ -22,11 +22,21 @@ std::string obstacle_to_volume(procedures::MachinePair& pair, std::string const&
 // A size that leaves room for the growth of so much data.
 std::int64_t volume_size_for(std::int64_t data_bytes, std::int64_t entries = 0);
 
+struct VolumeSize {
+    std::int64_t bytes = 0;
+    std::int64_t ceiling = 0;  // It is 0 unless the volume grows by itself.
+};
+// For a user who has given no size. require_volume_place() has accepted what the data has `needed`.
+VolumeSize default_volume_size(procedures::MachinePair& pair, Spec const& spec, std::string const& place, std::int64_t needed);
+// A sentence, or an empty text.
+std::string ceiling_text(std::int64_t ceiling);
+
 struct VolumeOptions {
     std::string group;         // It is created unless it exists.
     std::int64_t bytes = 0;    // The size of each node's file or logical volume.
     std::int64_t entries = 0;  // So many files and directories must fit.
     std::string place = {};
+    bool grows = false;
 };
 
 struct VolumePlan {

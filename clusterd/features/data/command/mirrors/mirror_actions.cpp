@@ -26,8 +26,8 @@ void shrink_own_filesystem(procedures::ShrinkFilesystem const& action) {
 void offer_mirror_actions(procedures::Performer& performer, NodeDuties const& duties) {
     using namespace procedures;
     auto const send = [duties](MirrorRequest const& request) {
-        bool const only_reads =
-            request.step == MirrorStep::look || request.step == MirrorStep::inspect || request.step == MirrorStep::inspect_room;
+        bool const only_reads = request.step == MirrorStep::look || request.step == MirrorStep::inspect ||
+                                request.step == MirrorStep::inspect_room || request.step == MirrorStep::measure_room;
         return duties.ask("mirror/step", mirror_json(request), parse_mirror_reply, request.step == MirrorStep::remove,
                           only_reads ? exit_refused : exit_failed);
     };
@@ -54,7 +54,14 @@ void offer_mirror_actions(procedures::Performer& performer, NodeDuties const& du
     performer.offer<EnlargeMirrorFile>([=](auto const& given) {
         send({.step = MirrorStep::enlarge, .record = {.name = given.mirror}, .file_bytes = given.bytes});
     });
-    performer.offer<ResizeMirror>([=](auto const& given) { send({MirrorStep::resize, {.name = given.mirror}}); });
+    performer.offer<ResizeMirror>([=](auto const& given) {
+        send({.step = MirrorStep::resize,
+              .record = {.name = given.mirror},
+              .file_bytes = given.enlarged_to,
+              .is_alone = given.is_alone});
+    });
+    performer.offer<MeasureMirrorRoom>(
+        [=](auto const& given) { return send({MirrorStep::measure_room, given.record}).room.value(); });
     performer.offer<StartMirror>([=](auto const& given) {
         send({.step = MirrorStep::start, .record = {.name = given.mirror}, .reconnect = given.reconnect});
     });

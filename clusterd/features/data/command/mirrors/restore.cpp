@@ -40,6 +40,7 @@ public:
             throw mirror_refusal(fmt::format("the nodes have two different mirrors named {}. See /etc/drbd.d", name_));
         record.node_id = survivor().record->for_peer().node_id;
         record.file_bytes = survivor().record->file_bytes;
+        if (record.has_own_volume()) record.volume_bytes = std::max(record.volume_bytes, survivor().record->volume_bytes);
         if (record.file_bytes) require_mirror_files(pair_.node(survey_.name(target_)));
         if (record.file_bytes && !path.empty())
             throw mirror_refusal(fmt::format("the mirror {} is in the file {} on each node. Leave out --disk", name_, record.disk));

@@ -17,6 +17,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <stdexcept>
 
 namespace clusterd::mirrors {
@@ -117,6 +118,12 @@ std::filesystem::path sysfs_of(std::string const& path) {
     return std::filesystem::canonical(fmt::format("/sys/dev/block/{}:{}", major(facts.st_rdev), minor(facts.st_rdev)), ignored);
 }
 
+std::int64_t bytes_of_device(std::string const& path) {
+    std::int64_t sectors = 0;
+    if (std::filesystem::path const folder = sysfs_of(path); !folder.empty()) std::ifstream(folder / "size") >> sectors;
+    return 512 * sectors;
+}
+
 MirrorDisk examine_disk(std::string const& path) {
     OpenDisk const disk(path, O_RDONLY | O_EXCL);
     if (disk.property(BLKROGET) != 0) throw std::runtime_error(path + " is read-only. Choose another disk");
@@ -175,7 +182,7 @@ std::optional<std::uint8_t> node_id_on_disk(std::string const& path) {
 std::optional<std::int64_t> end_of_metadata(std::string const& device, MirrorRecord const& record) {
     OpenDisk const disk(device, O_RDONLY);
     disk.forget_cache();
-    for (std::int64_t end = disk.size(); end >= std::max(record.file_bytes.value_or(0), smallest_disk); end -= mirror_file_unit) {
+    for (std::int64_t end = disk.size(); end >= std::max(record.own_bytes(), smallest_disk); end -= mirror_file_unit) {
         std::string const block = disk.read(end - superblock_bytes, superblock_bytes);
         if (OpenDisk::mirror_id_in(block) == record.id) return end;
         if (block.find_first_not_of('\0') != std::string::npos) break;

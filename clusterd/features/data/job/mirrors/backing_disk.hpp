@@ -14,6 +14,9 @@ inline constexpr std::int64_t smallest_disk = 16 << 20;
 // The device's folder in /sys. It is empty if the path is not a block device.
 std::filesystem::path sysfs_of(std::string const& path);
 
+// It is 0 if the path is not a block device.
+std::int64_t bytes_of_device(std::string const& path);
+
 // It refuses anything but a writable block device that nothing on this node uses.
 MirrorDisk examine_disk(std::string const& path);
 
@@ -26,8 +29,8 @@ bool disks_overlap(std::string const& first, std::string const& second);
 // The present path of the disk whose metadata has the record's id.
 std::string find_disk(MirrorRecord const& record);
 
-// The size at which the metadata of a mirror in a file ends, if it has any. It is less than the size of the loop device if the
-// file was enlarged, and DRBD has not moved its metadata yet. The device may be in use.
+// The size at which the metadata of a mirror ends, if it has any. It is less than the size of the device if enlarge_half() has
+// run, and DRBD has not moved its metadata yet. The device may be in use.
 std::optional<std::int64_t> end_of_metadata(std::string const& device, MirrorRecord const& record);
 
 // After `everything`, examine_disk() finds the disk blank.

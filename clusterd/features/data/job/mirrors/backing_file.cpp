@@ -73,29 +73,36 @@ void disable_discards(std::string const& device) {
     if (!file || !os::write_all(file.get(), "0")) fail_on_file("write to", setting);
 }
 
-void check_free_space(struct statfs const& place, std::string const& path, std::int64_t bytes) {
-    struct stat existing{};
-    if (::stat(path.c_str(), &existing) == 0) bytes -= existing.st_blocks * 512;
-    auto const in_bytes = [&place](auto blocks) { return static_cast<std::int64_t>(blocks) * place.f_frsize; };
-    std::int64_t const for_the_system = std::min(in_bytes(place.f_blocks) / 20, 1024 * mebibyte);
-    std::int64_t const spare = std::max<std::int64_t>(in_bytes(place.f_bavail) - for_the_system, 0);
-    if (bytes > spare)
-        throw std::runtime_error(
-            fmt::format("{} needs {} MiB of free space, but its filesystem can spare only {} MiB. Free some space, or choose a "
-                        "smaller --size",
-                        path, bytes / mebibyte, spare / mebibyte));
+std::filesystem::path existing_folder_of(std::string const& path) {
+    std::filesystem::path folder = std::filesystem::path(path).parent_path();
+    while (!std::filesystem::exists(folder)) folder = folder.parent_path();
+    return folder;
 }
 
 }  // namespace
 
-AttachedFile::AttachedFile(std::string const& path) : AttachedFile(open_unattached_file(path, O_DIRECT), path) {}
+MirrorRoom room_of_file(std::string const& path) {
+    struct statfs place{};
+    if (::statfs(existing_folder_of(path).c_str(), &place) != 0) fail_on_file("examine", path);
+    struct stat file{};
+    std::int64_t const own = ::stat(path.c_str(), &file) == 0 ? file.st_blocks * 512 : 0;
+    std::int64_t const total = static_cast<std::int64_t>(place.f_blocks) * place.f_frsize, gibibyte = 1024 * mebibyte;
+    auto const leaving = [&](std::int64_t rest) {
+        return own + std::max<std::int64_t>(static_cast<std::int64_t>(place.f_bavail) * place.f_frsize - rest, 0);
+    };
+    return {leaving(std::clamp(total / 5, std::min(total / 3, 2 * gibibyte), 50 * gibibyte)),
+            leaving(std::min(total / 20, gibibyte))};
+}
 
-AttachedFile::AttachedFile(UniqueFd const& file, std::string const& path) {
+AttachedFile::AttachedFile(std::string const& path, std::int64_t sector_bytes)
+    : AttachedFile(open_unattached_file(path, O_DIRECT), path, sector_bytes) {}
+
+AttachedFile::AttachedFile(UniqueFd const& file, std::string const& path, std::int64_t sector_bytes) {
     UniqueFd const control(::open("/dev/loop-control", O_RDWR | O_CLOEXEC));
     if (!control) throw std::runtime_error("loop devices are not available: /dev/loop-control: " + errno_text());
     loop_config config{};
     config.fd = static_cast<unsigned>(file.get());
-    config.block_size = file_sector_bytes;
+    config.block_size = static_cast<unsigned>(sector_bytes);
     config.info.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO;
     // Another program may take the free device first.
     for (int attempt = 0;; ++attempt) {
@@ -111,20 +118,28 @@ AttachedFile::AttachedFile(UniqueFd const& file, std::string const& path) {
     disable_discards(device_);
 }
 
-void check_place_of_file(std::string const& path, std::int64_t bytes) {
-    std::filesystem::path folder = std::filesystem::path(path).parent_path();
-    while (!std::filesystem::exists(folder)) folder = folder.parent_path();
+std::int64_t check_place_of_file(std::string const& path, std::int64_t bytes) {
+    std::filesystem::path const folder = existing_folder_of(path);
     struct statfs place{};
     if (::statfs(folder.c_str(), &place) != 0) fail_on_file("examine", folder);
     if (place.f_type != EXT4_SUPER_MAGIC && place.f_type != XFS_SUPER_MAGIC)
         throw std::runtime_error(
             fmt::format("{} is not on ext4 or xfs, so a file there cannot keep its space reserved. Mount such a filesystem on {}",
                         folder.string(), std::filesystem::path(path).parent_path().string()));
-    check_free_space(place, path, bytes);
+    if (std::int64_t const limit = room_of_file(path).limit; bytes > limit)
+        throw std::runtime_error(
+            fmt::format("{} needs {} MiB, but its filesystem can spare only {} MiB. Free some space, or choose a smaller --size",
+                        path, bytes / mebibyte, limit / mebibyte));
     UniqueFd const sample(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_DIRECT | O_CLOEXEC, 0600));
     if (!sample) fail_on_file("use direct I/O in", folder);
     if (::fallocate(sample.get(), 0, 0, mebibyte) != 0) fail_on_file("preallocate a file in", folder);
-    AttachedFile const trial(sample, path);
+    try {
+        AttachedFile const trial(sample, path, small_sector_bytes);
+        return small_sector_bytes;
+    } catch (std::runtime_error const&) {
+        AttachedFile const trial(sample, path, file_sector_bytes);
+        return file_sector_bytes;
+    }
 }
 
 void create_backing_file(std::string const& path, std::int64_t bytes) {

@@ -1,6 +1,7 @@
 // A preallocated file as the disk below a mirror. Every function throws std::runtime_error with a message for the user.
 #pragma once
 
+#include "clusterd/features/data/model/messages/mirror_step.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
 #include <cstdint>
@@ -8,15 +9,15 @@
 
 namespace clusterd::mirrors {
 
-// Every loop device has the largest usual sector size, so direct I/O works on any disk that either node may get.
+// Direct I/O of this size works on any disk.
 inline constexpr std::int64_t file_sector_bytes = 4096;
 
 // A loop device with direct I/O and without discards. It ends when neither this object nor DRBD has it open.
 class AttachedFile {
 public:
     // It refuses a file that is attached already.
-    explicit AttachedFile(std::string const& path);
-    AttachedFile(UniqueFd const& file, std::string const& path);
+    explicit AttachedFile(std::string const& path, std::int64_t sector_bytes = file_sector_bytes);
+    AttachedFile(UniqueFd const& file, std::string const& path, std::int64_t sector_bytes);
 
     std::string const& device() const { return device_; }
 
@@ -26,7 +27,9 @@ private:
 };
 
 // The filesystem honours preallocation and direct I/O, and has room for the file to reach `bytes`. Nothing is changed.
-void check_place_of_file(std::string const& path, std::int64_t bytes);
+// Returns the smallest sector size that works there.
+std::int64_t check_place_of_file(std::string const& path, std::int64_t bytes);
+MirrorRoom room_of_file(std::string const& path);
 
 // Replaces any file at `path` with one that reads as zeros.
 void create_backing_file(std::string const& path, std::int64_t bytes);

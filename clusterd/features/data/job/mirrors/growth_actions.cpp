@@ -1,11 +1,13 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
+#include "clusterd/features/data/job/mirrors/half_growth.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
+#include "clusterd/features/data/model/volume_size.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "config/text/values.hpp"
-#include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "resources/storage/rescan.hpp"
 
@@ -18,18 +20,9 @@
 namespace clusterd::mirrors {
 namespace {
 
-std::string sysfs_text(std::filesystem::path const& path) {
-    return std::string(trim(read_inspected_file(path).value_or("")));
-}
-
-std::filesystem::path existing_disk(std::string const& device) {
-    std::filesystem::path disk = sysfs_of(device);
-    if (disk.empty()) throw std::runtime_error(device + " does not exist, or is not a disk");
-    return disk;
-}
-
 std::int64_t bytes_of_disk(std::string const& device) {
-    return 512 * value_or_throw(parse_integer(sysfs_text(existing_disk(device) / "size")));
+    if (sysfs_of(device).empty()) throw std::runtime_error(device + " does not exist, or is not a disk");
+    return bytes_of_device(device);
 }
 
 std::int64_t rescanned_bytes(std::string const& device) {
@@ -64,11 +57,16 @@ procedures::FilesystemSizes measure_filesystem(procedures::MountedFilesystem con
     struct statvfs space{};
     if (::fstatvfs(hold_mount(filesystem).get(), &space) != 0)
         throw std::runtime_error(fmt::format("cannot examine {}: {}", filesystem.mount, errno_text()));
+    auto const percent = [](auto total, auto free) {
+        return percent_used(static_cast<std::int64_t>(total), static_cast<std::int64_t>(free));
+    };
     return {bytes_of_disk(filesystem.device), filesystem_bytes_on(filesystem.device, filesystem.type),
-            static_cast<std::int64_t>(space.f_blocks * space.f_frsize), static_cast<std::int64_t>(space.f_bavail * space.f_frsize)};
+            static_cast<std::int64_t>(space.f_blocks * space.f_frsize), static_cast<std::int64_t>(space.f_bavail * space.f_frsize),
+            std::max(percent(space.f_blocks, space.f_bavail), percent(space.f_files, space.f_favail))};
 }
 
 void grow_filesystem(procedures::MountedFilesystem const& filesystem) {
+    UniqueFd const lock = lock_growth();
     UniqueFd const held = hold_mount(filesystem);
     if (filesystem.type == "xfs") return run_tool({"xfs_growfs", "-d", filesystem.mount});
     run_tool({"resize2fs", filesystem.device});
@@ -77,8 +75,12 @@ void grow_filesystem(procedures::MountedFilesystem const& filesystem) {
 }  // namespace
 
 void offer_growth_actions(procedures::Performer& performer) {
-    performer.offer<procedures::RescanDisk>(
-        [](auto const& action) { return procedures::DiskSize{rescanned_bytes(action.device)}; });
+    performer.offer<procedures::RescanDisk>([](auto const& action) {
+        procedures::DiskSize const size{rescanned_bytes(action.device)};
+        std::string const cut = action.must_hold_filesystem ? truncation_of(action.device, boot_now() + tool_timeout) : "";
+        if (!cut.empty()) throw std::runtime_error(cut + "; " + truncation_advice);
+        return size;
+    });
     performer.offer<procedures::MeasureMirror>([](auto const& action) { return measure_mirror(action.mirror); });
     performer.offer<procedures::MeasureFilesystem>([](auto const& action) { return measure_filesystem(action.filesystem); });
     performer.offer<procedures::GrowFilesystem>([](auto const& action) { grow_filesystem(action.filesystem); });

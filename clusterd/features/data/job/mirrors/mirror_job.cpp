@@ -3,6 +3,7 @@
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/backing_file.hpp"
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
+#include "clusterd/features/data/job/mirrors/half_growth.hpp"
 #include "clusterd/features/data/job/mirrors/logical_volume.hpp"
 #include "clusterd/features/data/job/mirrors/position_job.hpp"
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
@@ -118,16 +119,18 @@ public:
                 remove();
                 break;
             case MirrorStep::inspect_room:
-                request_.record.file_bytes ? check_room() : require_blank_disk();
+                request_.record.file_bytes ? void(check_room()) : require_blank_disk();
                 break;
+            case MirrorStep::measure_room:
+                return {.room = room_of_half(request_.record)};
             case MirrorStep::reserve:
                 reserve();
                 break;
             case MirrorStep::enlarge:
-                enlarge();
+                enlarge_half(stored_.value_or(MirrorRecord{}), request_.file_bytes.value_or(0));
                 break;
             case MirrorStep::resize:
-                resize();
+                resize_mirror(request_, stored_);
                 break;
             case MirrorStep::expect_verification:
                 expect_verification(name_, !stored_);
@@ -154,7 +157,7 @@ private:
     std::string device_of(MirrorRecord const& record) {
         if (!record.file_bytes) return record.disk;
         load_loop();
-        if (!attached_) attached_.emplace(record.disk);
+        if (!attached_) attached_.emplace(record.disk, record.sector_bytes.value_or(file_sector_bytes));
         return attached_->device();
     }
 
@@ -163,7 +166,7 @@ private:
         MirrorState const now = state();
         MirrorReply reply{.record = stored_, .disk_state = now.disk, .connected = now.connection == "Connected"};
         if (stored_) {
-            reply.disk.bytes = device_bytes();
+            reply.disk.bytes = bytes_of_drbd_device(*stored_);
             reply.disk.sector_bytes = number_in_file(fmt::format("/sys/block/drbd{}/queue/logical_block_size", stored_->number));
         }
         if (auto const dump = try_tool({"drbdadm", "dump", "all"})) note_used_by_drbd(*dump, reply);
@@ -173,14 +176,17 @@ private:
                 reply.used_names.push_back(file.path().stem());
         reply.missing_packages = missing_mirror_packages();
         if (has_file()) reply.record->file_bytes = file_size();
+        if (stored_ && stored_->has_own_volume())
+            reply.record->volume_bytes = std::max(*stored_->volume_bytes, bytes_of_device(stored_->disk));
         reply.has_file = has_file();
         return reply;
     }
 
-    void check_room() const {
+    // Returns the smallest sector size.
+    std::int64_t check_room() const {
         load_loop();
         check_chosen_directory(request_.record.disk);
-        check_place_of_file(request_.record.disk, request_.record.file_bytes.value_or(0));
+        return check_place_of_file(request_.record.disk, request_.record.file_bytes.value_or(0));
     }
 
     void require_blank_disk() {
@@ -197,7 +203,8 @@ private:
             if (has_file()) trim_file_to_metadata();
             disk = examine_disk(device_of(record));
         }
-        if (disk.mirror_id != record.id) check_room();
+        if (disk.mirror_id != record.id)
+            disk.sector_bytes = std::max(check_room(), record.sector_bytes.value_or(file_sector_bytes));
         disk.bytes = *record.file_bytes;
         return disk;
     }
@@ -326,6 +333,7 @@ private:
 
     // DRBD's generations change only when it loses its peer, so it would take a restored disk for current.
     std::string find_current_disk() {
+        if (stored_->has_own_volume()) trim_volume_to_metadata(*stored_);
         std::string disk = stored_->file_bytes ? attach_file() : find_disk(*stored_);
         if (lacks_position(disk)) throw WentBackwards(why_not_current());
         return disk;
@@ -399,47 +407,18 @@ private:
         if (!state().mirrored()) throw std::runtime_error("DRBD lost its connection while the filesystem was created. See 'dmesg'");
     }
 
-    // As an inverse, it must succeed on a node that has lost the file.
     void reserve() {
+        if (stored_ && request_.file_bytes) reserve_for_half(*stored_, *request_.file_bytes);
         if (!stored_ || !stored_->file_bytes) return;
         if (!request_.file_bytes && has_disk(state())) fill_holes(stored_->disk);
         if (!has_file()) return;
         if (!request_.file_bytes &&
             read_inspected_file(sysfs_of(link_) / "loop/backing_file").value_or("").ends_with("(deleted)\n"))
             throw std::runtime_error(stored_->disk + " was replaced, and the file that DRBD still uses ends with the next reboot");
-        if (request_.file_bytes) reserve_room(stored_->disk, *request_.file_bytes);
         if (file_size() > *stored_->file_bytes && has_disk(state())) {
             stored_->file_bytes = end_of_metadata(link_, *stored_).value_or(*stored_->file_bytes);
             store_record();
         }
-    }
-
-    void enlarge() const {
-        if (!has_file() || !has_disk(state())) throw std::runtime_error("the mirror has no file. See 'clusterctl status'");
-        resize_backing_file(stored_->disk, link_, std::max(file_size(), request_.file_bytes.value_or(0)));
-    }
-
-    // What two files gain is zero in both, except for the old metadata, which a verification would report.
-    void resize() const {
-        if (MirrorState const now = state(); !now.primary || now.connection != "Connected")
-            throw std::runtime_error("DRBD is not the primary, or is not connected. See 'clusterctl status'");
-        std::vector<std::string> argv{"drbdadm", "resize", name_};
-        if (has_file()) argv.insert(argv.begin() + 1, {"--", "--assume-clean"});
-        std::int64_t const before = device_bytes();
-        run_tool(argv);
-        if (has_file() && before > 0) zero_gained_blocks(before);
-    }
-
-    std::int64_t device_bytes() const { return 512 * number_in_file(fmt::format("/sys/block/drbd{}/size", stored_->number)); }
-
-    // The filesystem cannot have reached beyond the device's earlier end. A kernel may forbid writes to a mounted device.
-    void zero_gained_blocks(std::int64_t earlier_end) const {
-        std::int64_t const metadata = earlier_end - mirror_capacity(earlier_end) + mirror_file_unit;
-        std::int64_t const bytes = std::min(metadata, device_bytes() - earlier_end);
-        if (bytes <= 0) return;
-        (void)try_tool({"dd", "if=/dev/zero", fmt::format("of=/dev/drbd{}", stored_->number), "bs=1M", "conv=nocreat,notrunc",
-                        "iflag=count_bytes", "oflag=seek_bytes,direct", fmt::format("seek={}", earlier_end),
-                        fmt::format("count={}", bytes)});
     }
 
     // udev opens a device for a moment after each change, and drbdadm gives its helpers only 5 s on a busy machine.

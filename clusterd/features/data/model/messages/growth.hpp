@@ -3,6 +3,8 @@
 
 #include "clusterd/wire/actions/call.hpp"
 
+#include <optional>
+
 namespace clusterd::procedures {
 
 struct DiskSize {
@@ -14,6 +16,7 @@ struct RescanDisk {
     static constexpr char const* name = "rescan_disk";
     using Reply = DiskSize;
     std::string device;
+    std::optional<bool> must_hold_filesystem = {};  // It fails if the filesystem reaches beyond the disk.
 };
 
 struct MirrorSizes {
@@ -36,6 +39,7 @@ struct FilesystemSizes {
     std::int64_t device = 0;
     std::int64_t occupied = 0;              // The part of the device that the filesystem covers.
     std::int64_t total = 0, available = 0;  // As df shows them.
+    std::optional<int> percent = {};        // Of the bytes or the inodes, whichever are scarcer.
 };
 
 // Both fail unless this node has mounted the filesystem.
@@ -56,9 +60,10 @@ struct StorageGrowth {
     std::string owner = {};
     std::string mirror = {};            // DRBD's name, if there is a mirror.
     MountedFilesystem filesystem = {};  // It is empty for a mirror without one.
-    std::int64_t file_bytes = 0;        // The new size of the mirror's files. Each size is 0 if that part does not change.
+    std::int64_t file_bytes = 0;        // The new size of the mirror's halves. Each size is 0 if that part does not change.
     std::int64_t mirror_bytes = 0;      // The least that the mirror will have.
     std::int64_t filesystem_bytes = 0;
+    std::optional<bool> is_alone = {};  // It is set if the standby is off.
 };
 
 }  // namespace clusterd::procedures

@@ -1,6 +1,7 @@
 // See mirror_step.hpp and mirror_position.hpp.
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
 
+#include "clusterd/features/data/model/messages/backups.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
 #include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
@@ -12,7 +13,7 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove, inspect_room, reserve, enlarge, resize,
-                    expect_verification, verify, follow_verification)
+                    expect_verification, verify, follow_verification, measure_room)
 BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
 BOOST_DESCRIBE_STRUCT(MirrorPosition, (), (offset, number))
 BOOST_DESCRIBE_STRUCT(MirrorMemory, (), (mirror, own, peer, alone_from, alone_to))
@@ -20,16 +21,18 @@ BOOST_DESCRIBE_STRUCT(MirrorMemories, (), (mirrors))
 BOOST_DESCRIBE_STRUCT(PositionProbe, (), (mirror, blocks, mount, device, after, number_before, is_mirrored, error))
 BOOST_DESCRIBE_STRUCT(MirrorLink, (), (own, peer))
 BOOST_DESCRIBE_STRUCT(MirrorRecord, (),
-                      (name, id, secret, number, port, link, disk, peer_disk, mount, node_id, file_bytes, volume_bytes))
+                      (name, id, secret, number, port, link, disk, peer_disk, mount, node_id, file_bytes, volume_bytes,
+                       sector_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
 BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
                       (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings, file_bytes,
-                       required, recheck))
+                       required, recheck, is_alone))
+BOOST_DESCRIBE_STRUCT(MirrorRoom, (), (ceiling, limit))
 BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem_bytes, mirror_id, fingerprint))
 BOOST_DESCRIBE_STRUCT(MirrorVerification, (), (is_running, has_read_all, percent, different_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorReply, (),
                       (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports, has_file, went_backwards,
-                       missing_packages, verification))
+                       missing_packages, verification, room))
 
 namespace {
 
@@ -181,7 +184,9 @@ CLUSTERD_MESSAGE(MakeMirrorSource, (record, filesystem));
 CLUSTERD_MESSAGE(InspectMirrorRoom, (record));
 CLUSTERD_MESSAGE(ReserveMirrorRoom, (mirror, bytes));
 CLUSTERD_MESSAGE(EnlargeMirrorFile, (mirror, bytes));
-CLUSTERD_MESSAGE(ResizeMirror, (mirror));
+CLUSTERD_MESSAGE(ResizeMirror, (mirror, enlarged_to, is_alone));
+CLUSTERD_PACKABLE(MirrorRoom);
+CLUSTERD_MESSAGE(MeasureMirrorRoom, (record));
 CLUSTERD_MESSAGE(StartMirror, (mirror, reconnect));
 CLUSTERD_MESSAGE(MirrorAddition, (mirror, id, mount, source, target, resources, revision, proposed, timeout));
 CLUSTERD_MESSAGE(MirrorRestoration, (mirror, target));
@@ -190,13 +195,17 @@ CLUSTERD_MESSAGE(MirrorRelease, (mirror, halves));
 
 BOOST_DESCRIBE_STRUCT(MountedFilesystem, (), (device, mount, type))
 CLUSTERD_MESSAGE(DiskSize, (bytes));
-CLUSTERD_MESSAGE(RescanDisk, (device));
+CLUSTERD_MESSAGE(RescanDisk, (device, must_hold_filesystem));
 CLUSTERD_MESSAGE(MirrorSizes, (disk, usable, is_synchronised));
 CLUSTERD_MESSAGE(MeasureMirror, (mirror));
-CLUSTERD_MESSAGE(FilesystemSizes, (device, occupied, total, available));
+CLUSTERD_MESSAGE(FilesystemSizes, (device, occupied, total, available, percent));
 CLUSTERD_MESSAGE(MeasureFilesystem, (filesystem));
 CLUSTERD_MESSAGE(GrowFilesystem, (filesystem));
-CLUSTERD_MESSAGE(StorageGrowth, (subject, owner, mirror, filesystem, file_bytes, mirror_bytes, filesystem_bytes));
+CLUSTERD_MESSAGE(StorageGrowth, (subject, owner, mirror, filesystem, file_bytes, mirror_bytes, filesystem_bytes, is_alone));
+
+BOOST_DESCRIBE_STRUCT(BackupJob, (), (name, file, tool, path, skips_mount))
+CLUSTERD_MESSAGE(FindBackups, (mounts, copies));
+CLUSTERD_MESSAGE(FindBackups::Reply, (jobs, watched, stamp));
 
 BOOST_DESCRIBE_STRUCT(DiskMount, (), (device, mount, type, options))
 CLUSTERD_MESSAGE(SharedDisk, (bytes, names, contents, uuid, is_mounted, is_in_fstab, options, reservation_obstacle, objection));

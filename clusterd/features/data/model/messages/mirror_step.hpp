@@ -20,6 +20,7 @@ inline constexpr std::string_view mirror_files_directory = "/var/lib/clusterd-da
 inline constexpr std::string_view mirror_mounts_directory = "/var/lib/clusterd-data/volumes/";
 inline constexpr std::string_view mirror_files_folder = "/clusterd-mirrors/";  // In a directory that the user has chosen.
 inline constexpr std::int64_t mirror_file_unit = 1 << 20;
+inline constexpr std::int64_t small_sector_bytes = 512;
 
 struct MirrorLink {
     std::string own = {};
@@ -43,7 +44,12 @@ struct MirrorRecord {
     std::optional<std::int64_t> file_bytes = {};
     // It is set if the disk is /dev/GROUP/NAME, a logical volume that is created with this size unless it exists.
     std::optional<std::int64_t> volume_bytes = {};
+    std::optional<std::int64_t> sector_bytes = {};  // Of a file's loop device. Without it, they are 4096.
 
+    // `mirror restore` may have given the record another disk.
+    bool has_own_volume() const { return volume_bytes && disk.ends_with("/" + name); }
+    bool can_be_enlarged() const { return file_bytes || has_own_volume(); }
+    std::int64_t own_bytes() const { return file_bytes.value_or(volume_bytes.value_or(0)); }
     MirrorRecord for_peer() const;
     // Also sets the paths, which follow from the name.
     void keep_in_files(std::int64_t bytes, std::string const& directory = "");
@@ -60,13 +66,15 @@ enum class MirrorStep : std::uint8_t {
     remove,       // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
     // Version 0.3.0 lacks the following steps.
     inspect_room,  // Fails unless the record's file can have the record's size, or its disk is blank.
-    reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a file of that size.
-    enlarge,       // Enlarges the file to `file_bytes`.
-    resize,        // Makes DRBD use what both disks have gained.
+    reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a half of that size.
+    enlarge,       // Enlarges the file or logical volume to `file_bytes`.
+    resize,        // Makes DRBD use what both disks have gained. With `file_bytes`, that came from `enlarge`.
     // A version whose `look` sends no `missing_packages` lacks these steps of job/mirrors/verification.hpp.
     expect_verification,
     verify,
     follow_verification,
+    // Version 0.5.0 lacks this step, and enlarges no logical volume.
+    measure_room,
 };
 
 enum class MirrorOverwrite : std::uint8_t { nothing, metadata, everything };
@@ -92,6 +100,7 @@ struct MirrorRequest {
     // The duty sets these. A half that lacks the position is not attached. With `recheck`, `start` only detaches such a half.
     std::optional<MirrorPosition> required = {};
     std::optional<bool> recheck = {};
+    std::optional<bool> is_alone = {};  // `resize` does without the peer.
 };
 
 struct MirrorDisk {
@@ -101,6 +110,12 @@ struct MirrorDisk {
     std::int64_t filesystem_bytes = 0;       // Only for ext3, ext4 and xfs.
     std::string mirror_id = {};
     std::string fingerprint = {};
+};
+
+// The sizes that a half could reach.
+struct MirrorRoom {
+    std::int64_t ceiling = 0;  // It leaves the machine room to work.
+    std::int64_t limit = 0;    // A user may ask for so much.
 };
 
 struct MirrorVerification {
@@ -113,7 +128,7 @@ struct MirrorVerification {
 struct MirrorReply {
     std::string error = {};
     MirrorDisk disk = {};                     // After `look`, it has the size and the sector size of the DRBD device.
-    std::optional<MirrorRecord> record = {};  // `look` gives it the present size of its file.
+    std::optional<MirrorRecord> record = {};  // `look` gives it the present size of its file or logical volume.
     std::string disk_state = {};              // DRBD's word. It is empty if DRBD does not run the mirror.
     bool connected = false;
     std::vector<std::string> used_names = {};
@@ -123,6 +138,7 @@ struct MirrorReply {
     std::optional<bool> went_backwards = {};  // The half lacks the required position.
     std::optional<std::vector<std::string>> missing_packages = {};  // After `look`.
     std::optional<MirrorVerification> verification = {};            // The duty follows it until it is absent.
+    std::optional<MirrorRoom> room = {};
 
     bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
 };

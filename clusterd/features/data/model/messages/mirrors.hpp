@@ -58,6 +58,12 @@ struct InspectMirrorRoom {
     MirrorRecord record;
 };
 
+struct MeasureMirrorRoom {
+    static constexpr char const* name = "measure_mirror_room";
+    using Reply = MirrorRoom;
+    MirrorRecord record;
+};
+
 // With a size that the file has reached, such as 0, it is its own inverse.
 struct ReserveMirrorRoom {
     static constexpr char const* name = "reserve_mirror_room";
@@ -77,6 +83,8 @@ struct ResizeMirror {
     static constexpr char const* name = "resize_mirror";
     using Reply = NoReply;
     std::string mirror;
+    std::optional<std::int64_t> enlarged_to = {};  // By EnlargeMirrorFile.
+    std::optional<bool> is_alone = {};
 };
 
 struct StartMirror {

@@ -1,5 +1,6 @@
 // Checks that the next boot would get as far as clusterd.
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
+#include "clusterd/platform/machine/drbd_module.hpp"
 
 #include <fmt/format.h>
 
@@ -48,6 +49,11 @@ void check_fstab_devices(SelfCheckRequest const& request, SelfCheckResult& resul
 
 void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result) {
     check_fstab_devices(request, result);
+    watch_for_self_check("/boot", result);
+    if (std::string const obstacle = machine::drbd_obstacle_to_reboot(); !obstacle.empty()) {
+        std::size_t const end = obstacle.find(". ");
+        result.needs.push_back({.message = obstacle.substr(0, end), .next = obstacle.substr(end + 2) + "."});
+    }
     std::error_code error;
     std::string const target = std::filesystem::read_symlink("/etc/systemd/system/default.target", error).filename();
     if (target == "rescue.target" || target == "emergency.target")

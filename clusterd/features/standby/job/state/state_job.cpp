@@ -175,6 +175,7 @@ private:
     // A job that was added later would find no data after a move, and would not run where the data is.
     void add_jobs_to(StateReport& report, Facts const& facts) const {
         JobMarks marks;
+        marks.omits_backups = true;
         for (ResourceSpec const& each : group_.resources)
             if (each.type == "data") marks.paths.insert(each.attributes.at("path"));
         NamedPaths named;
@@ -254,7 +255,7 @@ private:
 // A package, a unit, a job or a link that is new changes one of these.
 Texts places_of_novelties() {
     Texts places = directories_of_usual_links();
-    std::ranges::copy(cron_files(), std::back_inserter(places));
+    std::ranges::copy(machine::cron_files(), std::back_inserter(places));
     for (char const* const pattern : {"/etc/cron.*", "/etc/systemd/system", "/etc/systemd/system/*.target.wants"})
         std::ranges::copy(machine::paths_matching(pattern), std::back_inserter(places));
     places.insert(places.end(), {machine::system_names().cron_tables, machine::package_manager().traits.database});

@@ -1,0 +1,84 @@
+#include "clusterd/features/data/duty/damage_watch.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/features/update/duty/operation_driver.hpp"
+#include "config/attributes.hpp"
+#include "resources/storage/damage.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace clusterd {
+
+bool DamageWatch::withholds(Event const& event) {
+    auto const* const changed = std::get_if<event::ResourceChanged>(&event);
+    if (changed == nullptr || is_passing_on_ || changed->state != ResourceState::failed || changed->action == 0) return false;
+    if (changed->message.find(needs_repair_words) == std::string::npos) return false;
+    ResourceSpec const* const resource = find_by_name(context_.node.spec(), changed->resource).resource;
+    if (resource == nullptr || resource->type != "filesystem") return false;
+    failed_[resource->name] = {*changed,
+                               context_.loop.at(context_.loop.now().mono, [this, name = resource->name] { take_offline(name); })};
+    return true;
+}
+
+void DamageWatch::take_offline(std::string const& resource) {
+    Command const command{.id = "damage-" + ops::random_id() + ops::random_id(),
+                          .verb = Verb::offline,
+                          .target = resource,
+                          .to = {},
+                          .user = "clusterd",
+                          .reason = "the filesystem needs a repair"};
+    pass_on_after(command.target, std::chrono::seconds(10));
+    context_.order(event::CommandGiven{command});
+}
+
+void DamageWatch::pass_on_after(std::string const& resource, Duration delay) {
+    failed_.at(resource).timer = context_.loop.at(context_.loop.now().mono + delay, [this, resource] {
+        is_passing_on_ = true;
+        if (auto const event = std::exchange(failed_.at(resource).withheld, std::nullopt)) context_.order(*event);
+        is_passing_on_ = false;
+    });
+}
+
+void DamageWatch::follow() {
+    std::erase_if(failed_, [this](auto const& each) { return !each.second.withheld && !is_held_offline(each.first); });
+    for (auto const& [resource, start] : failed_)
+        if (start.withheld && is_held_offline(resource)) pass_on_after(resource, Duration{0});
+}
+
+bool DamageWatch::is_held_offline(std::string const& resource) const {
+    GroupSpec const* const group = find_by_name(context_.node.spec(), resource).group;
+    DecisionPtr const decision = context_.node.decision();
+    return group != nullptr && decision && decision->groups.contains(group->name) &&
+           decision->groups.at(group->name).held_offline.contains(resource);
+}
+
+std::vector<Finding> DamageWatch::findings(std::vector<FilesystemSpace> const& measured) const {
+    std::set<std::string> damaged;
+    for (auto const& each : failed_) damaged.insert(each.first);
+    for (FilesystemSpace const& each : measured)
+        if (each.has_errors) damaged.insert(each.resource);
+    std::vector<Finding> all;
+    for (std::string const& name : damaged) {
+        Found const found = find_by_name(context_.node.spec(), name);
+        if (found.resource == nullptr) continue;
+        bool const is_down = is_held_offline(name);
+        all.push_back({.cause = Cause::filesystem_damaged,
+                       .message = fmt::format("The filesystem {} {}.", name,
+                                              is_down ? "is damaged, and stays offline until it is repaired"
+                                                      : "has recorded errors, so it may not mount again on either node"),
+                       .next = fmt::format("{} on {}: clusterctl repair {}",
+                                           is_down ? "Run" : "Make a backup. When its services may stop, run",
+                                           name_of(context_.node.spec(), context_.self), name),
+                       .group = found.group->name,
+                       .resource = name,
+                       .hinders = other(context_.self),
+                       .definite = Attributes(found.resource->attributes).text("fsck") != "never"});
+    }
+    return all;
+}
+
+}  // namespace clusterd
