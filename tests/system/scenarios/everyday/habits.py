@@ -256,7 +256,7 @@ def test_reports(pair):
     oracle = Oracle(pair, NotesWithCron)
     alpha, beta = pair.both
     alpha.write("/etc/cron.d/dump", "0 3 * * * root tar -cf /root/dump.tar /var/lib/notes\n")
-    wait_for("the job's report", lambda: "/etc/cron.d/dump" in str(findings(alpha, "state-unprotected")), limit=180, every=2)
+    wait_for("the job's report", lambda: "/etc/cron.d/dump" in str(findings(alpha, "backup-incomplete")), limit=180, every=2)
     alpha.sh("rm /etc/cron.d/dump")
     await_all_well(pair)
 

@@ -4,6 +4,8 @@ import os
 import random
 import time
 
+import pytest
+
 from harness.network import link_cut
 from harness.output import say
 from scenarios.kernels.steps import await_mirror, output_of, succeeds
@@ -158,15 +160,18 @@ def test_faults(pair):
     say(f"all {checker(pair).acknowledged()} acknowledged writes are kept")
 
 
+@pytest.mark.load(2)
+@pytest.mark.pair(machines="qemu")
 def test_short_memory(pair):
-    """Buffered and mapped writes keep the page cache dirty, while a process holds nearly all the memory of each node."""
+    """Buffered and mapped writes keep the page cache dirty, while a process holds nearly all the memory of each node.
+    The kernel is Debian's own."""
     pair.alpha.memory = pair.beta.memory = "320M"
     start_with_data(pair, "400M")
     for node in pair.both:
         node.sh("mkdir /run/held; mount -t ramfs none /run/held; "
                 "head -c $(($(awk '/MemAvailable/ { print $2 }' /proc/meminfo) - 50000))K /dev/zero >/run/held/memory")
-    written, end = 0, time.monotonic() + 600
-    while time.monotonic() < end:
+    written = 0
+    while written < 6 * 320:
         pair.alpha.sh(f"dd if=/dev/zero of={DATA}/buffered bs=1M count=200 conv=notrunc; /usr/bin/python3 -c \""
                       f"import mmap; file = open('{DATA}/buffered', 'r+b'); pages = mmap.mmap(file.fileno(), 64 << 20); "
                       f"pages[::4096] = b'x' * 16384\"")
