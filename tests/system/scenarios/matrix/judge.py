@@ -126,7 +126,10 @@ class Play:
         """A frozen node keeps its own half of a mirror mounted, so only addresses and acknowledged writes count."""
         if doubled := [each for each in self.incidents("two-owners", outside=self.site.unguarded) if "address" in each]:
             raise LabError(doubled[0])
-        if (crashes := self.incidents("crash")) and not any(name in ("killed", "failing-disk") for name, _ in self.cell.blows):
+        faults, crashes = {name for name, _ in self.cell.blows}, self.incidents("crash")
+        if "freeze" in faults:  # It outlasts the permit, so systemd's watchdog may end the daemon.
+            crashes = [each for each in crashes if "Main process exited, code=killed, status=6/ABRT" not in each]
+        if crashes and not faults & {"killed", "failing-disk"}:
             raise LabError(crashes[0])
         for client in self.site.clients if "healed" in self.figures else ():
             writes = list(client.writes)
