@@ -29,7 +29,10 @@ void check_mentions(std::string const& text) {
 }
 
 void check_backups(std::string const& text) {
-    auto const read = [&text](std::string const& path) { return std::map<std::string, std::string>{{path, text.substr(0, 300)}}; };
+    int files = 0;
+    auto const read = [&](std::string const& path) {
+        return std::map<std::string, std::string>{{path, ++files <= 3 ? text.substr(0, 300) : ""}};
+    };
     for (auto const& run : clusterd::backups::backups_in("job", text, read))
         for (std::string const& root : run.roots)
             if (!root.empty() && !root.starts_with('/')) std::abort();
