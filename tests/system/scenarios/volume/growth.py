@@ -142,7 +142,8 @@ def test_released_mirror(pair, archive, tmp_path):
     await_mirror(pair)
     pair.alpha.clusterctl("online app")
     pair.alpha.sh(f"fallocate -l 40M {NOTES}/large")
-    screen = type_block(pair.alpha, Block("", "clusterctl apply --new-defaults"), {r"\[y/[nN]\]:? $": "y"} | CONFIRMATIONS)
+    command = Block("", "# on alpha\nclusterctl apply --new-defaults\n")
+    screen = type_block(pair.alpha, command, {"shrink again.*: $": "yes"} | CONFIRMATIONS)
     assert "May it grow" in screen
     await_size(pair.alpha, 100)
     pair.alpha.clusterctl("move app beta")
