@@ -6,7 +6,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/applications DESTINATION share/cl
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd-update.timer clusterd-administer.socket DESTINATION lib/systemd/system)
-install(PROGRAMS update-node scratch-databases seal-data leave-data DESTINATION libexec/clusterd)
+install(PROGRAMS update-node data-versions scratch-databases seal-data leave-data DESTINATION libexec/clusterd)
 install(FILES update-application DESTINATION libexec/clusterd)
 install(CODE [[
   set(wants "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/sysinit.target.wants")

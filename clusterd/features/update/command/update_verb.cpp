@@ -1,6 +1,7 @@
 // `clusterctl update`: the plan and the question. The steps are in features/update/model/update_steps.cpp.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/update/command/following.hpp"
+#include "clusterd/features/update/command/late_migration.hpp"
 #include "clusterd/features/update/command/move_precautions.hpp"
 #include "clusterd/features/update/command/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
@@ -20,7 +21,7 @@ namespace {
 
 struct UpdateRequest {
     ops::Order order;
-    std::string wait_limit = "20min";
+    std::string wait_limit = "20min", migrate, migrated;
     bool yes = false, dry_run = false, resume = false, abort = false, no_failback = false, no_trial = false, force = false;
 };
 
@@ -84,6 +85,8 @@ void confirm_update() {
 }
 
 int run_update(Options const& options, UpdateRequest const& asked) {
+    if (!asked.migrate.empty() || !asked.migrated.empty())
+        return migrate_late(options, asked.migrate + asked.migrated, !asked.migrate.empty());
     ops::Order const order = update_order(options, asked);
     Daemon daemon(options.socket);
     if (asked.resume || asked.abort) {
@@ -132,8 +135,17 @@ void add_update(Syntax const& app, Options const& options, Chosen& chosen) {
     Argument const aborting =
         verb.add_flag("--abort", asked->abort,
                       "End the update, and resume the node that it has paused. An installation in progress finishes first");
-    resuming.excludes(aborting);
-    for (Argument const& option : of_a_new_update) option.excludes(resuming).excludes(aborting);
+    Argument const migrating = verb.add_option("--migrate", asked->migrate,
+                                               "Only run the scripts of the packages that were upgraded without this group's data")
+                                   .type_name("GROUP");
+    Argument const accepting =
+        verb.add_option("--migrated", asked->migrated, "Only record that this group's data fits the installed packages")
+            .type_name("GROUP");
+    resuming.excludes(aborting).excludes(migrating).excludes(accepting);
+    aborting.excludes(migrating).excludes(accepting);
+    migrating.excludes(accepting);
+    for (Argument const& option : of_a_new_update)
+        option.excludes(resuming).excludes(aborting).excludes(migrating).excludes(accepting);
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return run_update(options, *asked); }; });
 }
 

@@ -12,6 +12,8 @@ std::unique_ptr<Duty> make_checked_commands_duty(DutyContext const& context, Dut
 std::unique_ptr<Duty> make_failbacks_duty(DutyContext const& context, DutyPost& post);
 // Lets a warm start bind to an address that has not arrived yet, and makes sure that the start has lasted.
 std::unique_ptr<Duty> make_warm_starts_duty(DutyContext const& context, DutyPost& post);
+// Remembers which version has migrated each application's data, and warns if its owner has another.
+std::unique_ptr<Duty> make_data_versions_duty(DutyContext const& context, DutyPost& post);
 
 // The duty `operations` starts updates, restarts and drills, and keeps their records on both nodes.
 std::unique_ptr<Duty> make_operations_duty(DutyContext const& context, DutyPost& post);

@@ -33,9 +33,18 @@ std::vector<std::string> groups_with_state_on(View const& view, std::string cons
     return groups;
 }
 
-std::string describe_applications(View const& view, std::vector<std::string> const& groups) {
+}  // namespace
+
+std::vector<std::string> applications_with_state(Spec const& spec) {
+    std::vector<std::string> names;
+    for (GroupSpec const& group : spec.groups)
+        if (keeps_state(group) && has_application(group)) names.push_back(group.name);
+    return names;
+}
+
+std::string describe_applications(Spec const& spec, std::vector<std::string> const& groups) {
     std::string text;
-    for (GroupSpec const& group : view.spec.groups) {
+    for (GroupSpec const& group : spec.groups) {
         if (std::ranges::count(groups, group.name) == 0) continue;
         for (FilesSpec const& files : group.files) text += fmt::format("path|{}|{}\n", group.name, files.path);
         for (ResourceSpec const& resource : group.resources) {
@@ -52,6 +61,8 @@ std::string describe_applications(View const& view, std::vector<std::string> con
     return text;
 }
 
+namespace {
+
 // The script answers with the groups for which it has packages to install.
 void note_affected_groups(Migration& migration, std::string const& answer) {
     std::istringstream words(answer);
@@ -64,7 +75,7 @@ std::optional<Verdict> run_package_script(Turn const& turn, std::vector<std::str
     if (turn.has_asked()) return turn.package_outcome(what);
     JobOrder order = turn.package_order();
     order.tried_versions = turn.operation.migration->versions;
-    order.applications = describe_applications(turn.view, groups);
+    order.applications = describe_applications(turn.view.spec, groups);
     return Task(std::move(order));
 }
 

@@ -12,6 +12,10 @@ inline bool is_migration_step(StepKind kind) {
 // Whether the resource is a service that runs on one node, and is not one of clusterd's units for cron jobs.
 bool is_application_unit(ResourceSpec const& resource);
 
+std::vector<std::string> applications_with_state(Spec const& spec);
+// The lines that packaging/update-application reads.
+std::string describe_applications(Spec const& spec, std::vector<std::string> const& groups);
+
 // Adds the steps for each node that owns an application with data, and the notes for the plan.
 void plan_migrations(Operation& update, View const& view);
 Verdict migration_step(Turn const& turn);

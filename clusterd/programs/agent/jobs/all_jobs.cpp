@@ -27,6 +27,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"mirror-watch", mirrors::run_watch_job});
     all.push_back({"procedure", procedures::run_action_job<procedures::perform_procedure_action>});
     all.push_back({"operation", ops::run_operation_job});
+    all.push_back({"data-versions", ops::run_data_versions_job});
     all.push_back({"adoption", run_adoption_job});
     all.push_back({"audit", run_audit_job});
     all.push_back({"data", procedures::run_action_job<procedures::perform_data_action>});

@@ -25,6 +25,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"procedure", make_procedure_duty});
     all.push_back({"operations", ops::make_operations_duty});
+    all.push_back({"data-versions", ops::make_data_versions_duty});
     all.push_back({"moves", ops::make_checked_commands_duty});
     all.push_back({"failbacks", ops::make_failbacks_duty});
     all.push_back({"warm-starts", ops::make_warm_starts_duty});
