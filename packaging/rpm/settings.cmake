@@ -41,7 +41,15 @@ set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")
 set(CPACK_RPM_POST_INSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/post)
 set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/preun)
-set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/postun)
+# CPack has no setting for triggers, so they follow the last script. They do for an upgrade what dpkg-hook does.
+file(READ ${CMAKE_CURRENT_LIST_DIR}/postun postun)
+file(WRITE ${build_tree}/rpm-postun "${postun}
+%transfiletriggerun -- /usr /opt /var /srv
+/usr/libexec/clusterd/seal-data scratch || :
+%transfiletriggerpostun -- /usr /opt /var /srv
+/usr/libexec/clusterd/seal-data close || :
+")
+set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${build_tree}/rpm-postun)
 
 set(CPACK_RPM_USER_FILELIST "%config(noreplace) /etc/default/clusterd" "%config(noreplace) /etc/pam.d/clusterd"
     "%license /usr/share/licenses/clusterd/LICENSE")
