@@ -114,7 +114,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(installation clusterd/features/setup/machine actions)
   room(applications clusterd/features/protect/machine machine accounts)
   room(resources resources guardclient daemonclient net databases machine ${SGUTILS})
-  room(agents agents wire guardclient net databases)
+  room(agents agents wire guardclient net databases machine)
 
   target_link_libraries(resources PUBLIC agents)   # a virtual server checks its real servers
   target_link_libraries(resources PUBLIC daemonclient)   # a copied directory gets its lease from the daemon

@@ -1,5 +1,6 @@
 #include "agents/patience.hpp"
 
+#include "agents/moved_port.hpp"
 #include "agents/service_activity.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -22,9 +23,10 @@ constexpr Duration timeout_tolerance = std::chrono::milliseconds(200);
 
 class PatientAgent final : public Agent {
 public:
-    PatientAgent(AgentPtr plain, HealthSpec const& check, std::string resource, GuardClient& guard)
+    PatientAgent(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard)
         : plain_(std::move(plain)),
-          resource_(std::move(resource)),
+          moved_(check, resource, guard),
+          resource_(resource.name),
           guard_(guard),
           patience_(patience_of(check)),
           timeout_(check.timeout) {
@@ -36,7 +38,10 @@ public:
         if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
     }
 
-    CheckOutcome check(Instant /*deadline*/) override {
+    CheckOutcome check(Instant /*deadline*/) override { return moved_.review(port_, check_patiently()); }
+
+private:
+    CheckOutcome check_patiently() {
         Instant const began = boot_now();
         Instant const deadline = began + (has_failed_ ? timeout_ : std::max(patience_, timeout_));
         CheckOutcome outcome = plain_->check(deadline);
@@ -54,7 +59,6 @@ public:
         return {Health::degraded, fmt::format("slow: the answer took {:.1f} s", static_cast<double>(to_ms(took)) / 1000)};
     }
 
-private:
     // The kernel completes the connections of a server that hangs.
     bool has_stuck_clients(Instant now) {
         if (now < next_look_) return false;
@@ -114,6 +118,7 @@ private:
     }
 
     AgentPtr const plain_;
+    MovedPort moved_;
     std::string const resource_;
     GuardClient& guard_;
     Duration const patience_, timeout_;
@@ -140,7 +145,7 @@ Duration longest_run_of(HealthSpec const& check) {
 
 AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard) {
     if (patience_of(check) == Duration{0}) return plain;
-    return std::make_unique<PatientAgent>(std::move(plain), check, resource.name, guard);
+    return std::make_unique<PatientAgent>(std::move(plain), check, resource, guard);
 }
 
 }  // namespace clusterd

@@ -48,6 +48,8 @@ struct DriverContext {
     // For replicated resources, from any thread: reports the server's state as read just after `sampled`, and reads the cluster's view.
     std::function<void(Instant sampled, CopyState const&)> copy_observed = {};
     std::function<CopyView()> copy_view = {};
+    // Moves the deadline of the running action. Only call it after Driver::be_patient(true).
+    std::function<void(Instant)> extend = {};
 };
 
 class Driver {
@@ -69,6 +71,8 @@ public:
     virtual void announce(int /*times*/) {}
     // Attributes for which is_habit() is true have changed. It may be called beside any other call, and returns at once.
     virtual void adjust(ResourceSpec const& /*resource*/) {}
+    // Whether the next action may outlast its deadline, with DriverContext::extend.
+    virtual void be_patient(bool /*patient*/) {}
     // For replicated resources (replication/replicated_driver.hpp). Like probe(), it reports the server's state before it returns.
     virtual Result<Done> copy_call(ActionKind /*kind*/, Instant /*deadline*/) { return Error{"the resource is not replicated"}; }
 };

@@ -39,6 +39,10 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
     else
         finding = &found.add(hold.state == HoldStatus::State::held ? Cause::unit_held : Cause::hold_forgotten,
                              fact + ". It stays stopped, and its data stays available.", "When your work is done, " + start + ".");
+    if (!hold.disabled_on.empty()) {
+        finding->message += fmt::format(" It is disabled or masked on {}, so a reboot does not start it.", hold.disabled_on);
+        finding->next += fmt::format(" Unmask and enable it on {} first.", hold.disabled_on);
+    }
     if (has_started_without_data(found.status, resource.name, *group.owner)) {
         std::string const& peer = found.status.nodes[at(other(*group.owner))].name;
         finding->message = fmt::format("{}. Its start has failed, because the copy on {} is not current.", fact, owner);

@@ -329,6 +329,7 @@ struct Cluster {
     void command(NodeIndex n, Command const& command);
     void leave(NodeIndex n, bool machine_stops = false);
     void systemctl(NodeIndex n, std::string const& resource, bool stops);
+    void intervene(NodeIndex n, std::string const& resource, Intervention seen);
     void force(NodeIndex n);                         // quorum force
     void lose_store(NodeIndex n);                    // a new, empty state store at its next start
 

@@ -220,11 +220,15 @@ void Cluster::resource_dies(NodeIndex n, std::string const& resource) {
 }
 
 void Cluster::systemctl(NodeIndex n, std::string const& resource, bool stops) {
+    intervene(n, resource, stops ? Intervention::stopped : Intervention::none);
+}
+
+void Cluster::intervene(NodeIndex n, std::string const& resource, Intervention seen) {
     Machine& m = machine(n);
     auto const found = m.running.find(resource);
     if (!m.guard || found == m.running.end() || found->second.truth != Truth::on || found->second.busy) return;
-    found->second.held = stops;
-    deliver(m, event::ResourceChanged{resource, 0, ResourceState::online, "", true, "", stops ? Intervention::stopped : Intervention::none});
+    found->second.held = seen == Intervention::stopped || seen == Intervention::disabled;
+    deliver(m, event::ResourceChanged{resource, 0, ResourceState::online, "", true, "", seen});
 }
 
 void Cluster::resource_sticks(NodeIndex n, std::string const& resource, Ns until) {

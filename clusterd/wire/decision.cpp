@@ -32,7 +32,7 @@ std::map<std::string, std::uint64_t> with_probations(std::map<std::string, std::
 }
 
 // Holds and pins are listed in the same way. The value of a hold is four times its time plus its phase, and otherwise a node.
-constexpr char hold_prefix = '=';
+constexpr char hold_prefix = '=', disabled_prefix = '~';  // The second sorts after the first.
 constexpr char held_replica_key[] = "@held-replica", pin_key[] = "@pinned";
 
 std::map<std::string, std::uint64_t> with_holds(std::map<std::string, std::uint64_t> orders, GroupDecision const& group) {
@@ -42,6 +42,8 @@ std::map<std::string, std::uint64_t> with_holds(std::map<std::string, std::uint6
     if (group.pinned_to) add(pin_key, at(*group.pinned_to));
     if (group.held_replica) add(held_replica_key, at(*group.held_replica));
     for (auto const& [resource, hold] : group.holds) add(hold_prefix + resource, static_cast<std::uint64_t>(hold.since_wall_ms) * 4 + static_cast<std::uint64_t>(hold.phase));
+    for (auto const& [resource, hold] : group.holds)
+        if (hold.disabled_on) add(disabled_prefix + resource, at(*hold.disabled_on));
     return orders;
 }
 
@@ -106,6 +108,7 @@ GroupDecision read_group(wire::Reader& r) {
     for (auto const& [name, counter] : read_orders(r)) {
         if (name.starts_with(probation_prefix)) g.on_probation.insert(name.substr(1));
         else if (name.starts_with(hold_prefix)) g.holds[name.substr(1)] = {static_cast<std::int64_t>(counter / 4), static_cast<Hold::Phase>(counter % 4)};
+        else if (name.starts_with(disabled_prefix) && g.holds.contains(name.substr(1))) g.holds[name.substr(1)].disabled_on = counter == 0 ? NodeIndex::a : NodeIndex::b;
         else if (name == held_replica_key || name == pin_key) (name == pin_key ? g.pinned_to : g.held_replica) = counter == 0 ? NodeIndex::a : NodeIndex::b;
         else g.fail_orders.emplace(name, counter);
     }

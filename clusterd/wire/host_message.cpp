@@ -42,7 +42,7 @@ State state(Reader& r) {
     if (r.left() == 0) return s;
     s.obstacle = r.string(max_text);
     bool const has_intervention = r.left() != 0;
-    if (has_intervention) s.intervention = r.enumeration(Intervention::restarting);
+    if (has_intervention) s.intervention = r.enumeration(Intervention::broken);
     if (has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
     return s;
 }
@@ -83,7 +83,8 @@ void body(Writer& w, Forget const& m) {
 }
 void body(Writer& w, Action const& m) {
     w.u64(m.ticket), w.enumeration(m.kind), w.string(m.resource), put(w, m.timeout);
-    if (m.held) w.boolean(true);
+    if (m.held || m.patient) w.boolean(m.held);
+    if (m.patient) w.boolean(true);
 }
 void body(Writer& w, Checks const& m) {
     w.string(m.resource), w.boolean(m.run);
@@ -209,8 +210,10 @@ void read(Reader& r, Action& m) {
     m.kind = r.enumeration(ActionKind::wait_off);
     m.resource = r.string(max_name);
     m.timeout = duration(r);
-    m.held = r.left() != 0;
-    if (m.held && !r.boolean()) r.fail("an optional field is present but empty");
+    if (r.left() == 0) return;
+    m.held = r.boolean();
+    m.patient = r.left() != 0;
+    if (m.patient ? !r.boolean() : !m.held) r.fail("an optional field is present but empty");
 }
 void read(Reader& r, Checks& m) {
     m.resource = r.string(max_name);

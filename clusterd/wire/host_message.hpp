@@ -51,6 +51,7 @@ struct Action {
     std::string resource;
     Duration timeout{};
     bool held = false;  // See effect::ResourceAction. It is written only if it is set.
+    bool patient = false;  // Likewise.
 };
 struct Checks {
     std::string resource;
@@ -73,7 +74,7 @@ struct Busy {
     ActionKind kind = ActionKind::probe;
     std::string resource;
     Duration left{};
-};  // at Hello
+};  // at Hello, and when a patient action needs more time
 struct ActionDone {
     std::uint64_t ticket = 0;
     std::string resource;

@@ -339,6 +339,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");
     made.offline_timeout = given.duration("offline-timeout");
+    made.written = {.start = given.given("online-timeout"), .stop = given.given("offline-timeout")};
     if (given.given("hold-warning")) made.hold_warning = given.duration("hold-warning");
     made.isolate = given.yes("isolate");
     std::size_t const group_index = spec_.groups.size(), index = of.resources.size();
@@ -424,6 +425,7 @@ void SpecBuilder::param(Element const& e, ResourceSpec& of) {
 void SpecBuilder::restart(Element const& e, ResourceSpec& of) {
     ElementAttributes const given(e, {&element("restart").attributes}, problems_);
     children(e, {});
+    of.written.restart = true;
     of.restart.limit = static_cast<int>(given.integer("limit"));
     of.restart.period = given.duration("period");
     of.restart.delay = given.duration("delay");

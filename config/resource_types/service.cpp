@@ -21,10 +21,7 @@ void validate_service(ElementValidation const& element) {
 
 TypeInfo service_type() {
     std::vector<Attribute> attributes{
-        {.name = "unit",
-         .kind = AttributeKind::unit,
-         .description = "the systemd unit; do not enable the unit at boot on either node",
-         .required = true},
+        {.name = "unit", .kind = AttributeKind::unit, .description = "the systemd unit", .required = true},
         {.name = "stop-signal",
          .kind = AttributeKind::choice,
          .description = "a signal to send to the main process when the stop begins; set this attribute if a normal stop of the "

@@ -168,10 +168,14 @@ public:
         unwatch();
         auto const known = context_.guard.processes(resource_.name);
         if (!known) return unknown(known.error());
+        Instant const limit = std::min(boot_now() + stop_timeout_, before_deadline(deadline));
         for (ProcessInfo const& p : *known)
             if (p.role == "main" && p.running) ask_to_end(p.pid, before_deadline(deadline));
             else if (went_into_background(p)) ask_daemon_to_end(before_deadline(deadline));
-        return end_all();
+        bool const is_forced = stop_timeout_ > Duration{0} && ms_left(limit) == 0;
+        DriverOutcome outcome = end_all();
+        if (is_forced && outcome.message.empty()) outcome.message = say("the process did not stop in time, and was killed, so it may not have saved its state");
+        return outcome;
     }
 
     DriverOutcome kill(Instant) override {

@@ -3,16 +3,20 @@
 
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
+#include "resources/commands/failed_change.hpp"
 #include "resources/commands/manual_stop.hpp"
 #include "resources/commands/package_reconfiguration.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_daemons.hpp"
+#include "resources/commands/unit_enablement.hpp"
+#include "resources/commands/unit_patience.hpp"
 #include "resources/commands/unit_problems.hpp"
 
 #include <fmt/format.h>
@@ -45,9 +49,10 @@ constexpr Duration unit_warning_pace = std::chrono::seconds(3);
 constexpr Duration longest_pause_between_starts = std::chrono::seconds(30);
 
 // RemainAfterExit= keeps a oneshot unit active after its run, so that the run is not mistaken for a failure and repeated.
-std::string supervision_drop_in(UnitState const& state, std::string const& dependency) {
-    std::string text = "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n[Unit]\nStartLimitIntervalSec=0\n" + dependency;
-    if (!is_trigger_unit(state.id)) text += "[Service]\nRestart=no\n";
+std::string supervision_drop_in(UnitState const& state, std::string const& dependency, bool keeps_restart) {
+    std::string text = "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n[Unit]\nIgnoreOnIsolate=yes\n" + dependency;
+    if (!keeps_restart || !state.restarts) text += "StartLimitIntervalSec=0\n";
+    if (!is_trigger_unit(state.id)) text += keeps_restart ? "[Service]\n" : "[Service]\nRestart=no\n";
     if (state.type == "oneshot") text += "RemainAfterExit=yes\n";
     return text;
 }
@@ -69,6 +74,7 @@ public:
     Service(ResourceSpec resource, DriverContext context)
         : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")), warm_(is_warm(resource_)), condition_(resource_.name, unit_), manual_(resource_.name, condition_), holds_(can_be_held(resource_)) {
         wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+        take_rules(resource_);
     }
     ~Service() override {
         stopping_ = true;
@@ -79,6 +85,7 @@ public:
     }
 
     DriverOutcome probe(Instant deadline) override {
+        bool const was_online = watched_ != 0;
         unwatch();
         stray_ = false;
         auto bus = SystemdManager::connect(deadline);
@@ -92,6 +99,8 @@ public:
             return watch_online(**bus, *state);
         }
         if (holds_ && condition_.start_allowed() && (condition_.start_is_held() || is_stopped_by_hand(**bus, *state))) return watch_held(**bus, *state);
+        bool const is_between_runs = state->awaits_restart() || (was_online && (state->job || !state->ended() || !change_.complaint().empty()));
+        if (is_between_runs && condition_.start_allowed()) return watch_between_runs(**bus, *state);
         if (!state->ended() || state->job) {
             if (condition_.in_maintenance()) watch_for_start();
             return failed("systemd is about to start or stop the unit");
@@ -110,10 +119,13 @@ public:
     DriverOutcome start_held(Instant deadline) override { return admit(deadline, true); }
 
     void adjust(ResourceSpec const& resource) override {
-        if (holds_.exchange(can_be_held(resource)) == can_be_held(resource)) return;
+        bool const has_other_rules = take_rules(resource);
+        if (holds_.exchange(can_be_held(resource)) == can_be_held(resource) && !has_other_rules) return;
         drop_ins_are_old_ = true;
         wake();
     }
+
+    void be_patient(bool patient) override { patient_ = patient; }
 
     DriverOutcome admit(Instant deadline, bool held) {
         unwatch();
@@ -135,16 +147,24 @@ public:
         if ((held || stopped_meanwhile) && !before->runs()) return watch_held(**bus, *before);
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
         auto const began = std::chrono::system_clock::now();
-        auto const started = order(*bus, deadline, &Service::start_unit);
-        auto const after = (*bus)->state(unit_);
+        if (before->restarts) (void)(*bus)->reset_failed(unit_);  // Moves must not use up the unit's start limit.
+        auto started = order_patiently(*bus, deadline, &Service::start_unit);
+        auto after = (*bus)->state(unit_);
+        if (after && after->awaits_restart()) {
+            after = await_own_restart(**bus, *after, deadline - to_clean_up);
+            if (after && after->runs()) started = Done{};
+            (*bus)->deadline(deadline);
+        }
         if (!after) return failed_with(after.error());
         if ((*bus)->last_job_result() == "canceled" && is_stopped_by_hand(**bus, *after)) return watch_held(**bus, *after);
         if (!started || !after->runs()) {
-            has_failed_ = true;
-            std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
+            std::string const how = after->ended() || after->awaits_restart() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
             std::string const logged = os::last_messages_of_unit(after->id, began);
-            return failed_with(fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
-                                           os::remark_on_denial_since(began), unit_));
+            std::string const message = fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
+                                                    os::remark_on_denial_since(began), unit_);
+            if (!after->job && change_.explains(*after, message)) return watch_between_runs(**bus, *after);
+            has_failed_ = true;
+            return failed_with(message);
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
@@ -153,15 +173,23 @@ public:
     }
 
     DriverOutcome stop(Instant deadline) override {
+        bool const was_online = watched_ != 0;
         unwatch();
         condition_.forbid_start();  // first, or a client of its socket would start it again
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
         if (stray_) [[maybe_unused]] auto const restored = take_control(**bus);  // its drop-in may have been removed
-        auto const stopped = order(*bus, stray_ ? std::min(deadline, boot_now() + stray_stop_timeout) : deadline, &Service::stop_units);
+        bool const was_down = has_failed_ || !change_.complaint().empty();
+        change_.stopped();
+        // A reboot can follow `disable --now` before the watch has seen it.
+        bool is_disabled = false;
+        if (obeys_ && holds_ && was_online)
+            if (auto const before = (*bus)->state(unit_)) is_disabled = before->ended() && was_disabled_by_hand(**bus, *before);
+        auto const stopped = stray_ ? order(*bus, std::min(deadline, boot_now() + stray_stop_timeout), &Service::stop_units) : order_patiently(*bus, deadline, &Service::stop_units);
         (*bus)->deadline(deadline);
-        DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error());
+        DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error(), was_down);
         if (outcome.state != ResourceState::offline) return outcome;
+        if (is_disabled) outcome.intervention = Intervention::disabled;
         if (holds_) ManualStop::show_in_wrapper(**bus, unit_, false);
         if (has_failed_.exchange(false) && holds_) {
             manual_.arm(**bus);
@@ -202,18 +230,43 @@ private:
         }
     }
 
+    // It moves `deadline` for as long as the unit's own settings give it more time.
+    Result<Done> order_patiently(std::unique_ptr<SystemdManager>& bus, Instant& deadline, Result<Done> (Service::*what)(SystemdManager&) const) {
+        Duration const slice = std::clamp<Duration>(deadline - boot_now(), 4 * to_clean_up, UnitPatience::slice);
+        UnitPatience patience(resource_.name, context_.guard);
+        for (stop_signal_ = stop_signal_of(resource_);; stop_signal_ = 0) {
+            Result<Done> done = order(bus, deadline, what);
+            if (done || !patient_ || !context_.extend || !bus->last_job_result().empty() || ms_left(deadline - 2 * to_clean_up) > 0) return done;
+            context_.extend(deadline = boot_now() + slice);
+            bus->deadline(deadline);
+            auto const state = bus->state(unit_);
+            if (!state || (state->job && !patience.lasts(*bus, *state))) return done;
+            if (!state->job) return Done{};  // The caller judges the unit's state.
+        }
+    }
+
+    // True if they have changed.
+    bool take_rules(ResourceSpec const& resource) {
+        auto const rules = read_unit_rules(resource.attributes);
+        change_.configure(rules);
+        is_checked_ = !resource.health.empty();
+        bool const keeps = rules && rules->keeps_restart;
+        bool const is_other_policy = keeps_restart_.exchange(keeps) != keeps;
+        return obeys_.exchange(rules.has_value()) != rules.has_value() || is_other_policy;
+    }
+
     Result<Done> start_unit(SystemdManager& bus) const {
         std::string_view const mode = manual_.start_mode(bus, unit_);
         if (holds_ && mode != "replace") manual_.arm(bus);
         return bus.start(unit_, mode.data());
     }
     Result<Done> stop_units(SystemdManager& bus) const {
-        if (!is_trigger_unit(unit_)) return bus.stop(unit_, stop_signal_of(resource_));
+        if (!is_trigger_unit(unit_)) return bus.stop(unit_, stop_signal_);
         auto const state = bus.state(unit_);
         if (!state) return Error{state.error()};
         auto const triggered = triggered_by_it(bus, *state);
         auto const stopped = bus.stop(unit_);
-        return stopped && triggered ? bus.stop(triggered->to_stop, stop_signal_of(resource_)) : stopped;
+        return stopped && triggered ? bus.stop(triggered->to_stop, stop_signal_) : stopped;
     }
 
     // The service that this timer or socket starts, unless that service is a resource itself.
@@ -237,6 +290,8 @@ private:
     // The unit runs. From now on its end is told, also one that came before this.
     DriverOutcome watch_online(SystemdManager& bus, UnitState const& state) {
         std::string const warnings = warnings_about(bus, state);
+        change_.started(state);
+        own_restarts_ = state.own_restarts;
         begin_watch(watched_, warnings, Intervention::none, state.started);
         if (holds_) ManualStop::show_in_wrapper(bus, state.id, true);
         return {ResourceState::online, warnings, true};
@@ -245,8 +300,25 @@ private:
     DriverOutcome watch_held(SystemdManager& bus, UnitState const& state) {
         auto const named = name_to_guard(bus, state);
         if (auto const allowed = named ? condition_.allow_start(true) : named; !allowed) return failed(allowed.error());
-        begin_watch(watched_, {}, Intervention::stopped);
-        return {.state = ResourceState::online, .message = {}, .intervention = Intervention::stopped};
+        Intervention const hold = kind_of_hold(bus, state);
+        begin_watch(watched_, {}, hold);
+        return {.state = ResourceState::online, .message = {}, .intervention = hold};
+    }
+    Intervention kind_of_hold(SystemdManager& bus, UnitState const& state) const {
+        return obeys_ && was_disabled_by_hand(bus, state) ? Intervention::disabled : Intervention::stopped;
+    }
+    // The unit may run here, and systemd or an administrator is working on it.
+    DriverOutcome watch_between_runs(SystemdManager& bus, UnitState const& state) {
+        if (auto const named = name_to_guard(bus, state); !named) return unknown(named.error());
+        std::string const complaint = change_.complaint();
+        Intervention const seen = !complaint.empty() ? Intervention::broken : is_resting(state) ? Intervention::none : Intervention::restarting;
+        own_restarts_ = state.own_restarts;
+        begin_watch(watched_, {}, seen);
+        return {.state = ResourceState::online, .message = complaint, .intervention = seen};
+    }
+    // A worker that nobody checks has finished a run, and Restart= begins the next one.
+    bool is_resting(UnitState const& state) const {
+        return state.restarts && !is_checked_ && state.result == "success" && !state.ended() && (state.own_restarts > 0 || !state.job);
     }
     bool is_stopped_by_hand(SystemdManager& bus, UnitState const& state) const {
         return holds_ && manual_.was_ordered(bus, state) && manual_.is_deliberate(bus, state);
@@ -287,11 +359,13 @@ private:
     }
 
     // After an order to stop: has it ended, and nothing of it is left? Else by force.
-    DriverOutcome settle(SystemdManager& bus, std::string const& why) const {
+    DriverOutcome settle(SystemdManager& bus, std::string const& why, bool was_down) const {
         auto state = bus.state(unit_);
         if (!state) return unknown_with(state.error());
         auto left = context_.guard.count(resource_.name);
         if (!left) return unknown(left.error());
+        bool const is_forced = !state->ended() || (state->result == "timeout" && !was_down);
+        char const* const limit = state->ended() ? "TimeoutStopSec=" : "offline-timeout";
         if (!state->ended() || *left > 0) {
             left = context_.guard.kill_all(resource_.name);
             if (!left) return unknown(left.error());
@@ -303,7 +377,9 @@ private:
         if (state->load == "not-found") return disowned();
         if (!state->ended()) return failed(fmt::format("systemd still reports the unit as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
         if (state->active == "failed") [[maybe_unused]] auto const forgotten = bus.reset_failed(unit_);
-        return disowned();
+        DriverOutcome outcome = disowned();
+        if (is_forced && outcome.message.empty()) outcome.message = say(fmt::format("the unit did not stop within its {}, and was killed, so it may not have saved its state", limit));
+        return outcome;
     }
 
     static std::string how_it_ended(UnitState const& s) {
@@ -323,9 +399,16 @@ private:
     // ---- drop-ins
 
     // Installs the drop-ins, and returns the unit's state.
-    Result<UnitState> take_control(SystemdManager& bus) const {
-        static std::atomic<int> writers{0};  // the drivers of this host that may be about to need a reload
+    Result<UnitState> take_control(SystemdManager& bus, bool only_if_kept = false) const {
+        std::lock_guard const lock(drop_ins_mutex_);
+        only_if_kept_ = only_if_kept;
         bool changed = false;
+        auto const state = renew_once(bus, changed);
+        // An earlier drop-in may have hidden the unit's own Restart=.
+        return state && keeps_restart_ && std::exchange(changed, false) ? renew_once(bus, changed) : state;
+    }
+    Result<UnitState> renew_once(SystemdManager& bus, bool& changed) const {
+        static std::atomic<int> writers{0};  // the drivers of this host that may be about to need a reload
         ++writers;
         auto const state = write_drop_ins(bus, changed);
         --writers;
@@ -339,20 +422,28 @@ private:
     // Sets `changed` if systemd has to reload, even if there is an error afterwards.
     Result<UnitState> write_drop_ins(SystemdManager& bus, bool& changed) const {
         auto const state = bus.state(unit_);
-        if (!state) return state;
+        if (!state || (only_if_kept_ && state->load != "loaded")) return state;
         for (Result<bool> const& written : {holds_ ? manual_.install(state->id) : Result<bool>(manual_.uninstall()),
-                                            take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "")), confine_triggered(bus, *state),
-                                            warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id)}) {
+                                            install_condition(bus, *state), confine_triggered(bus, *state),
+                                            take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "", keeps_restart_))}) {
             changed = changed || !written || *written;
             if (!written) return Error{say(written.error())};
         }
         return state;
     }
 
+    Result<bool> install_condition(SystemdManager& bus, UnitState const& state) const {
+        if (obeys_) return condition_.install_for_kept(state.id, state.restarts, !is_trigger_unit(state.id) && bus.has_own_root(unit_), only_if_kept_);
+        if (auto released = condition_.release(state.id); !released) return released;
+        return warm_ ? Result<bool>(condition_.uninstall(state.id)) : condition_.install(state.id);
+    }
+
     // True if a file has changed.
     Result<bool> confine_triggered(SystemdManager& bus, UnitState const& state) const {
         auto const triggered = triggered_by_it(bus, state);
-        if (!triggered) return false;
+        if (!triggered || (only_if_kept_ && !condition_.installed_text(triggered->id).empty())) return false;
+        UniqueFd const lock = only_if_kept_ ? os::lock_kept_units() : UniqueFd();
+        if (only_if_kept_ && !os::is_kept_unit(state.id)) return false;
         return warm_ ? Result<bool>(condition_.uninstall(triggered->id)) : condition_.confine_restarts(triggered->id, triggered->has_own_root);
     }
 
@@ -386,7 +477,7 @@ private:
         [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);
     }
     void watch_for_start() {
-        if (!warm_) begin_watch(watched_offline_);
+        if (!warm_ || obeys_) begin_watch(watched_offline_);
     }
     void begin_watch(std::atomic<unsigned>& which, std::string const& warnings = {}, Intervention intervention = Intervention::none, std::uint64_t started = 0) {
         std::lock_guard const lock(watch_mutex_);
@@ -404,7 +495,7 @@ private:
     // The unit was started while its resource is offline. `which` is the watch during which that was seen.
     void started_outside(SystemdManager& bus, UnitState const& state, unsigned which) {
         std::lock_guard const lock(watch_mutex_);
-        if (watched_offline_ != which) return;
+        if (watched_offline_ != which || (warm_ && !condition_.in_maintenance())) return;
         if (condition_.in_maintenance()) {
             if (!state.runs() || !adopt(bus, state)) return;
             watched_offline_ = 0;
@@ -444,31 +535,48 @@ private:
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
         context_.changed(failed(how + logged));
     }
-    // Follows `systemctl stop`, `start` and `restart`. While one of them is in effect, the unit's state is no failure.
+    // Follows `systemctl stop`, `start` and `restart`, and Restart=. While one of them is in effect, the unit's state is no failure.
     Intervention follow_administrator(SystemdManager& bus, UnitState const& state, unsigned which) {
         std::unique_lock lock(watch_mutex_);
         Intervention const before = intervention_;
         bool const was_restarted = state.runs() && started_ != 0 && state.started != 0 && state.started != started_;
         lock.unlock();
+        auto const is_hold = [](Intervention each) { return each == Intervention::stopped || each == Intervention::disabled; };
         bool const is_up = state.runs() && state.job_type != "stop" && state.job_type != "restart";
-        Intervention next = before == Intervention::stopped && !is_up ? before : Intervention::none;
-        if (next == Intervention::none && !is_up && holds_ && undeliberate_ != which && manual_.was_ordered(bus, state)) {
-            if (manual_.is_deliberate(bus, state)) next = Intervention::stopped;
-            else undeliberate_ = which;
+        bool is_held = is_hold(before) && !is_up;
+        if (!is_held && !is_up && holds_ && undeliberate_ != which && manual_.was_ordered(bus, state)) {
+            is_held = manual_.is_deliberate(bus, state) || (obeys_ && state.ended() && bus.machine_is_stopping());
+            if (!is_held) undeliberate_ = which;
         }
-        if (next == Intervention::none && !is_up && (state.job_type == "restart" || state.job_type == "start")) next = Intervention::restarting;
+        change_.see(state, is_held);
+        bool const has_crashed = own_restarts_.exchange(state.own_restarts) < state.own_restarts && !is_held && !is_resting(state);
+        bool const has_ended = state.ended() && !state.job && !is_held && undeliberate_ != which && (holds_ || state.result != "success");
+        std::string how;
+        if (has_crashed || (has_ended && change_.may_explain(state))) {
+            how = say(state.result == "success" ? "the unit's main process has ended" : how_it_ended(state)) + last_words(state);
+            change_.explains(state, how);
+        }
+        std::string const complaint = change_.complaint();
+        bool const is_on_its_way = state.job_type == "restart" || state.job_type == "start" ||
+                                   (!state.ended() && !state.runs() && (state.restarts || (before == Intervention::restarting && obeys_)));
+        Intervention const next = is_held                                          ? kind_of_hold(bus, state)
+                                  : !complaint.empty()                             ? Intervention::broken
+                                  : !is_up && is_on_its_way && !is_resting(state) ? Intervention::restarting
+                                                                                   : Intervention::none;
         lock.lock();
         if (watched_ != which) return next;
-        auto const tell = [this](Intervention now) { context_.changed({.state = ResourceState::online, .message = warnings_, .intervention = intervention_ = now}); };
-        if (next != before && (next == Intervention::stopped || before == Intervention::stopped)) (void)condition_.allow_start(next == Intervention::stopped);
-        if (was_restarted && is_up && before == Intervention::none) tell(Intervention::restarting);
-        if (next != intervention_ && (is_up || next != Intervention::none)) tell(next);
+        auto const tell = [this](Intervention now, std::string const& text) { context_.changed({.state = ResourceState::online, .message = text, .intervention = intervention_ = now}); };
+        if (is_hold(next) != is_hold(before) && condition_.start_allowed()) (void)condition_.allow_start(is_hold(next));
+        if (has_crashed && next != Intervention::broken) tell(Intervention::crashed, how);
+        if (intervention_ == Intervention::crashed || (was_restarted && is_up && before == Intervention::none && !is_resting(state))) tell(Intervention::restarting, warnings_);
+        // The core would excuse a failure that directly follows a restart.
+        if (next != intervention_ && (is_up || next != Intervention::none || obeys_)) tell(next, complaint.empty() ? warnings_ : complaint);
         if (is_up) started_ = state.started;
         return next;
     }
-    void renew_drop_ins(SystemdManager& bus) {
+    void renew_drop_ins(SystemdManager& bus, bool only_if_kept) {
         bus.deadline(boot_now() + std::chrono::seconds(30));
-        auto const state = take_control(bus);
+        auto const state = take_control(bus, only_if_kept);
         if (!state) drop_ins_are_old_ = true;
         if (state && holds_) manual_.arm_for_running(bus, unit_);
     }
@@ -486,6 +594,9 @@ private:
         std::unique_ptr<SystemdManager> bus;
         UnitDaemons daemons(wake_fd_);
         PackageReconfiguration reconfiguration;
+        UnitPatience patience(resource_.name, context_.guard);
+        std::uint64_t reloads = 0;
+        std::string id;  // It is empty until the drop-ins and the unit's links have been looked at.
         while (!stopping_) {
             if (!bus) {
                 auto made = SystemdManager::connect(boot_now() + std::chrono::seconds(2));
@@ -494,25 +605,38 @@ private:
                     continue;
                 }
                 bus = std::move(*made);
+                reloads = id.empty() ? 0 : UINT64_MAX;
             }
-            bus->deadline(boot_now() + std::chrono::seconds(2));
+            bus->deadline(boot_now() + std::chrono::seconds(20));  // systemd answers nobody while it reloads.
             std::uint64_t times;
             [[maybe_unused]] ssize_t const n = read(wake_fd_, &times, sizeof times);
             if (stopping_) return;
-            if (drop_ins_are_old_.exchange(false)) renew_drop_ins(*bus);
+            // The unit may have been edited, reverted or installed. One that is no longer kept is leaving the configuration.
+            bool const was_reloaded = std::exchange(reloads, bus->reloads()) != bus->reloads();
+            if (bool const are_old = drop_ins_are_old_.exchange(false); are_old || (was_reloaded && obeys_ && os::is_kept_unit(id))) {
+                renew_drop_ins(*bus, !are_old);
+                id.clear();
+            }
             unsigned which = watched_;  // taken first: what was seen before a start says nothing of what was started
             unsigned const offline = watched_offline_;
             auto const state = bus->state(unit_);
+            if (state && std::exchange(id, state->id).empty() && obeys_ && enable_once(*bus, *state)) continue;
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             Intervention const intervention = state && which != 0 ? follow_administrator(*bus, *state, which) : Intervention::none;
-            if (intervention != Intervention::none) which = 0;
-            if (state && reconfiguration.follow(*bus, unit_, intervention == Intervention::stopped)) continue;
+            bool const is_between_runs = state && which != 0 && !state->runs() && (intervention == Intervention::restarting || (intervention == Intervention::none && is_resting(*state)));
+            if (state && patience.has_run_out(*bus, *state, is_between_runs && obeys_)) ended_outside(*state, which, "the unit's restart does not end");
+            if (intervention == Intervention::broken && change_.retry_is_due() && state->ended() && !state->job && !condition_.in_maintenance()) {
+                (void)bus->reset_failed(unit_);
+                bus->order_alone(unit_, true);
+            }
+            if (intervention != Intervention::none || is_between_runs) which = 0;
+            if (state && reconfiguration.follow(*bus, unit_, intervention == Intervention::stopped && !obeys_)) continue;
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, how_it_ended(*state));
             if (state)
                 if (std::string const gone = daemons.follow(*state, which); !gone.empty()) ended_outside(*state, which, fmt::format("the unit's daemon {} has exited", gone));
             if (state && state->runs() && which != 0 && has_warnings()) review_warnings(*bus, *state, which);
-            bus->deadline(std::min({daemons.next_look(), reconfiguration.next_look(), has_warnings() ? boot_now() + unit_warning_pace : forever}));
+            bus->deadline(std::min({daemons.next_look(), reconfiguration.next_look(), patience.next_look(), intervention == Intervention::broken ? boot_now() + std::chrono::seconds(1) : forever, has_warnings() ? boot_now() + unit_warning_pace : forever}));
             if (!state || !bus->wait_for_change(unit_, daemons.wake_fd())) {
                 bus.reset();
                 rest();
@@ -531,7 +655,15 @@ private:
     UnitCondition const condition_;
     ManualStop const manual_;
     std::atomic<bool> holds_;                    // The resource has manual-stop="hold".
-    std::atomic<bool> drop_ins_are_old_{false};  // That has changed.
+    std::atomic<bool> obeys_{false};             // It has UnitRules.
+    std::atomic<bool> keeps_restart_{false}, is_checked_{false};
+    std::atomic<bool> drop_ins_are_old_{false};  // One of these has changed.
+    mutable std::mutex drop_ins_mutex_;
+    mutable bool only_if_kept_ = false;  // The worker may be removing the drop-ins. Guarded by drop_ins_mutex_.
+    std::atomic<std::uint32_t> own_restarts_{0};  // As last seen.
+    FailedChange change_;
+    bool patient_ = false;
+    int stop_signal_ = stop_signal_of(resource_);  // It is sent only once in a long stop.
     std::atomic<bool> has_failed_{false};        // The next stop is the clean-up after a failure.
     Instant armed_until_ = long_ago;             // Until then, the next start looks whether the unit was stopped since that clean-up.
     unsigned undeliberate_ = 0;                  // The watch in which the unit got a stop job that is no hold.

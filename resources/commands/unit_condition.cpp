@@ -2,6 +2,7 @@
 #include "resources/commands/unit_condition.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
@@ -72,6 +73,27 @@ Result<bool> UnitCondition::install(std::string const& id) const {
     return written ? Result<bool>(*written || removed) : written;
 }
 
+Result<bool> UnitCondition::install_for_kept(std::string const& id, bool restarts, bool has_own_root, bool only_if_kept) const {
+    std::string const name = unit_files::drop_in_name(resource_);
+    std::string const text = drop_in_text() + (restarts || has_own_root ? restart_lines(has_own_root) : "");
+    bool const must_check = only_if_kept && installed_text(id) != text;
+    UniqueFd const lock = must_check ? os::lock_kept_units() : UniqueFd();
+    if (only_if_kept && (!must_check || !os::is_kept_unit(id))) return false;
+    auto const written = write_drop_in(id, text);
+    if (!written) return written.failure();
+    // If /etc is read-only, there is no copy, and the unit is not enabled.
+    auto const copy = os::kept_units_directory() / (id + ".d") / name;
+    if (unit_files::read_text(copy) != text) (void)write_drop_in_durably(copy, text);
+    bool removed = remove_other_drop_ins(copy.parent_path(), name);
+    for (auto const& directory : unit_files::unit_directories())
+        removed = remove_other_drop_ins(directory / (id + ".d"), name) || removed;
+    return *written || removed;
+}
+
+Result<bool> UnitCondition::release(std::string const& id) const {
+    return os::release_kept_unit(id, unit_files::drop_in_name(resource_));
+}
+
 std::string UnitCondition::installed_text(std::string const& id) const {
     std::string text;
     for (auto const& directory : unit_files::unit_directories())
@@ -117,14 +139,18 @@ Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
     return write_drop_in(id, drop_in_text());
 }
 
+Result<bool> UnitCondition::confine_restarts(std::string const& id, bool has_own_root) const {
+    return write_drop_in(id, drop_in_text() + restart_lines(has_own_root));
+}
+
 // Debian 13's systemd tests no condition before an automatic restart, but it runs ExecCondition=. Another root may lack the shell
 // and the markers. The exit status is one that SuccessExitStatus= is unlikely to name.
-Result<bool> UnitCondition::confine_restarts(std::string const& id, bool has_own_root) const {
+std::string UnitCondition::restart_lines(bool has_own_root) const {
     std::string const condition = condition_line();
     std::string const test =
         fmt::format(R"(ExecCondition=+/bin/sh -c 'test -e "$$0/{}" || test -e "$$0/{}" || exit 199' "{}")",
                     unit_files::started_marker, unit_files::maintenance_marker, condition.substr(condition.find('=') + 1));
-    return write_drop_in(id, drop_in_text() + "[Service]\n" + (has_own_root ? "Restart=no" : test) + "\n");
+    return "[Service]\n" + (has_own_root ? "Restart=no" : test) + "\n";
 }
 
 // The worker recognizes its drop-ins by the title and by the text of the condition.

@@ -17,6 +17,10 @@ public:
 
     // Writes the drop-in for the unit whose Id is `id`. True if a file has changed, so that systemd has to reload.
     Result<bool> install(std::string const& id) const;
+    // The same for a unit that stays enabled (os/kept_units.hpp). With `restarts`, the condition also covers its Restart=.
+    Result<bool> install_for_kept(std::string const& id, bool restarts, bool has_own_root, bool only_if_kept) const;
+    // Ends that. The unit is disabled, and keeps the ordinary drop-in.
+    Result<bool> release(std::string const& id) const;
     // The same for a further unit that the resource blocks. The drop-ins of other resources stay.
     Result<bool> install_on_triggered(std::string const& id) const;
     // The same for the service that the resource's timer or socket starts. Its Restart= then obeys the condition too.
@@ -46,6 +50,7 @@ public:
 
 private:
     std::string drop_in_text() const;
+    std::string restart_lines(bool has_own_root) const;
     Result<bool> write_drop_in(std::string const& id, std::string const& text) const;
 
     std::string resource_;

@@ -2,6 +2,7 @@
 #include "resources/commands/unit_problems.hpp"
 
 #include "clusterd/platform/machine/profiles.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "config/profiles/layouts.hpp"
 #include "resources/commands/triggered_unit.hpp"
 
@@ -52,6 +53,7 @@ std::string wrapper_of_instance(UnitState const& state) {
 }  // namespace
 
 bool unit_is_enabled(UnitState const& state) {
+    if (!state.file.starts_with("enabled") || os::is_kept_unit(state.id)) return false;
     std::error_code error;
     if (std::string const wrapper = wrapper_of_instance(state); !wrapper.empty())
         return std::filesystem::exists("/etc/systemd/system/multi-user.target.wants/" + wrapper, error);

@@ -8,7 +8,7 @@
 
 namespace clusterd {
 
-// True for the values of UnitFileState with which a unit starts at boot.
+// True for the values of UnitFileState with which a unit starts at boot, unless clusterd keeps it enabled.
 bool unit_is_enabled(UnitState const& state);
 
 // The command that disables an enabled unit.

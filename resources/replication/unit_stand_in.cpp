@@ -12,6 +12,7 @@ constexpr char stand_in_lines[] =
     R"(# clusterd runs the server. This unit passes its orders on, and shows whether the server runs on this node.
 [Unit]
 {condition}
+IgnoreOnIsolate=yes
 StartLimitIntervalSec=0
 Wants={companion}
 [Service]
@@ -74,7 +75,8 @@ Result<bool> UnitStandIn::install(std::string const& unit) const {
 
 Result<bool> UnitStandIn::install_on_parent(std::string const& parent, std::string const& unit) const {
     return condition_.install_instead(
-        parent, fmt::format("# The server's own unit has {0}{1}\n[Unit]\nWants={3}\nAfter={3}\n[Service]\nTimeoutStopSec=infinity\n"
+        parent, fmt::format("# The server's own unit has "
+                            "{0}{1}\n[Unit]\nIgnoreOnIsolate=yes\nWants={3}\nAfter={3}\n[Service]\nTimeoutStopSec=infinity\n"
                             "ExecReload=clusterctl reload {2}\nExecStop=-clusterctl __unit stop {2} {3}\n",
                             condition_.condition_line(), unit_files::server_unit_suffix, resource_, unit));
 }

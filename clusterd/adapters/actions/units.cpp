@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -48,6 +49,7 @@ UnitStates read_units(ReadUnits const& action) {
 }
 
 void change_unit(UnitChange change, std::string const& unit) {
+    UniqueFd const lock = change == UnitChange::disable ? os::lock_kept_units() : UniqueFd();
     switch (change) {
         case UnitChange::start:
         case UnitChange::stop:
@@ -57,6 +59,7 @@ void change_unit(UnitChange change, std::string const& unit) {
             value_or_stop(systemctl::order({"enable", "--", unit}));
             return flush_unit_links();
         case UnitChange::disable:
+            if (os::is_kept_unit(unit)) return;
             unit_files::keep_aliases(unit);
             value_or_stop(systemctl::order({"disable", "--", unit}));
             if (value_or_stop(systemctl::property(unit, "UnitFileState")) == "enabled-runtime")

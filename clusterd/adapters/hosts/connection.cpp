@@ -220,7 +220,7 @@ void Connection::ask(std::uint64_t ticket, InFlight action) {
 
 void Connection::ask_now(std::uint64_t ticket, InFlight& action) {
     action.sent = true;
-    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held});
+    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held, action.patient && format_ >= 6});
 }
 
 void Connection::awaits(std::uint64_t ticket, InFlight action) {
@@ -230,7 +230,8 @@ void Connection::awaits(std::uint64_t ticket, InFlight action) {
             if (InFlight& after = in_flight_.at(t); after.kind != ActionKind::kill) set_deadline(t, after, std::max(after.deadline, end + after.timeout + grace));
     action.deadline = end + grace;
     action.sent = true;
-    put(ticket, std::move(action));
+    if (auto const known = in_flight_.find(ticket); known != in_flight_.end()) set_deadline(ticket, known->second, action.deadline);
+    else put(ticket, std::move(action));
     arm();
 }
 

@@ -109,6 +109,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::string node, peer;
     std::map<std::string, std::string> ready_addresses;  // addresses_for_ready()
     std::set<std::string> provided;                      // commands_with_provided_files()
+    std::map<std::string, std::string> unit_rules;       // rules_of_units()
     host::PeerMacs peer_macs;
 
     static bool reserves(ResourceSpec const& r) {
@@ -143,6 +144,11 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         if (auto const it = ready_addresses.find(r.name); it != ready_addresses.end()) r.attributes["group-addresses"] = it->second;
         if (provided.contains(r.name)) r.attributes["files-provided"] = "yes";
+        if (auto const it = unit_rules.find(r.name); it != unit_rules.end()) {
+            r.attributes["unit-rules"] = it->second;
+            for (HealthSpec& check : r.health)
+                if (check.attributes.contains("patience")) check.attributes["unit-rules"] = it->second;
+        }
         choose_values_of_node(r, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
             if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
@@ -347,7 +353,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
         Duration const left = a.deadline - loop.now().mono - worth_another_host;
         if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} && !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
-            c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true});
+            c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true, false, a.patient});
             return;
         }
         if (it != resources.end())
@@ -407,10 +413,13 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         peer = spec.nodes[at(other(self))].name;
         auto const addresses_before = std::exchange(ready_addresses, addresses_for_ready(spec));
         auto const provided_before = std::exchange(provided, commands_with_provided_files(spec));
+        auto const rules_before = std::exchange(unit_rules, rules_of_units(spec));
         bool const other_links = before && before->nodes != spec.nodes;
         auto const other_addresses = [&](std::string const& name) {
             if (other_links && resources.contains(name) && loses_its_link(*resources.at(name).spec, *before, spec)) return true;
             if (provided_before.contains(name) != provided.contains(name)) return true;
+            if (rules_before.contains(name) != unit_rules.contains(name)) return true;
+            if (unit_rules.contains(name) && rules_before.at(name) != unit_rules.at(name)) return true;
             auto const was = addresses_before.find(name);
             auto const is = ready_addresses.find(name);
             if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();
@@ -512,7 +521,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             c.announcing_until = forever;
             c.send(host::Permit{permit_end});
         }
-        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false, false, a.held});
+        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false, false, a.held, a.patient});
     }
 
     void perform(effect::Checks const& c) {

@@ -1,7 +1,10 @@
 // See resource_context.hpp.
 #include "clusterd/adapters/hosts/resource_context.hpp"
 
+#include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
+#include "clusterd/wire/unit_rules.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/types.hpp"
@@ -65,6 +68,21 @@ std::set<std::string> commands_with_provided_files(Spec const& spec) {
     std::set<std::string> found;
     for (GroupSpec const& group : spec.groups) add_commands_with_provided_files(group, found);
     return found;
+}
+
+std::map<std::string, std::string> rules_of_units(Spec const& spec) {
+    std::map<std::string, std::string> rules;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (!obeys_unit(spec, resource) || is_clone(resource)) continue;
+            UnitRules made{.keeps_restart = !resource.written.restart};
+            for (FilesSpec const& files : group.files)
+                (files.validate.empty() ? made.files : made.tested_files).push_back(files.path);
+            for (ResourceSpec const& other : group.resources)
+                if (other.type == "data") made.data.push_back(other.attributes.at("path"));
+            rules[resource.name] = unit_rules_json(made);
+        }
+    return rules;
 }
 
 InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer)

@@ -14,6 +14,9 @@ void choose_values_of_node(ResourceSpec& resource, std::string const& node);
 // The processes and scripts whose files may appear only when something else has started, such as a filesystem.
 std::set<std::string> commands_with_provided_files(Spec const& spec);
 
+// The attribute `unit-rules` (wire/unit_rules.hpp) of each resource that obeys its unit.
+std::map<std::string, std::string> rules_of_units(Spec const& spec);
+
 // Builds the requests for the resources of one group. The arguments must outlive the object.
 class InspectionRequests {
 public:

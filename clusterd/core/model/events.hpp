@@ -238,7 +238,8 @@ struct DiskLoadDecisions { std::uint64_t id = 0; DecisionId known; };  // only w
 // The right to have resources online, told to guard and gate before anything else is done. end in the past = none.
 struct Permit { Instant end; };
 // A start that is `held` only allows an administrator to start the unit.
-struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; bool held = false; };
+// patient: the driver may ask for more time than the timeout.
+struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; bool held = false; bool patient = false; };
 struct Checks { std::string resource; bool run = false; };            // start or stop its health agents
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };

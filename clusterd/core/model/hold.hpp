@@ -7,8 +7,15 @@
 
 namespace clusterd {
 
-// What an administrator is doing to a unit that the cluster has put online on this node.
-enum class Intervention : std::uint8_t { none, stopped, restarting };
+// What an administrator, or systemd, is doing to a unit that the cluster has put online on this node.
+enum class Intervention : std::uint8_t {
+    none,
+    stopped,
+    restarting,
+    disabled,  // It is stopped, and was also disabled or masked.
+    crashed,   // systemd restarts it by its Restart=. This is reported once for each restart, and `restarting` follows.
+    broken,    // It does not start after a change that would follow it to the other node.
+};
 
 struct Hold {
     enum class Phase : std::uint8_t {
@@ -19,6 +26,7 @@ struct Hold {
     };
     std::int64_t since_wall_ms = 0;
     Phase phase = Phase::stopped;
+    std::optional<NodeIndex> disabled_on = {};  // While it is set, no shutdown ends the hold.
 
     bool keeps_stopped() const { return phase != Phase::starting; }
     bool operator==(Hold const&) const = default;
@@ -27,6 +35,12 @@ struct Hold {
 inline bool attribute_is(ResourceSpec const& resource, std::string const& name, std::string_view value) {
     auto const found = resource.attributes.find(name);
     return found != resource.attributes.end() && found->second == value;
+}
+
+// The unit's own settings hold, and a person's act is no fault (docs/internals/units.md).
+inline bool obeys_unit(Spec const& spec, ResourceSpec const& resource) {
+    return spec.defaults >= Defaults::v0_6 && resource.attributes.contains("unit") &&
+           !resource.attributes.at("unit").starts_with("clusterd-cron@");
 }
 
 inline bool can_be_held(ResourceSpec const& resource) {

@@ -38,6 +38,7 @@ struct ResourceReport {
     Probation probation = Probation::none;
     bool held = false;           // Its unit was stopped with systemctl, and is to stay stopped.
     bool fault_follows = false;  // It has failed on both nodes, and is restarted in place.
+    bool disabled = false;       // Its unit is held, and was disabled or masked on this node.
     bool operator==(ResourceReport const&) const = default;
 };
 

@@ -153,6 +153,12 @@ struct ResourceTraits {
     bool operator==(ResourceTraits const&) const = default;
 };
 
+// Which values the XML sets itself. They win over a unit's own (obeys_unit). Like a Line, this is no change to show.
+struct WrittenLimits {
+    bool start = false, stop = false, restart = false;
+    friend bool operator==(WrittenLimits, WrittenLimits) { return true; }
+};
+
 struct ResourceSpec {
     std::string name;
     std::string type;
@@ -168,6 +174,7 @@ struct ResourceSpec {
     Duration online_timeout = std::chrono::minutes(3);
     Duration offline_timeout = std::chrono::minutes(3);
     Duration hold_warning = std::chrono::minutes(15);  // A longer hold counts as forgotten.
+    WrittenLimits written;
     bool isolate = false;
     bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
     ResourceTraits traits;

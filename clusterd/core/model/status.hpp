@@ -52,6 +52,7 @@ struct HoldStatus {
     State state = State::held;
     std::int64_t since_wall_ms = 0;
     std::string unit = {};  // It is empty for a database.
+    std::string disabled_on = {};
 };
 struct ResourceStatus {
     std::string name, type;

@@ -25,6 +25,7 @@ void add_holds_to_status(Now now, GroupSpec const& spec, GroupDecision const& de
         if (!hold->second.keeps_stopped() && !resource.traits.replicated) continue;
         ResourceStatus& shown = group.resources[index];
         shown.hold = status_of_hold(now, resource, hold->second);
+        if (auto const node = hold->second.disabled_on) shown.hold->disabled_on = status.nodes[at(*node)].name;
         if (hold->second.keeps_stopped() && shown.report.state == ResourceState::offline) {
             shown.report.message = text_of(reasons::resource_is_held());
             shown.report.since_wall_ms = hold->second.since_wall_ms;

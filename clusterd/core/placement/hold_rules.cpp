@@ -44,9 +44,28 @@ void follow_report(PlanView const& view, GroupSpec const& group, GroupDecision& 
     }
 }
 
+void follow_disabled_units(PlanView const& view, GroupSpec const& group, GroupDecision& next) {
+    Report const& report = *view.reports[at(next.owner)];
+    for (ResourceSpec const& resource : group.resources) {
+        auto const reported = report.resources.find(resource.name);
+        if (reported == report.resources.end() || !reported->second.held || !can_be_held(resource)) continue;
+        auto const hold = next.holds.find(resource.name);
+        if (reported->second.disabled)
+            next.holds.try_emplace(resource.name, Hold{view.now.wall_ms}).first->second.disabled_on = next.owner;
+        else if (hold != next.holds.end() && hold->second.disabled_on == next.owner && !reported->second.stopped &&
+                 reported->second.state == ResourceState::offline)
+            hold->second.disabled_on.reset();
+    }
+}
+
+// No node was lost during the work on that replica, so the shutdown of its own node may end the hold.
+Hold hold_of_stopped_replica(PlanView const& view) {
+    return {view.now.wall_ms, view.spec.defaults >= Defaults::v0_6 ? Hold::Phase::stopped : Hold::Phase::interrupted};
+}
+
 void end_holds_for_shutdown(PlanView const& view, GroupSpec const& group, GroupDecision& next, std::vector<PlannedEvent>& events) {
     std::erase_if(next.holds, [&](auto const& entry) {
-        if (entry.second.phase == Hold::Phase::interrupted) return false;
+        if (entry.second.phase == Hold::Phase::interrupted || entry.second.disabled_on) return false;
         plan_hold_event(events, Severity::info, group,
                         reasons::hold_ended_by_shutdown(entry.first, name_of(view.spec, next.owner)));
         return true;
@@ -58,7 +77,7 @@ void follow_held_replica(PlanView const& view, GroupSpec const& group, GroupDeci
     ResourceSpec const* const database = replicated_resource(group);
     bool const applies = database != nullptr && !is_shutting_down(view.reports[at(*next.held_replica)]);
     if (applies && next.held_replica != next.owner) return;
-    if (applies && can_be_held(*database)) next.holds[database->name] = {view.now.wall_ms, Hold::Phase::interrupted};
+    if (applies && can_be_held(*database)) next.holds[database->name] = hold_of_stopped_replica(view);
     next.held_replica.reset();
 }
 
@@ -93,6 +112,7 @@ std::optional<GroupDecision> plan_holds(PlanView const& view, GroupSpec const& g
         end_holds_for_shutdown(view, group, next, events);
     else if (report != nullptr && report->under == id)
         follow_report(view, group, next, events);
+    if (report != nullptr && report->under == id) follow_disabled_units(view, group, next);
     return next == decided ? std::nullopt : std::optional(std::move(next));
 }
 
@@ -101,15 +121,18 @@ void take_over_holds(PlanView const& view, GroupSpec const& group, GroupDecision
     bool const has_data = std::ranges::any_of(
         group.resources, [](ResourceSpec const& each) { return each.traits.holds_shared_data() || each.traits.replicated; });
     std::erase_if(decided.holds, [has_data](auto const& entry) {
-        return !has_data || entry.second.phase == Hold::Phase::restarting || entry.second.phase == Hold::Phase::starting;
+        return (!has_data && !entry.second.disabled_on) || entry.second.phase == Hold::Phase::restarting ||
+               entry.second.phase == Hold::Phase::starting;
     });
+    for (auto& [resource, hold] : decided.holds) hold.phase = has_data ? Hold::Phase::interrupted : Hold::Phase::stopped;
     if (ResourceSpec const* const database = replicated_resource(group); database != nullptr && decided.held_replica == view.self)
-        decided.holds.try_emplace(database->name, Hold{view.now.wall_ms});
+        decided.holds.try_emplace(database->name, hold_of_stopped_replica(view));
     decided.held_replica.reset();
-    for (auto& [resource, hold] : decided.holds) {
-        hold.phase = Hold::Phase::interrupted;
-        plan_hold_event(events, Severity::error, group, reasons::hold_interrupted(resource, name_of(view.spec, other(view.self))));
-    }
+    for (auto const& [resource, hold] : decided.holds)
+        plan_hold_event(events, Severity::error, group,
+                        hold.phase == Hold::Phase::interrupted
+                            ? reasons::hold_interrupted(resource, name_of(view.spec, other(view.self)))
+                            : reasons::hold_began(resource, name_of(view.spec, hold.disabled_on.value_or(view.self))));
 }
 
 bool is_held_in_place(GroupSpec const& group, GroupDecision const& decided) {

@@ -9,6 +9,10 @@ struct HoldState {
     Intervention seen = Intervention::none;  // By the driver, while the resource is online.
     // A unit is to stay stopped. The owner learns that from its driver, and any other node from the decision.
     bool unit_stays_stopped = false;
+    bool is_disabled = false;
+    bool retry_is_due = false;  // An operator has reset a unit that is `broken`.
+    Instant runs_since = forever;
+    bool has_passed_checks = false;  // Since then.
     bool was_owner = false;
     bool start_was_ordered = false;
     bool starts_held = false;  // The driver's next report only repeats what it was told.
@@ -17,11 +21,13 @@ struct HoldState {
     bool server_stays_stopped = false;
 
     bool disturbs_group() const { return unit_stays_stopped || is_vacant || seen != Intervention::none; }
-    bool start_is_due() const { return seen == Intervention::stopped && !unit_stays_stopped; }
+    bool start_is_due() const { return retry_is_due || (seen == Intervention::stopped && !unit_stays_stopped); }
 };
 
 struct FollowedFault {
     std::int64_t failover_wall_ms = 0;  // When a failure of this resource brought the group here, or 0.
+    bool began_here = false;            // An earlier failure of it had taken the group from this node.
+    bool has_served = false;            // On this node, since the group has arrived.
     Instant in_place_until = long_ago;  // Each further failure extends it.
 
     bool lasts() const { return in_place_until != long_ago; }

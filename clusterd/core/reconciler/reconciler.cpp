@@ -82,6 +82,7 @@ void Reconciler::forgive(Local& l) {
 void Reconciler::take_orders(Now now, Local& l, GroupDecision const& d, bool mine, Effects& out) {
     OperatorOrders::Due const due = l.orders.take(d, l.spec->name);
     if (due.reset) {
+        l.hold.retry_is_due = l.hold.seen == Intervention::broken;
         forgive(l);
         if (l.state == ResourceState::offline) l.message.clear();
     }
@@ -296,6 +297,7 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     l.action = next_action_++;
     l.start_due = false;
     l.kind = kind;
+    bool const patient = is_patient(l, kind);
     Duration timeout{};
     switch (kind) {
     case ActionKind::start:
@@ -318,7 +320,7 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     default: timeout = l.spec->online_timeout; break;
     }
     l.hold.starts_held = kind == ActionKind::start && l.hold.unit_stays_stopped;
-    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout, l.hold.starts_held});
+    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout, l.hold.starts_held, patient});
 }
 
 void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
@@ -330,7 +332,7 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
     if (s == ResourceState::online || s == ResourceState::offline) l.attempts.forget_failed_stops();  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
     l.start_due = l.start_due && s == ResourceState::offline;
-    if (s != ResourceState::online) l.hold.seen = Intervention::none;
+    if (s != ResourceState::online) l.hold.seen = Intervention::none, l.hold.runs_since = forever;
     l.state = s;
     l.message = std::move(message);
 }

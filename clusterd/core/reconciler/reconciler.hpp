@@ -255,6 +255,9 @@ private:
     void follow_hold(Local& local, GroupDecision const& decided, bool is_mine, bool is_outdated) const;
     void follow_holds(Now now, Group& group, GroupDecision const& decided, bool is_mine, bool is_outdated);
     static void take_intervention(Now now, Local& local, Intervention seen);
+    static bool has_served(Now now, Local const& local);
+    void take_crash(Now now, Local& local, std::string const& why, Effects& out);
+    bool is_patient(Local const& local, ActionKind kind) const;
     void start_held_unit(Local& local, Rights const& rights, Effects& out);
     bool is_excused(Local const& local) const;
     bool restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const;

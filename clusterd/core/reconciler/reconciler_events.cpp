@@ -47,6 +47,8 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     }
     bool const known = l.state == ResourceState::failed || l.state == ResourceState::offline;
     if (!asked && known && (e.state == ResourceState::failed || e.state == ResourceState::offline)) return;  // one failure, told twice
+    // systemd goes on restarting a unit while its dependents are being stopped.
+    if (!asked && l.state == ResourceState::failed && e.state == ResourceState::online && !l.hands_off && obeys_unit(*spec_, *l.spec)) return;
     if (asked && kind == ActionKind::probe && l.attempts.count_probe(e.state != ResourceState::unknown)) {
         failed(now, l, text_of(reasons::resource_state_undetermined(why)), e.restart_here, out);
         return;
@@ -62,6 +64,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     }
     if (asked && (kind == ActionKind::stop || kind == ActionKind::kill)) {
         if (e.state == ResourceState::offline) {
+            if (e.intervention == Intervention::disabled) l.hold.is_disabled = l.hold.unit_stays_stopped = true;
             l.attempts.forget_failed_stops();
             set_state(now, l, ResourceState::offline, l.restarts.gave_up() || l.warm.failed_ahead() ? l.message : "", out);
             if (!why.empty()) out.push_back(record_of(Severity::warning, EventKind::offline_but, reasons::resource_stopped_with_warning(why), subject(l)));
@@ -77,6 +80,10 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     switch (e.state) {
     case ResourceState::online:
         l.warm.start_ended();
+        if (e.intervention == Intervention::crashed) return take_crash(now, l, why, out);
+        if (e.intervention == Intervention::broken && l.hold.seen != Intervention::broken)
+            out.push_back(caused_by(why, record_of(Severity::error, EventKind::restarts_used_up, reasons::start_failed_after_change(why), subject(l))));
+        if (e.intervention == Intervention::broken || l.hold.seen == Intervention::broken) l.message.clear(), l.but = why;
         take_intervention(now, l, e.intervention);
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
         // A driver's remark replaces the one from the start or the probe.
@@ -106,6 +113,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     auto const i = static_cast<std::size_t>(e.check);
     HealthSpec const& check = l.spec->health[i];
     l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && (is_cut_off(l) || is_excused(l)));
+    if (HealthCounter::passes(e.result) && l.health.confirms_start(l.spec->health)) l.hold.has_passed_checks = true;
     HealthCounter::Check const& counted = l.health.checks()[i];
     bool const starting = counted.start_period.lasts(now.mono);
     if (l.health.has_no_complaint()) l.message.clear();
@@ -125,6 +133,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
 // A real failure: restart here while the window allows it, else give up and let the leader move the group.
 void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out) {
     std::string const seen = failure_evidence(now.mono, *l.spec, l.state, l.health, l.restarts);
+    l.fault.has_served = l.fault.has_served || (l.hold.has_passed_checks && l.hold.runs_since != forever) || has_served(now, l);
     run_checks(l, false, out);
     bool const news = l.state != ResourceState::failed, was_online = l.state == ResourceState::online;
     set_state(now, l, ResourceState::failed, why, out);

@@ -13,6 +13,7 @@ namespace {
 constexpr Duration restart_pace_during_hold = std::chrono::seconds(2);
 // A program that fails sooner cannot start at all, and is retried with growing delays.
 constexpr Duration shortest_useful_run = std::chrono::seconds(1);
+constexpr Duration shortest_serving_run = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -43,6 +44,12 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
         bool const came_for_it = decided.owner == self_ && !decided.failovers.empty() && decided.failovers.back().from != self_ &&
                                  decided.failovers.back().resource == member->spec->name;
         member->fault.failover_wall_ms = came_for_it ? decided.failovers.back().wall_ms : 0;
+        member->fault.began_here = came_for_it && std::ranges::any_of(decided.failovers, [&](LedgerEntry const& each) {
+                                       return each.from == self_ && each.resource == member->spec->name &&
+                                              member->fault.failover_wall_ms - each.wall_ms <=
+                                                  to_ms(member->spec->restart.period + member->spec->online_timeout);
+                                   });
+        member->fault.has_served = member->fault.has_served && came_for_it;
         if (decided.owner != self_ || now.mono >= member->fault.in_place_until) member->fault.in_place_until = long_ago;
     }
     if (!std::exchange(group.is_disturbed, is_disturbed) || is_disturbed) return;
@@ -54,10 +61,54 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
 }
 
 void Reconciler::take_intervention(Now now, Local& local, Intervention seen) {
+    local.hold.is_disabled = seen == Intervention::disabled;
+    if (local.hold.is_disabled) seen = Intervention::stopped;
+    local.hold.retry_is_due = false;
     Intervention const before = std::exchange(local.hold.seen, seen);
+    if (seen == Intervention::none && (before != seen || local.hold.runs_since == forever)) {
+        local.hold.runs_since = now.mono;
+        local.hold.has_passed_checks = false;
+    }
     bool const is_news = !std::exchange(local.hold.starts_held, false) && seen != before;
     if (is_news || seen != Intervention::stopped) local.hold.unit_stays_stopped = seen == Intervention::stopped;
     if (before != Intervention::none && seen == Intervention::none) local.health.begin_start_periods(now.mono, local.spec->health);
+}
+
+bool Reconciler::has_served(Now now, Local const& local) {
+    return local.hold.runs_since <= now.mono - shortest_serving_run && (local.hold.has_passed_checks || local.spec->health.empty());
+}
+
+// systemd's restarts are free while the service serves between them. The others use up the same restarts as our own.
+void Reconciler::take_crash(Now now, Local& local, std::string const& why, Effects& out) {
+    if (local.state != ResourceState::online) return;
+    auto const is_worked_on = [&local](Local const* other) {
+        bool const has_crashed = other->hold.seen == Intervention::restarting && other->hold.runs_since == forever;
+        return other != &local && other->spec->affects_group && other->hold.disturbs_group() && !has_crashed;
+    };
+    Group& group = groups_[local.place];
+    group.is_disturbed = std::ranges::any_of(group.members, is_worked_on);
+    bool const is_free = has_served(now, local);
+    local.fault.has_served = local.fault.has_served || is_free || local.hold.has_passed_checks;
+    local.hold.runs_since = forever;
+    if (local.fault.lasts()) local.fault.in_place_until = now.mono + local.spec->restart.period;
+    if (local.hands_off || local.fault.lasts() || is_excused(local)) return;
+    if (!is_free && !local.restarts.has_restart_left(local.spec->restart)) return failed(now, local, why, true, out);
+    if (!is_free) local.restarts.restart(now.mono, local.spec->restart);
+    out.push_back(caused_by(why, record_of(local.severity_of(Severity::warning), EventKind::restarted,
+                                           reasons::restarted_by_systemd(why), subject(local))));
+}
+
+// Clients are waiting for a stop that follows a failure.
+bool Reconciler::is_patient(Local const& local, ActionKind kind) const {
+    if (!obeys_unit(*spec_, *local.spec)) return false;
+    if (kind == ActionKind::start) return !local.spec->written.start;
+    Group const& group = groups_[local.place];
+    auto const is_in_trouble = [](Local const* member) {
+        return member->is_needed() && (member->restarts.gave_up() || shown_obstacle(*member) != nullptr);
+    };
+    return kind == ActionKind::stop && !local.spec->written.stop && local.state == ResourceState::online && local.founded &&
+           under_.may_run && !storage_trouble(local, &StorageTrouble::hurries_stops) &&
+           std::ranges::none_of(group.members, is_in_trouble);
 }
 
 // The resource stays online meanwhile, so that its dependents keep running.
@@ -65,8 +116,9 @@ void Reconciler::start_held_unit(Local& local, Rights const& rights, Effects& ou
     if (!rights.may_start || !local.wanted || local.maintained || !needs_met(local)) return;
     local.action = next_action_++;
     local.kind = ActionKind::start;
-    local.hold.seen = Intervention::restarting;
-    out.push_back(effect::ResourceAction{ActionKind::start, local.spec->name, local.action, local.spec->online_timeout});
+    if (std::exchange(local.hold.seen, Intervention::restarting) == Intervention::broken) local.but = local.message = "";
+    out.push_back(effect::ResourceAction{ActionKind::start, local.spec->name, local.action, local.spec->online_timeout, false,
+                                         is_patient(local, ActionKind::start)});
 }
 
 bool Reconciler::is_excused(Local const& local) const {
@@ -94,6 +146,8 @@ void Reconciler::note_followed_fault(Now now, Local& local, std::string const& w
     std::int64_t const since = local.fault.failover_wall_ms;
     if (since == 0 || local.fault.lasts() || !stays_with_its_fault(spec) || is_excused(local)) return;
     if (now.wall_ms - since > to_ms(spec.restart.period + spec.online_timeout)) return;
+    // A service that is down on both nodes goes back to where somebody may be correcting it.
+    if (obeys_unit(*spec_, spec) && !local.fault.began_here && !local.fault.has_served) return;
     local.fault.in_place_until = now.mono + spec.restart.period;
     out.push_back(caused_by(
         why, record_of(Severity::error, EventKind::restarts_used_up, reasons::fault_followed_group(why), subject(local))));

@@ -83,6 +83,7 @@ Health Reconciler::health_of(Local const& l) {
 
 // A resource whose restarts are used up is failed for everyone who looks, though it was cleaned up.
 ResourceState Reconciler::shown_state(Local const& l) {
+    if (l.hold.seen == Intervention::broken) return ResourceState::failed;
     if (l.hold.seen != Intervention::none) return l.hold.seen == Intervention::stopped ? ResourceState::offline : ResourceState::online_pending;
     return (l.restarts.gave_up() || l.warm.failed_ahead()) && l.state == ResourceState::offline ? ResourceState::failed : l.state;
 }
@@ -100,7 +101,8 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .blocked = obstacle != nullptr,
             .probation = l.probation,
             .held = l.hold.unit_stays_stopped && l.hold.was_owner,
-            .fault_follows = l.fault.lasts()};
+            .fault_follows = l.fault.lasts(),
+            .disabled = l.hold.is_disabled && l.hold.unit_stays_stopped};
 }
 
 bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool giving_up) {

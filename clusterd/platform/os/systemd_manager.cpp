@@ -56,7 +56,14 @@ struct SystemdManager::Signals {
     std::map<std::string, std::string> jobs_done;  // job's path -> how it ended
     std::string unit_path;                         // whose changes are waited for
     bool changed = false, subscribed = false;
+    std::uint64_t reloads = 0;
 
+    static int on_reload(sd_bus_message*, void* self, sd_bus_error*) {
+        auto* const s = static_cast<Signals*>(self);
+        ++s->reloads;
+        s->changed = s->changed || !s->unit_path.empty();
+        return 0;
+    }
     static int on_job_removed(sd_bus_message* m, void* self, sd_bus_error*) {
         std::uint32_t id = 0;
         char const *job = nullptr, *unit = nullptr, *result = nullptr;
@@ -89,6 +96,7 @@ Result<std::unique_ptr<SystemdManager>> SystemdManager::connect(Instant deadline
     auto* const signals = made->signals_.get();
     r = sd_bus_add_match(bus, nullptr, "type='signal',interface='org.freedesktop.systemd1.Manager',member='JobRemoved'", Signals::on_job_removed, signals);
     if (r >= 0) r = sd_bus_add_match(bus, nullptr, "type='signal',interface='org.freedesktop.DBus.Properties',member='PropertiesChanged'", Signals::on_changed, signals);
+    if (r >= 0) r = sd_bus_add_match(bus, nullptr, "type='signal',interface='org.freedesktop.systemd1.Manager',member='Reloading'", Signals::on_reload, signals);
     if (r < 0) return Error{fmt::format("cannot subscribe to systemd's D-Bus signals: {}", std::strerror(-r))};
     if (auto const subscribed = made->call("Subscribe", nullptr); !subscribed) return Error{subscribed.error()};
     return made;
@@ -218,7 +226,15 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
     UnitState s;
     s.id = text(*path, unit_interface, "Id");
     if (s.id.empty()) s.id = unit;
-    if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd did not report the unit's state", unit)};
+    std::string const policy = s.id.ends_with(".service") ? text(*path, service_interface, "Restart") : "";
+    s.restarts = !policy.empty() && policy != "no";
+    for (std::uint32_t before = 1; before != s.own_restarts;) {
+        before = s.restarts ? restarts_of(*path) : 0;
+        if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd did not report the unit's state", unit)};
+        s.own_restarts = s.restarts ? restarts_of(*path) : 0;
+    }
+    if (s.sub == "auto-restart" && s.job_type != "restart") ++s.own_restarts;
+    sd_bus_get_property_trivial(bus_, service, path->c_str(), unit_interface, "ConditionTimestamp", nullptr, 't', &s.ordered);
     s.file = text(*path, unit_interface, "UnitFileState");
     if (s.runs()) sd_bus_get_property_trivial(bus_, service, path->c_str(), unit_interface, "ActiveEnterTimestampMonotonic", nullptr, 't', &s.started);
     if (s.load == "loaded" && !s.id.ends_with(".service")) {
@@ -246,6 +262,21 @@ bool SystemdManager::has_own_root(std::string const& unit) {
     auto const path = path_of(unit);
     return path && !(text(*path, service_interface, "RootDirectory") + text(*path, service_interface, "RootImage")).empty();
 }
+
+std::uint32_t SystemdManager::restarts_of(std::string const& path) {
+    std::uint32_t count = 0;
+    sd_bus_get_property_trivial(bus_, service, path.c_str(), service_interface, "NRestarts", nullptr, 'u', &count);
+    return count;
+}
+
+bool SystemdManager::has_time_limit(std::string const& unit, bool of_start) {
+    auto const path = path_of(unit);
+    std::uint64_t limit = UINT64_MAX;
+    if (path) sd_bus_get_property_trivial(bus_, service, path->c_str(), service_interface, of_start ? "TimeoutStartUSec" : "TimeoutStopUSec", nullptr, 't', &limit);
+    return limit != UINT64_MAX;
+}
+
+std::uint64_t SystemdManager::reloads() const { return signals_->reloads; }
 
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }
 

@@ -30,7 +30,11 @@ struct UnitState {
     bool job = false;                    // something is asked of it that isn't done yet
     std::string job_type;                // Of that job: start, stop, restart, ...
     std::uint64_t started = 0;           // When it last became active, in microseconds of the monotonic clock.
+    std::uint64_t ordered = 0;           // When its last start was ordered, in microseconds of the wall clock.
+    bool restarts = false;               // It has a Restart= other than no.
+    std::uint32_t own_restarts = 0;      // Those since that order, with the one that it waits for.
 
+    bool awaits_restart() const { return sub.starts_with("auto-restart"); }
     bool runs() const { return active == "active" || active == "reloading" || active == "refreshing"; }
     bool ended() const { return active == "inactive" || active == "failed"; }
 };
@@ -63,6 +67,8 @@ public:
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     UnitAccount account(std::string const& unit);
     bool has_own_root(std::string const& unit);  // RootDirectory= or RootImage= of a service
+    bool has_time_limit(std::string const& unit, bool of_start);
+    std::uint64_t reloads() const;  // It rises when systemd reads its unit files again.
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit, char const* mode = "replace");
     // Starts or stops this unit alone, and does not wait.
@@ -93,6 +99,7 @@ private:
     std::string text(std::string const& path, char const* interface, char const* member);
     std::vector<std::string> texts(std::string const& path, char const* member);
     std::vector<std::string> start_programs(std::string const& path);
+    std::uint32_t restarts_of(std::string const& path);
     int number(std::string const& path, char const* interface, char const* member);
     void limit();
     bool pump(int wake_fd, Instant until);

@@ -292,6 +292,15 @@ DriverContext AgentHost::context(std::string const& name, std::uint64_t generati
             .copy_view = [this, name] {
                 std::lock_guard lock(mutex_);
                 return copy_views_[name];
+            },
+            .extend = [this, name](Instant deadline) {
+                post([=, this] {
+                    auto const it = resources_.find(name);
+                    if (it == resources_.end() || !it->second.running) return;
+                    Running& running = *it->second.running;
+                    running.deadline = deadline;
+                    outbox_.send(worker_fd_, host::Busy{running.action.ticket, running.action.kind, name, std::max(deadline - boot_now(), Duration{0})});
+                });
             }};
 }
 
@@ -307,6 +316,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
         DriverOutcome outcome;
         try {
             if (!driver) driver = makers_.driver(*spec, context(spec->name, generation));
+            driver->be_patient(action.patient);
             switch (action.kind) {
                 case ActionKind::probe:
                     outcome = with_obstacle(driver->probe(deadline), *driver, *spec, deadline);

@@ -4,7 +4,7 @@ from rules.listing import mutant
 RULES = "hold_rules.cpp"
 
 mutant("failover-ends-a-hold", "After a failover, a unit starts on data that may be half restored.",
-       (RULES, "return «!has_data» || entry.second.phase", "true"))
+       (RULES, "return («!has_data» && !entry.second.disabled_on)", "true"))
 mutant("restart-of-the-daemon-ends-a-hold", "A restart of clusterd counts as a reboot.",
        (RULES, "report != nullptr && «report->shuts_down» &&", "true"))
 mutant("move-ignores-a-hold", "A move interrupts the work on a stopped unit's data without asking.",
@@ -15,3 +15,7 @@ mutant("held-replica-runs", "A replica that was stopped with systemctl is starte
        ("node_copies.cpp", "«group->held_replica == self_»", "false"))
 mutant("fault-keeps-moving-its-group", "A fault that has followed the group causes further failovers.",
        ("reconciler_holds.cpp", "«!stays_with_its_fault(spec)»", "true"))
+mutant("reboot-starts-a-disabled-unit", "A unit that was disabled on its owner starts on the peer.",
+       (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "false"))
+mutant("systemd-restarts-for-ever", "A service that systemd restarts in vain never fails over.",
+       ("reconciler_holds.cpp", "bool const is_free = «has_served(now, local)»", "true"))

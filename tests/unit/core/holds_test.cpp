@@ -10,20 +10,28 @@ namespace {
 
 constexpr char const* server = "web-server";
 
-ConfigPtr holding_config(bool has_data) {
+ConfigPtr holding_config(bool has_data, Defaults defaults) {
     auto made = std::make_shared<Config>(*config());
+    made->spec.defaults = defaults;
     for (ResourceSpec& resource : made->spec.groups[0].resources) {
         resource.traits.shares_data = has_data && resource.name == "web-data";
         if (resource.name != server) continue;
         resource.attributes["manual-stop"] = "hold";
         resource.attributes["fault-follows"] = "restart";
+        resource.attributes["unit"] = "web.service";
         resource.health.emplace_back();
     }
     return made;
 }
 
 struct HoldingPair : Pair {
-    explicit HoldingPair(bool has_data = true, std::uint64_t seed = 1) : Pair(holding_config(has_data), seed) {}
+    explicit HoldingPair(bool has_data = true, std::uint64_t seed = 1, Defaults defaults = Defaults::v0_5)
+        : Pair(holding_config(has_data, defaults), seed) {}
+
+    void systemd_restarts() {
+        for (Intervention const seen : {Intervention::crashed, Intervention::restarting, Intervention::none})
+            c.intervene(a, server, seen);
+    }
 
     void systemctl(NodeIndex node, bool stops) {
         c.systemctl(node, server, stops);
@@ -126,6 +134,44 @@ TEST(Holds, AFaultThatFollowsItsGroupIsRestartedInPlace) {
     HoldingPair pair;
     for (int crash = 0; crash < 30; ++crash) pair.dies(pair.web().owner, server);
     EXPECT_EQ(pair.web().failovers.size(), 1U);
+    EXPECT_TRUE(pair.serves(b));
+}
+
+TEST(Holds, ADisabledUnitStaysStoppedThroughARebootOrAPowerCut) {
+    for (bool const is_orderly : {true, false}) {
+        HoldingPair pair(false, 1, Defaults::v0_6);
+        pair.c.intervene(a, server, Intervention::disabled);
+        pair.run(s);
+        is_orderly ? pair.c.leave(a, true) : pair.c.power_cut(a);
+        pair.run(30 * s);
+        EXPECT_TRUE(pair.is_held(b));
+    }
+}
+
+TEST(Holds, SystemdsRestartsCountOnlyIfTheServiceDoesNotServe) {
+    HoldingPair pair(true, 1, Defaults::v0_6);
+    for (int crash = 0; crash < 10; ++crash) {
+        pair.run(10 * s);
+        pair.systemd_restarts();
+    }
+    EXPECT_TRUE(pair.serves(a));
+    for (int crash = 0; crash < 4; ++crash) {
+        pair.run(s);
+        pair.systemd_restarts();
+    }
+    pair.run(10 * s);
+    EXPECT_TRUE(pair.serves(b));
+}
+
+TEST(Holds, ABadChangeKeepsItsGroupButALostNodeDoesNot) {
+    HoldingPair pair(true, 1, Defaults::v0_6);
+    pair.c.intervene(a, server, Intervention::broken);
+    pair.run(120 * s);
+    EXPECT_TRUE(pair.nothing_on(b));
+    auto const shown = pair.web_resources(b);
+    EXPECT_EQ(std::ranges::find(shown, server, &ResourceStatus::name)->report.state, ResourceState::failed);
+    pair.c.power_cut(a);
+    pair.run(30 * s);
     EXPECT_TRUE(pair.serves(b));
 }
 

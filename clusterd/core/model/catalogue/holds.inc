@@ -60,3 +60,13 @@ REASON(fault_followed_group, "cause",
        "{cause}. It has failed on both nodes, so it is restarted on this node from now on",
        "The resource has `fault-follows=\"restart\"`. Another failover would not help, and would interrupt the whole group.",
        "Read the service's log. `clusterctl reset GROUP` allows failovers again.")
+
+REASON(restarted_by_systemd, "cause",
+       "{cause}. systemd restarts it, as the unit asks",
+       "The unit has `Restart=`. The restart counts towards a failover only if the service had not served since its last start.",
+       "Read the service's log.")
+
+REASON(start_failed_after_change, "cause",
+       "{cause}. The group stays on this node",
+       "The other node has the same change, or is about to get it, so a failover would not help.",
+       "Correct the change on the owner, and restart the unit.")

@@ -6,6 +6,7 @@
 #include "clusterd/platform/machine/service/connections.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/units.hpp"
 #include "config/file_sets.hpp"
@@ -19,6 +20,7 @@ namespace {
 UnitReply perform_on_service(UnitRequest const& request) {
     auto properties = value_or_stop(systemctl::properties(request.server.unit, "Id,LoadState,TriggeredBy,ControlGroup"));
     std::string const unit = properties["Id"];
+    if (request.step != UnitStep::inspect && request.step != UnitStep::retire) os::await_release_of_kept_unit(unit);
     Texts const triggers = machine::words_between(properties["TriggeredBy"], " ");
     Texts starters = triggers;
     starters.push_back(unit);
@@ -39,7 +41,9 @@ UnitReply perform_on_service(UnitRequest const& request) {
     if (request.step == UnitStep::enable || request.step == UnitStep::start) change(UnitChange::enable, disabled);
     if (request.step == UnitStep::start) machine::start_database_unit(unit);
     bool const must_stay_off = request.step == UnitStep::retire || request.step == UnitStep::vacate;
-    found.starts_at_boot = must_stay_off && !unpack<UnitStates>(units.perform({packed(ReadUnits{starters})})).enabled.empty();
+    found.starts_at_boot =
+        must_stay_off &&
+        !std::ranges::all_of(unpack<UnitStates>(units.perform({packed(ReadUnits{starters})})).enabled, os::is_kept_unit);
     return found;
 }
 

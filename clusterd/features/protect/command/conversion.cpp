@@ -7,6 +7,9 @@
 #include "config/edit/dependencies.hpp"
 #include "config/edit/habits.hpp"
 #include "config/edit/xml_text.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -29,6 +32,34 @@ std::string without_finishing(std::string const& xml, applications::Plan& plan) 
     plan.notes.emplace_back("Open connections will no longer finish on the old node after a move.");
     editing::TextEditor editor(xml);
     editor.change(*finishing, "");
+    return editor.result();
+}
+
+std::string with_present_ports(std::string const& xml, applications::Facts const& facts, applications::Plan& plan) {
+    editing::TextEditor editor(xml);
+    editing::ElementText const group = child_called(editing::outline_of(xml), plan.group);
+    for (editing::ElementText const& service : group.children) {
+        auto const unit = std::ranges::find(facts.units, service.value("unit"), &applications::UnitFacts::name);
+        if (unit == facts.units.end() || unit->listeners.empty()) continue;
+        for (editing::ElementText const& check : service.children) {
+            auto const url = parse_url(check.value("url"));
+            std::string const port = url ? std::to_string(url->port) : check.value("port");
+            auto const is_checked = [&port](auto const& each) { return std::to_string(each.second) == port; };
+            if (port.empty() || check.attribute("patience") == nullptr || std::ranges::any_of(unit->listeners, is_checked))
+                continue;
+            std::string const host = url ? url->host : check.value("address");
+            auto const is_elsewhere = [&host](auto const& each) {
+                return !each.first.empty() && each.first != "0.0.0.0" && each.first != host;
+            };
+            auto const best =
+                std::ranges::min(unit->listeners, {}, [&](auto const& each) { return std::pair(is_elsewhere(each), each.second); });
+            if (!parse_address(host) || (is_elsewhere(best) && best.first != "127.0.0.1")) continue;
+            editor.remove(check);
+            editor.append(service, {editing::port_check_line(is_elsewhere(best) ? best.first : host, best.second)});
+            plan.notes.push_back(
+                fmt::format("{} no longer listens on port {}, so port {} is checked instead.", unit->name, port, best.second));
+        }
+    }
     return editor.result();
 }
 

@@ -9,6 +9,8 @@ namespace clusterd::tool::protect {
 // Two servers that run at once cannot share state, so a group that gets some no longer lets connections finish. Adds a note.
 std::string without_finishing(std::string const& xml, applications::Plan& plan);
 
+// A check with patience follows its unit to another port. Adds a note for each.
+std::string with_present_ports(std::string const& xml, applications::Facts const& facts, applications::Plan& plan);
 // Gives the group's existing elements the attributes that this version writes. Adds a note for each kind.
 std::string with_newer_habits(std::string const& xml, Spec const& spec, applications::Plan& plan);
 

@@ -532,8 +532,10 @@ private:
 
     void preview_configuration() {
         std::string const& active = site_.active.xml;
+        std::string const checked =
+            spec_.defaults >= Defaults::v0_6 ? with_present_ports(active, found_.facts, found_.plan) : active;
         auto const extended = with_address_and_files(
-            with_newer_habits(without_finishing(remembering_choices(active, group_, requested_.without), found_.plan), spec_,
+            with_newer_habits(without_finishing(remembering_choices(checked, group_, requested_.without), found_.plan), spec_,
                               found_.plan),
             found_.plan, address_);
         auto const whole =

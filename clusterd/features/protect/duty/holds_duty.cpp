@@ -82,7 +82,10 @@ public:
 
     // A restart of clusterd keeps the holds, and a reboot ends them.
     bool withholds(Event const& event) override {
-        if (!std::holds_alternative<event::LeaveRequested>(event) || held_.empty() || has_asked_systemd_) return false;
+        if (!std::holds_alternative<event::LeaveRequested>(event) || has_asked_systemd_) return false;
+        // A hold may be on its way, because scripts stop a unit just before they power off.
+        auto const has_holds = [](GroupSpec const& group) { return std::ranges::any_of(group.resources, can_be_held); };
+        if (std::ranges::none_of(context_.node.spec().groups, has_holds)) return false;
         has_asked_systemd_ = true;
         thread().run([this, back = thread().back()] {
             auto const systemd = SystemdManager::connect(boot_now() + shutdown_question_timeout);

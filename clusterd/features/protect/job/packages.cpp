@@ -8,6 +8,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
@@ -220,6 +221,7 @@ void disable_new_units(PeerRequirements const& equipment) {
     value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout));
     for (std::string const& unit : units_wanted_at_boot()) {
         if (std::ranges::count(before, unit) > 0 || std::ranges::count(equipment.housekeeping, unit) > 0) continue;
+        if (os::is_kept_unit(unit)) continue;
         // An init script's name may belong to a masked unit, or to none.
         unit_files::keep_aliases(unit);
         auto const disabled = systemctl::order({"disable", "--no-reload", "--", unit}, installation_tool.timeout);

@@ -7,6 +7,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/account_marks.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
@@ -86,6 +87,7 @@ void provision_node(ProvisionPeer const& action) {
     for (std::string const& directory : equipment.directories) std::filesystem::create_directories(directory);
     for (NeededLink const& link : equipment.links.value_or(std::vector<NeededLink>())) create_link(link);
     for (std::string const& unit : equipment.units) {
+        if (os::is_kept_unit(unit)) continue;
         unit_files::keep_aliases(unit);
         bool const has_init_script = layouts::is_init_script(value_or_stop(systemctl::property(unit, "SourcePath")));
         if (has_init_script || value_or_stop(systemctl::property(unit, "UnitFileState")) == "enabled")

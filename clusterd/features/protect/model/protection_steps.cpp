@@ -175,8 +175,9 @@ Procedure protection_procedure(ProtectionParts const& parts, ProtectionMeans con
             steps.push_back(step("start the database", "Restart the database as the primary.", &ProtectionRun::start_database));
         steps.push_back(step("start the application", "Start the application in the cluster.", &ProtectionRun::start_application));
     }
-    procedure.final_steps = {
-        step("disable the units", means.plan_application ? "Disable the units on both nodes." : "", &ProtectionRun::disable_units)};
+    procedure.final_steps = {step("disable the units",
+                                  means.plan_application ? "Leave the units' starts to the cluster, on both nodes." : "",
+                                  &ProtectionRun::disable_units)};
     procedure.has_passed_the_point = std::bind_front(&ProtectionRun::serves_in_cluster, run);
     procedure.way_back = {step("remove an unfinished mirror", "", &ProtectionRun::settle_mirror),
                           step("hand the application back", "", &ProtectionRun::withdraw_application),

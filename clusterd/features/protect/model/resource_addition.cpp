@@ -52,10 +52,9 @@ Procedure addition_procedure(ResourceAddition const& plan, std::function<void(Ma
         return is_configured(pair, plan.resource);
     };
     if (!plan.retiring.empty())
-        procedure.final_steps.push_back({"disable the unit",
-                                         fmt::format("{} will be disabled on {}, so that only the cluster starts it.", plan.unit,
-                                                     fmt::join(plan.retiring, " and ")),
-                                         "", [plan](MachinePair& pair) { retire_added_service(pair, plan); }});
+        procedure.final_steps.push_back(
+            {"disable the unit", fmt::format("Only the cluster will start {} on {}.", plan.unit, fmt::join(plan.retiring, " and ")),
+             "", [plan](MachinePair& pair) { retire_added_service(pair, plan); }});
     for (FirstPush const& push : plan.pushes)
         procedure.final_steps.push_back(
             {"copy the files", "", "", [plan, push](MachinePair& pair) { push_added_files(pair, plan, push); }});

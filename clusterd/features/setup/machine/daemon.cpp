@@ -10,6 +10,7 @@
 #include "clusterd/features/setup/machine/offers.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -35,8 +36,10 @@ void remove_daemon_leftovers() {
     for (fs::path const& directory : unit_files::unit_directories())
         for (fs::path const& unit : unit_files::entries_of_directory(directory))
             for (fs::path const& file : unit_files::entries_of_directory(unit))
-                if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd"))
+                if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd")) {
+                    value_or_stop(os::release_kept_unit(unit.stem(), file.filename()));
                     unit_files::remove_drop_in(file);
+                }
     value_or_stop(systemctl::order({"stop", unit_files::shutdown_target}));
     fs::remove_all("/run/clusterd");
     // The package's own files there would otherwise be missing until the next boot.

@@ -45,8 +45,8 @@ ProcedureStep releasing_step(NewPair const& order, FirstGroup const& group) {
         for (std::size_t const node : {1U, 0U}) stop_units(*pair.nodes[node], group.units[node]);
     };
     return {"stop and disable the service",
-            fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service.", fmt::join(units, ", ")),
-            "Stopping and disabling the service on both nodes", release};
+            fmt::format("Stop {} on both nodes. From then on, only the cluster starts the service.", fmt::join(units, ", ")),
+            "Stopping the service on both nodes", release};
 }
 
 ProcedureStep testing_step(NewPair& order, FirstGroup& group) {

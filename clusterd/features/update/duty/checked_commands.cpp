@@ -25,6 +25,7 @@ struct CheckedCommand {
     std::set<std::string> earlier_moves = {};
     effect::CommandUpdate success = {};
     std::optional<Proof> proof = {};  // It exists once the core has reported success.
+    std::string stop_warnings = {};
     Instant online_at = forever;
     Duration unhealthy_for{};
     bool is_asking = false;
@@ -55,6 +56,21 @@ public:
         else
             open_.erase(found);
         return update.outcome == Outcome::done;
+    }
+
+    // The command may have been given on the other node.
+    void before(Effect const& effect) override {
+        auto const* const record = std::get_if<effect::RecordEvent>(&effect);
+        if (record == nullptr || record->kind != EventKind::offline_but) return;
+        std::string const warning = record->resource + " " + record->message;
+        post_.tell_peer(warning);
+        from_peer(warning);
+    }
+
+    void from_peer(std::string_view warning) override {
+        for (auto& [id, checked] : open_)
+            if (checked.arrival.resources.contains(std::string(warning.substr(0, warning.find(' ')))))
+                checked.stop_warnings += fmt::format(". {}", warning);
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
@@ -160,7 +176,7 @@ private:
                                  reasons::awaiting_first_health_check(verdict.unhealthy, checked.arrival.node));
         }
         if (!verdict.is_final) return std::nullopt;
-        std::string remarks = remarks_on_connections(view, checked.arrival.groups, checked.earlier_moves);
+        std::string remarks = remarks_on_connections(view, checked.arrival.groups, checked.earlier_moves) + checked.stop_warnings;
         if (checked.unhealthy_for >= notable_health_wait)
             remarks.insert(0, fmt::format(". Its health checks passed only {} s later", to_ms(checked.unhealthy_for) / 1000));
         if (!remarks.empty() && checked.success.message.ends_with('.')) checked.success.message.pop_back();

@@ -13,7 +13,9 @@ class PendingStops {
 public:
     void begun(effect::ResourceAction const& action, Instant now) {
         if (action.kind != ActionKind::stop && action.kind != ActionKind::stop_copy) return;
-        auto const deadline = (now + action.timeout - Instant{}) / std::chrono::seconds(1) + 1;
+        // The agent host's own deadline ends a patient stop.
+        auto const deadline =
+            (now + action.timeout + std::chrono::hours(action.patient ? 24 : 0) - Instant{}) / std::chrono::seconds(1) + 1;
         by_action_[action.action] = deadlines_.insert(static_cast<std::uint32_t>(deadline));
     }
 

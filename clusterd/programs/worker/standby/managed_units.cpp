@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/os/container_lock.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
 #include "config/attributes.hpp"
@@ -19,13 +20,14 @@
 namespace clusterd {
 namespace {
 
-bool has_unit_condition(ResourceSpec const& resource) {
-    return descriptor_of(resource).names_unit && !is_warm(resource);
+bool has_unit_condition(Spec const& spec, ResourceSpec const& resource) {
+    return descriptor_of(resource).names_unit && (!is_warm(resource) || (obeys_unit(spec, resource) && !is_clone(resource)));
 }
 
 std::vector<std::filesystem::path> installed_unit_conditions() {
     std::vector<std::filesystem::path> files;
-    for (auto const& root : unit_files::unit_directories())
+    auto const [persistent, runtime] = unit_files::unit_directories();
+    for (auto const& root : {os::kept_units_directory(), persistent, runtime})
         for (auto const& directory : unit_files::entries_of_directory(root)) {
             if (!directory.string().ends_with(".d")) continue;
             for (auto const& file : unit_files::entries_of_directory(directory))
@@ -39,7 +41,9 @@ void remove_unit_conditions_except(std::set<std::string> const& titles, std::str
     for (auto const& file : installed_unit_conditions()) {
         std::string const text = unit_files::read_text(file);
         bool const ours = text.find(unit_files::condition_prefix(run_dir)) != std::string::npos;
-        if (ours && !titles.contains(text.substr(0, text.find('\n') + 1))) removed = unit_files::remove_drop_in(file) || removed;
+        if (!ours || titles.contains(text.substr(0, text.find('\n') + 1))) continue;
+        auto const released = os::release_kept_unit(file.parent_path().stem(), file.filename());
+        if (released) removed = unit_files::remove_drop_in(file) || *released || removed;
     }
     if (removed) ask_systemd_to_reload();
 }
@@ -87,7 +91,7 @@ void ManagedUnits::update_drop_ins() {
     std::set<std::string> titles;
     for (GroupSpec const& group : config_->spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (has_unit_condition(resource))
+            if (has_unit_condition(config_->spec, resource))
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
             else if (resource.traits.replicated)
                 titles.insert(unit_files::drop_in_title(resource.name, server_instance(resource)));
@@ -111,7 +115,7 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         auto const group = std::find_if(groups.begin(), groups.end(), [&key = name](auto const& g) { return g.name == key; });
         if (group == groups.end()) continue;
         for (ResourceSpec const& resource : group->resources)
-            if (has_unit_condition(resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
+            if (has_unit_condition(config_->spec, resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
     }
     return names;
 }

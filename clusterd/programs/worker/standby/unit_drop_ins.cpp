@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
 
+#include "clusterd/core/model/hold.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/types.hpp"
 
@@ -109,11 +110,11 @@ std::string shutdown_order_text(SystemdQueries& systemd, Spec const& spec) {
 // Empty if the unit's own timeout stays. It is never shortened, and a limit that the unit sets itself yields only to one that the
 // configuration sets.
 std::string timeout_line(SystemdQueries& systemd, std::string const& unit, std::string const& action, Duration wanted,
-                         Duration by_default) {
+                         bool is_written) {
     std::string const property = "Timeout" + action + "USec";
     auto const wanted_us = static_cast<std::uint64_t>(to_ms(wanted)) * 1000;
     std::uint64_t const present_us = systemd.timeout_of(unit, property);
-    bool const raise = present_us < wanted_us && (wanted != by_default || present_us == systemd.default_timeout(property));
+    bool const raise = present_us < wanted_us && (is_written || present_us == systemd.default_timeout(property));
     bool const raised_earlier = present_us == wanted_us;
     return raise || raised_earlier ? fmt::format("Timeout{}Sec={}ms\n", action, to_ms(wanted)) : std::string();
 }
@@ -145,8 +146,14 @@ std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& syste
             if (!descriptor_of(resource).names_unit) continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
-            std::string lines = timeout_line(systemd, unit, "Start", resource.online_timeout, defaults.online_timeout) +
-                                timeout_line(systemd, unit, "Stop", resource.offline_timeout, defaults.offline_timeout);
+            bool const obeys = obeys_unit(spec, resource);
+            std::string lines;
+            if (!obeys || resource.written.start)
+                lines += timeout_line(systemd, unit, "Start", resource.online_timeout,
+                                      obeys || resource.online_timeout != defaults.online_timeout);
+            if (!obeys || resource.written.stop)
+                lines += timeout_line(systemd, unit, "Stop", resource.offline_timeout,
+                                      obeys || resource.offline_timeout != defaults.offline_timeout);
             if (activated.contains(unit)) lines += activation_delay_lines(resource);
             if (!lines.empty()) texts[unit + ".d"] = std::string(runtime_drop_in_title) + "[Service]\n" + lines;
         }

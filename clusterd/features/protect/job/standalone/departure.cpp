@@ -11,6 +11,7 @@
 #include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/containers.hpp"
@@ -104,6 +105,7 @@ void unblock_units(GroupSpec const& group) {
     for (ResourceSpec const& resource : group.resources) {
         for (auto const& file : drop_ins_of(resource)) {
             std::string const unit = file.parent_path().stem();
+            procedures::value_or_stop(os::release_kept_unit(unit, file.filename()));
             if (resource.traits.replicated) systemctl::run({"stop", "--", unit}, mirrors::tool_timeout);
             for (auto const& directory : unit_files::unit_directories())
                 for (auto const& each : unit_files::entries_of_directory(directory / (unit + ".d")))
@@ -148,8 +150,13 @@ bool release_group(LoneNode const& node, GroupSpec const& group) {
 }
 
 int depart(LoneNode node) {
+    bool const has_run = systemctl::is_active("clusterd.service");
+    procedures::value_or_stop(systemctl::order({"stop", "clusterd.service"}));
+    if (!is_alone(node)) {
+        if (has_run) procedures::value_or_stop(systemctl::order({"start", "clusterd.service"}));
+        return exit_refused;
+    }
     procedures::value_or_stop(systemctl::order({"disable", "--now", "clusterd.service", "clusterd-update.timer"}));
-    if (!is_alone(node)) return exit_refused;
     block_rejoining();
     open_gate();
     settle_copies();

@@ -3,6 +3,7 @@
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -87,6 +88,8 @@ std::string block_units(ResourceSpec const& resource, std::string& units) {
                                                   instructions_file, assertion)))
             throw std::runtime_error(file.string() + " cannot be written");
         text += fmt::format("    rm -f {}/zzz-clusterd*\n", for_shell(file.parent_path()));
+        if (auto const released = os::release_kept_unit(unit, unit_files::drop_in_name(resource.name)); !released)
+            throw std::runtime_error(released.error());
         // A database's socket cannot start beside its server.
         if (resource.traits.replicated ? unit.ends_with(".service") : unit == Attributes(resource.attributes).text("unit"))
             units += " " + for_shell(unit);

@@ -31,7 +31,7 @@ void prepare_systemd() {
              "[Unit]\nDefaultDependencies=no\nAllowIsolate=yes\nRequires=systemd-journald.service systemd-journald-dev-log.socket\n"
              "After=systemd-journald.service systemd-journald-dev-log.socket\n");
     // The sandbox inherits this lock from clusterd's unit, and systemd fails when it tries to apply the lock a second time.
-    put_file(overrides / "service.d/zzz-clusterd-trial.conf", "[Service]\nLockPersonality=no\n");
+    put_file(overrides / "service.d/zzz-clusterd-trial.conf", "[Service]\nLockPersonality=no\nRestart=no\n");
     put_file("/run/systemd/journald.conf.d/zzz-clusterd-trial.conf",
              "[Journal]\nStorage=volatile\nRuntimeMaxUse=16M\nReadKMsg=no\nForwardToSyslog=no\nForwardToWall=no\n");
     for (char const* unit : {"clusterd.service", "systemd-journald-audit.socket", "systemd-udev-settle.service", "tmp.mount"})

@@ -31,7 +31,7 @@ bool change_units(std::string const& verb, Texts const& units, Duration patience
 SandboxedStart start_and_stop(Texts const& units, std::size_t most_watches) {
     // A unit of the cluster has a condition that only its driver can meet.
     for (char const* const base : {"/etc", "/run"})
-        for (std::string const& file : machine::paths_matching(fmt::format("{}/systemd/system/*.d/zzz-clusterd-owner-*", base)))
+        for (std::string const& file : machine::paths_matching(fmt::format("{}/systemd/system*/*.d/zzz-clusterd-owner-*", base)))
             std::filesystem::remove(file);
     auto const systemd = await_systemd();
     FileRecorder recorder(most_watches);

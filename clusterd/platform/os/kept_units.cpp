@@ -1,0 +1,130 @@
+#include "clusterd/platform/os/kept_units.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
+#include "clusterd/platform/os/unit_aliases.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <algorithm>
+#include <map>
+#include <thread>
+
+namespace clusterd::os {
+namespace {
+
+using BootLinks = std::map<std::filesystem::path, std::filesystem::path>;
+
+bool has_units_of_a_test() {
+    return std::getenv("CLUSTERD_SYSTEMD_UNITS") != nullptr;
+}
+
+bool has_kept_condition(std::string const& unit) {
+    return std::ranges::any_of(unit_files::entries_of_directory(kept_units_directory() / (unit + ".d")),
+                               [](auto const& file) { return file.filename().string().starts_with(unit_files::drop_in_prefix); });
+}
+
+BootLinks boot_links_except(std::vector<std::string> const& names) {
+    BootLinks links;
+    for (auto const& folder : unit_files::entries_of_directory(unit_files::unit_directories().front()))
+        if (folder.extension() == ".wants" || folder.extension() == ".requires")
+            for (auto const& link : unit_files::entries_of_directory(folder))
+                if (std::error_code error; std::ranges::count(names, link.filename().string()) == 0)
+                    links[link] = std::filesystem::read_symlink(link, error);
+    return links;
+}
+
+void flush_boot_links() {
+    std::filesystem::path const root = unit_files::unit_directories().front();
+    std::vector<std::filesystem::path> folders = unit_files::entries_of_directory(root);
+    std::erase_if(folders, [](auto const& each) { return each.extension() != ".wants" && each.extension() != ".requires"; });
+    folders.insert(folders.end(), {root, "/etc/rc2.d", "/etc/rc3.d", "/etc/rc4.d", "/etc/rc5.d"});
+    for (auto const& folder : folders) (void)sync_directory_of(folder / "link");
+}
+
+// A unit that is missing, masked, static or enabled by a generator has no links to change.
+Result<Done> change_boot_links(std::vector<std::string> const& names, bool enables) {
+    if (has_units_of_a_test()) return Done{};
+    BootLinks const others = boot_links_except(names);
+    Result<Done> result = Done{};
+    for (std::string const& name : names) {
+        ProgramResult const asked = systemctl::run({"is-enabled", "--", name});
+        if (asked.code < 0) result = Error{"systemctl is-enabled: " + asked.failure};
+        if (enables ? trim(asked.out) != "disabled" && trim(asked.out) != "linked" : trim(asked.out) != "enabled") continue;
+        if (!enables) unit_files::keep_aliases(name);
+        if (auto done = systemctl::order({enables ? "enable" : "disable", "--no-reload", "--", name}); !done) result = done;
+    }
+    std::error_code error;
+    for (auto const& [link, target] : boot_links_except(names))
+        if (!others.contains(link)) std::filesystem::remove(link, error);
+    for (auto const& [link, target] : others) {
+        std::filesystem::create_directory(link.parent_path(), error);
+        std::filesystem::create_symlink(target, link, error);
+    }
+    flush_boot_links();
+    return result;
+}
+
+}  // namespace
+
+std::filesystem::path kept_units_directory() {
+    return unit_files::unit_directories().front().string() + ".attached";
+}
+
+std::filesystem::path record_of_kept_unit(std::string const& unit) {
+    return kept_units_directory() / (unit + ".d") / "zzz-clusterd-enabled";
+}
+
+std::vector<std::string> units_enabled_for(std::string const& unit) {
+    std::string const text = unit_files::read_text(record_of_kept_unit(unit));
+    auto const lines = split_lines(text);
+    return {lines.begin(), lines.end()};
+}
+
+bool is_kept_unit(std::string const& unit) {
+    return has_kept_condition(unit) ||
+           std::ranges::any_of(unit_files::entries_of_directory(kept_units_directory()), [&unit](auto const& folder) {
+               return std::ranges::count(units_enabled_for(folder.stem()), unit) > 0;
+           });
+}
+
+UniqueFd lock_kept_units() {
+    if (has_units_of_a_test()) return {};
+    UniqueFd file(::open("/run/clusterd/kept-units.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    if (file) ::flock(file.get(), LOCK_EX);
+    return file;
+}
+
+Result<Done> enable_kept_unit(std::string const& unit, std::vector<std::string> const& names) {
+    UniqueFd const lock = lock_kept_units();
+    if (!has_kept_condition(unit)) return Error{"the unit has no lasting start condition"};
+    for (auto const& path : {kept_units_directory() / unit, kept_units_directory()})
+        if (auto flushed = sync_directory_of(path); !flushed) return flushed;
+    if (auto enabled = change_boot_links(names, true); !enabled) return enabled;
+    std::string text;
+    for (std::string const& name : names) text += name + "\n";
+    return replace_file(record_of_kept_unit(unit), text, {.mode = 0644});
+}
+
+Result<bool> release_kept_unit(std::string const& unit, std::string const& drop_in) {
+    auto const copy = kept_units_directory() / (unit + ".d") / drop_in;
+    if (std::error_code error; !std::filesystem::exists(copy, error)) return false;
+    UniqueFd const lock = lock_kept_units();
+    std::vector<std::string> names = units_enabled_for(unit);
+    if (names.empty()) names.push_back(unit);
+    if (auto const disabled = change_boot_links(names, false); !disabled) return disabled.failure();
+    unit_files::remove_drop_in(record_of_kept_unit(unit));
+    unit_files::remove_drop_in(copy);
+    ::rmdir(kept_units_directory().c_str());
+    return true;
+}
+
+void await_release_of_kept_unit(std::string const& unit) {
+    if (!has_kept_condition(unit)) return;
+    for (int round = 0; round < 600 && has_kept_condition(unit); ++round)
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    (void)systemctl::order({"daemon-reload"});
+}
+
+}  // namespace clusterd::os

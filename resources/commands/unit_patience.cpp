@@ -1,0 +1,46 @@
+#include "resources/commands/unit_patience.hpp"
+
+#include "agents/service_activity.hpp"
+#include "clusterd/core/model/spec.hpp"
+#include "clusterd/platform/os/clock.hpp"
+
+#include <thread>
+#include <utility>
+
+namespace clusterd {
+
+bool UnitPatience::lasts(SystemdManager& bus, UnitState const& state) {
+    constexpr Duration least_work_in_slice = slice / 200;
+    bool const starts = state.active == "activating";
+    if ((!starts && state.active != "deactivating") || state.awaits_restart()) return false;
+    if (bus.has_time_limit(state.id, starts)) return true;
+    Duration const worked = time_at_work(cgroups_of_resource(resource_, guard_));
+    auto const before = std::exchange(worked_, worked);
+    return !before || std::chrono::abs(worked - *before) >= least_work_in_slice;
+}
+
+bool UnitPatience::has_run_out(SystemdManager& bus, UnitState const& state, bool is_restarting) {
+    Instant const now = boot_now();
+    if (!is_restarting || state.awaits_restart() || state.ended()) {
+        next_look_ = forever;
+        worked_.reset();
+    } else if (next_look_ == forever) {
+        next_look_ = now + ResourceSpec().offline_timeout;
+    } else if (now >= next_look_) {
+        next_look_ = now + slice;
+        bool const follows_failure = state.active == "deactivating" && !state.job;
+        return follows_failure || !lasts(bus, state);
+    }
+    return false;
+}
+
+Result<UnitState> await_own_restart(SystemdManager& bus, UnitState const& failed, Instant until) {
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+        auto state = bus.state(failed.id);
+        if (!state || state->runs() || (state->ended() && !state->job) || ms_left(until) == 0 ||
+            (state->awaits_restart() && state->own_restarts > failed.own_restarts))
+            return state;
+    }
+}
+
+}  // namespace clusterd
