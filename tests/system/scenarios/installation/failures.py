@@ -86,7 +86,7 @@ def test_failed_test(pair):
         enter(pair.alpha, replaced("--service", "shop"))
     for node in pair.both:
         states = node.systemctl("is-enabled", "shop.socket", "shop.service", check=False).stdout.split()
-        expect(states == ["disabled", "disabled"], "the service and its socket to be disabled", states)
+        expect(states == ["disabled", "enabled"], "only the socket to be disabled", states)
 
 
 @pytest.mark.pair(vote="witness")

@@ -49,7 +49,7 @@ def set_up(pair):
     expect("is not enabled" not in str(result["warnings"]), "no warning about a later step of setup", result["warnings"])
     expect(settled_owner(pair) == "alpha", "the group on alpha", "on beta")
     for node in pair.both:
-        expect(node.systemctl("is-enabled", "nginx", check=False).stdout == "disabled\n", "nginx to be disabled", "enabled")
+        expect(node.systemctl("is-enabled", "nginx", check=False).stdout == "enabled\n", "nginx to be enabled", "disabled")
     processes = [node.pids("clusterd-worker", "nginx") for node in pair.both]
     configuration = pair.alpha.run(["clusterctl", "show", "config"]).stdout
     again = json.loads(pair.alpha.run([*command, "--json"]).stdout)

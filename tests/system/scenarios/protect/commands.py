@@ -44,7 +44,8 @@ def succeeds(node, script):
 def is_off(node, *units):
     for unit in units:
         state = node.sh(f"systemctl is-active {unit} || :; systemctl is-enabled {unit} || :").split()
-        expect(state[0] != "active" and state[1] != "enabled", f"{unit} to be off on {node.name}", state)
+        has_condition = succeeds(node, f"systemctl cat {unit} | grep ^Condition.*/run/clusterd")
+        expect(state[0] != "active" and (state[1] != "enabled" or has_condition), f"{unit} to be off on {node.name}", state)
 
 
 def is_on(node, *units):

@@ -87,7 +87,7 @@ def protect_ledger(pair):
     packages = pair.beta.sh("rpm --query --all '*ledger*' | sort").split()
     expect(packages == ["ledger-1-1.el9.noarch", "ledger-common-1-1.el9.noarch"], "alpha's version, and no extra", packages)
     pair.beta.sh("test ! -e /var/lib/ledger/entries; systemctl is-active crond; grep CLUSTERD_CRON /etc/cron.d/ledger.cron\n"
-                 "test $(systemctl is-enabled ledger) = disabled; test -z \"$(journalctl -qu ledger --grep Started)\"")
+                 "test $(systemctl is-enabled ledger) = enabled; test -z \"$(journalctl -qu ledger --grep Started)\"")
     group = alpha.status()["groups"][0]["name"]
     for name in ("beta", "alpha"):
         settle(alpha)
@@ -96,6 +96,21 @@ def protect_ledger(pair):
         found = fetch(SERVICE + ":8080", "/" + name)
         expect(found == expected, expected, found)
     pair.alpha.sh("test ! -e expanded -a ! -e /expanded")
+
+
+def upgrade_ledger(pair):
+    """The package owns the sealed directory."""
+    alpha, beta = pair.both
+    settle(alpha)
+    alpha.clusterctl("update", "--package", "ledger", "--reboot", "never", "--yes")
+    publish(alpha, "ledger", 3, LEDGER)
+    beta.sh("dnf -y --refresh upgrade ledger; rpm --query ledger-3; if ls /var/lib/ledger/; then exit 1; fi")
+    group = alpha.status()["groups"][0]["name"]
+    alpha.clusterctl("move", group, "beta", "--force")
+    alpha.sh("dnf -y --refresh upgrade ledger")
+    mentions(beta.clusterctl("update", "--migrate", group), "for data of version 2:2-1.el9")
+    settle(alpha)
+    alpha.clusterctl("move", group, "alpha")
 
 
 def add_share(pair):
@@ -113,4 +128,5 @@ def add_share(pair):
 
 @pytest.mark.pair(release="bookworm", installed=tuple(TOOLS), stage="off")
 def test_rpm(pair):
-    pair.play((step.__name__, step) for step in (boot_with_rpm, set_up, install_ledger, refusals, protect_ledger, add_share))
+    steps = (boot_with_rpm, set_up, install_ledger, refusals, protect_ledger, upgrade_ledger, add_share)
+    pair.play((step.__name__, step) for step in steps)

@@ -14,14 +14,14 @@ from tools import run, wait_for
 
 pytestmark = pytest.mark.load(1)
 NOTES = "/srv/notes"
-# Each mebibyte differs, and costs little to make and to check. It is flushed like uploads of 8 MiB.
+# Each mebibyte differs, and costs little to make and to check.
 FILLER = """import os, sys
-path, first, last, is_check = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), len(sys.argv) > 4
+path, first, last, is_check = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4] == "check"
 with open(path, "rb" if is_check else "ab") as file:
     for number in range(first, last):
         block = (number + 1).to_bytes(8, "big") * (1 << 17)
         assert file.read(len(block)) == block if is_check else file.write(block), number
-        if not is_check and (last - number) % 8 == 1:
+        if not is_check and (last - number) % int(sys.argv[4]) == 1:
             os.fsync(file.fileno())
 """
 
@@ -30,8 +30,8 @@ class Filler:
     def __init__(self, folder):
         self.path, self.mib = folder + "/filler", 0
 
-    def fill(self, node, mib):
-        node.run(["python3", "-c", FILLER, self.path, str(self.mib), str(mib)], timeout=900)
+    def fill(self, node, mib, between_flushes=8):
+        node.run(["python3", "-c", FILLER, self.path, str(self.mib), str(mib), str(between_flushes)], timeout=900)
         self.mib = mib
 
     def check(self, node):
@@ -53,7 +53,7 @@ def test_three_times_the_first_size(pair):
     await_redundancy(site, 300)
     alpha.sh(f"dd if=/dev/zero of={folder}/sector bs=512 count=1 oflag=direct")
     first, data = int(alpha.sh("stat -c %s /var/lib/clusterd-data/mirrors/notes-volume.img")) >> 20, Filler(folder)
-    data.fill(alpha, first)
+    data.fill(alpha, first, between_flushes=first)  # This is like a restore, and the rest like uploads.
     beta.power_cut()
     data.fill(alpha, first * 3 // 2)
     pair.boot(beta)

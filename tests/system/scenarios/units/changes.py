@@ -1,0 +1,110 @@
+"""Changes of real servers that an administrator makes on purpose, and orders of upgrades that could skip a migration."""
+import dataclasses
+import re
+
+import pytest
+
+from harness.application import options_for
+from harness.protect_steps import audit, await_all_well, findings, settle
+from tools import wait_for
+
+from ..everyday.migrations import protected
+from ..everyday.notes import Notes, NotesOnMariaDb, publish
+from .catalogue import AGEING, with_servers
+from .own_settings import on_each_release
+from .servers import DOVECOT, POSTFIX
+
+pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
+ADDRESS = "10.0.0.101"
+
+
+def protect_servers(pair, *servers):
+    for server in servers:
+        pair.alpha.sh(f"{server.preparation}; systemctl restart {server.units}")
+    pair.alpha.clusterctl("protect", *(each.name for each in servers), "--address", ADDRESS, "--storage", "copy", "--yes", "--no-test")
+    await_all_well(pair)
+
+
+@with_servers("bookworm", (POSTFIX, DOVECOT))
+def test_other_ports(pair):
+    alpha = pair.alpha
+    protect_servers(pair, POSTFIX, DOVECOT)
+    alpha.write("/etc/dovecot/conf.d/99-closed.conf", "service imap-login {\n inet_listener imap {\n  port = 0\n }\n}\n")
+    alpha.sh("systemctl restart dovecot; sed -i 's/^smtp *inet/2525 inet/' /etc/postfix/master.cf; systemctl reload postfix")
+    wait_for("both warnings", lambda: str(findings(alpha, "resource-unhealthy")).count("its settings have changed") == 2, 90, 1)
+    alpha.clusterctl("status")
+    for finding in findings(alpha, "resource-unhealthy"):
+        alpha.clusterctl(*re.search(r"clusterctl (protect \S+service)", finding["message"])[1].split(), "--yes", "--no-test")
+    assert {"993", "2525"} <= set(re.findall(r'port="(\d+)"', alpha.sh("clusterctl show config")))
+    alpha.run(["clusterctl", "clients", "accept", "postfix"], check=False)
+    await_all_well(pair)
+    settle(alpha)
+    alpha.clusterctl("move postfix beta")
+    assert dataclasses.replace(POSTFIX, port=2525).answers_at(ADDRESS)
+
+
+@on_each_release
+@pytest.mark.pair(on_alpha=("postfix",))
+def test_upgrade_with_older_defaults(pair, release):
+    alpha = pair.alpha
+    alpha.sh("""clusterctl show config | sed 's/ defaults="[^"]*"//' | clusterctl apply - --yes""")
+    protect_servers(pair, POSTFIX)
+    assert alpha.sh("systemctl is-enabled postfix || true") == "disabled\n", release
+    for command in ("DEBIAN_FRONTEND=noninteractive apt-get -y upgrade", "clusterctl update --package postfix --reboot never --yes"):
+        for node in pair.both:
+            node.sh("apt-get -qq update; " + AGEING.format("postfix"))
+        alpha.sh(command, timeout=600)
+        wait_for("the mail server", lambda: POSTFIX.answers_at(ADDRESS))
+        alpha.systemctl("reload", "postfix")
+        pair.beta.sh("DEBIAN_FRONTEND=noninteractive apt-get -y upgrade")
+        await_all_well(pair)
+    alpha.clusterctl("apply --new-defaults")
+    wait_for("enabled units", lambda: all(node.systemctl("is-enabled", "postfix") for node in pair.both))
+
+
+@pytest.mark.pair(**options_for(Notes))
+def test_skipped_migration(pair):
+    app, (alpha, beta) = protected(pair, Notes), pair.both
+    upgrade = "apt-get update; apt-get install -y notes"
+    publish(pair.both, 2)
+    beta.sh(upgrade)
+    alpha.power_off()
+    alpha.boot()
+    alpha.sh(upgrade)
+    finding = wait_for("the warning", lambda: findings(alpha, "data-version"), 90, 1)[0]
+    assert "notes 1, but beta runs version 2" in finding["message"]
+    alpha.clusterctl("status")
+    command = finding["next"].split("'")[1].split()[1:]
+    alpha.clusterctl(*command, code=5)
+    for _ in range(2):
+        beta.clusterctl(*command)
+    audit(app)
+    assert app.read().count("migrated to 2") == 1
+    await_all_well(pair)
+
+    publish(pair.both, 3)
+    for node in pair.both:
+        node.sh(upgrade)
+    beta.power_off()
+    beta.boot()
+    audit(app)
+    assert "Running" not in alpha.clusterctl(*command) and app.read().count("migrated to 3") == 1
+
+
+@pytest.mark.pair(**options_for(NotesOnMariaDb))
+def test_shutdown_by_a_script(pair):
+    """A UPS runs the same script on both nodes."""
+    app = protected(pair, NotesOnMariaDb)
+    pair.alpha.sh("systemctl isolate multi-user.target; systemctl is-active mariadb")
+    audit(app)
+    for stops_first in (False, True):
+        owner = app.owner()
+        with pair.expecting("takeover"):
+            if stops_first:
+                pair.other(owner).systemctl("stop", "mariadb")
+            for node in (owner, pair.other(owner)):
+                node.systemctl("stop", "mariadb")
+                node.power_off()
+            pair.boot()
+            audit(app)
+            await_all_well(pair)
