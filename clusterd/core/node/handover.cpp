@@ -13,6 +13,14 @@ bool was_draining_to(NodeIndex destination, std::string const& group, Decision c
     return found != decision->groups.end() && found->second.draining_to == destination;
 }
 
+// Its hold may be only in the decision that ends the move.
+bool has_disabled_unit(GroupSpec const& group, Report const& report) {
+    return std::ranges::any_of(group.resources, [&report](ResourceSpec const& each) {
+        auto const found = can_be_held(each) ? report.resources.find(each.name) : report.resources.end();
+        return found != report.resources.end() && found->second.disabled;
+    });
+}
+
 }  // namespace
 
 std::vector<GroupSpec const*> Handover::follow(Decision const* previous, Decision const* current) {
@@ -61,6 +69,7 @@ void Handover::take_released_groups() {
     std::size_t const known = released_by_peer_.size();
     for (std::string const& name : news.all ? incoming_ : news.groups) {
         if (!incoming_.contains(name) || !is_stopped(name, *report)) continue;
+        if (has_disabled_unit(*node_.groups.at(name), *report)) continue;
         // The proposal that cancels the move may never be committed, so the group is checked again.
         Groups& destination = is_being_cancelled(name, node_.self()) ? unchecked_.groups : released_by_peer_;
         destination.insert(name);
