@@ -62,7 +62,8 @@ public:
     void before(Effect const& effect) override {
         auto const* const record = std::get_if<effect::RecordEvent>(&effect);
         if (record == nullptr || record->kind != EventKind::offline_but) return;
-        std::string const warning = record->resource + " " + record->message;
+        std::string const warning =
+            fmt::format("{} on {} {}", record->resource, name_of(context_.node.spec(), context_.self), record->message);
         post_.tell_peer(warning);
         from_peer(warning);
     }

@@ -13,6 +13,7 @@ namespace clusterd::ops {
 namespace {
 
 constexpr Duration version_survey_delay = std::chrono::seconds(3);  // A group that has just arrived is still starting.
+constexpr Duration longest_survey_before_leaving = std::chrono::seconds(10);
 
 class DataVersionsDuty final : public Duty {
 public:
@@ -42,10 +43,18 @@ public:
         publish();
     }
 
-    void see(Event const& event) override {
-        if (!std::holds_alternative<event::LeaveRequested>(event)) return;
-        is_leaving_ = true;
+    // The peer must hear of an upgrade that came just before a reboot, or it would advise a second migration.
+    bool withholds(Event const& event) override {
+        if (!std::holds_alternative<event::LeaveRequested>(event) || std::exchange(is_leaving_, true)) return false;
+        bool const has_data = std::ranges::count(known_.tenures, INT64_MAX, &Tenure::to_ms) > 0;
         follow();
+        if (!has_data || groups_.empty()) return false;
+        auto const leave = [this, event] {
+            if (!std::exchange(has_left_, true)) context_.order(event);
+        };
+        leave_timer_ = context_.loop.at(context_.loop.now().mono + longest_survey_before_leaving, leave);
+        task_.run_now(leave);
+        return true;
     }
 
     void peer_connected() override { post_.tell_peer(versions_json(DataVersions{known_.marks})); }
@@ -60,7 +69,10 @@ public:
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
-        if (request.verb == "now")
+        if (request.verb == "now" && post_.has_peer())
+            return post_.ask(other(context_.self), {request.duty, "own", "{}"}, std::chrono::seconds(20),
+                             [this, reply](Result<std::string> const&) { answer({"", "own"}, reply); });
+        if (request.verb != "accept")
             return task_.run_now([this, reply] {
                 reply(is_current_ ? Result<std::string>(versions_json(known_)) : Error{"the installed packages cannot be read"});
             });
@@ -123,7 +135,8 @@ private:
     std::vector<std::string> groups_;
     VersionSurvey survey_;
     DataVersions known_, saved_;
-    bool is_current_ = false, is_leaving_ = false;
+    bool is_current_ = false, is_leaving_ = false, has_left_ = false;
+    Loop::HandlePtr leave_timer_;
     int worked_on_ = 0;
     StoredDocument file_{context_.loop, context_.options.state_dir + "/data-versions.json",
                          [this] { return versions_json(known_); }};

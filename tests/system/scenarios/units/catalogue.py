@@ -6,11 +6,12 @@ from .servers import NGINX, POSTFIX, SETS
 
 # dpkg then believes that it has older versions, so apt has real upgrades to install.
 AGEING = r"""for version in $(dpkg-query -Wf '${{Version}}\n' {} | sort -u); do
-  V=$version perl -pi -e 's/(^Version: |= )\Q$ENV{{V}}\E(?=\)|$)/$&~/g' /var/lib/dpkg/status; done"""
+  V=$version perl -pi -e 's/(^Version: |= )\Q$ENV{{V}}\E(?=\)|$)/$&~/g' /var/lib/dpkg/status; done
+apt-get -s upgrade | grep ^Inst || exit"""
 UNATTENDED = """echo 'Unattended-Upgrade::Origins-Pattern { "site=*"; }; Unattended-Upgrade::MinimalSteps "false";' \\
   >/etc/apt/apt.conf.d/60all
 echo '$nrconf{restart} = "a";' >/etc/needrestart/conf.d/auto.conf
-unattended-upgrade && ! apt-get -s upgrade | grep ^Inst"""
+unattended-upgrade && ! apt-get -s upgrade | grep ^Inst && grep 'systemctl restart' /var/log/unattended-upgrades/*dpkg.log"""
 
 
 def packages_of(servers):
@@ -87,7 +88,7 @@ def hand_back(both):
 
 
 def with_servers(release, servers, *tools):
-    return pytest.mark.pair(release=release, stage="paired", short_timers=True, installed=tools,
+    return pytest.mark.pair(release=release, stage="paired", short_timers=True, installed=tools, available=("--reinstall", "libc6"),
                             on_alpha=tuple(packages_of(servers).split()))
 
 

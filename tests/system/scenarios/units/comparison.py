@@ -47,14 +47,16 @@ class Comparison:
             say(f"DIFFERENCE: {server.name}, {self.title}: {how}")
             self.differences[server.name].append(self.title)
 
-    def run(self, servers, command, *others):
+    def run(self, servers, command, *others, may_fail=False):
         """On the plain machine, the owner and the others."""
         codes = side_by_side(lambda machine: exit_code(machine, command), (self.plain, self.owner, *others))
+        assert may_fail or codes[0] == 0, command
         if len(set(codes)) > 1:
             self.differs(servers, f"{command} exited with {codes}")
 
     def run_for_each(self, command):
-        side_by_side(lambda each: self.run([each], f"f={each.settings} units='{each.units}'; {command}"), self.servers)
+        side_by_side(lambda each: self.run([each], f"f={each.settings} units='{each.units}'; {command}", may_fail=True),
+                     self.servers)
 
     def compare(self, server):
         def describe(machine):
