@@ -39,9 +39,10 @@ void FailedChange::started(UnitState const& state) {
     see(state, false);
 }
 
-void FailedChange::stopped() {
+void FailedChange::stopped(bool is_planned) {
     see({}, true);
     std::lock_guard const lock(mutex_);
+    if (good_ && !is_planned && !good_->crashed) good_->crashed = std::chrono::system_clock::now();
     forgotten_at_ = std::min(forgotten_at_, boot_now() + longest_retry_pause);
 }
 
@@ -53,7 +54,9 @@ void FailedChange::see(UnitState const& state, bool is_held) {
     if (state.runs() && !present_) present_ = GoodRun{state.ordered, now};
     if (!good_) good_ = present_;
     bool const is_corrected = present_ && now - present_->since >= time_to_trust_a_correction;
-    if (is_held || is_corrected || complaint_since_ < boot_now() - time_for_correction) complaint_.clear();
+    bool const has_expired = !complaint_.empty() && complaint_since_ < boot_now() - time_for_correction;
+    if (has_expired) good_.reset();
+    if (is_held || is_corrected || has_expired) complaint_.clear();
 }
 
 bool FailedChange::may_explain(UnitState const& state) {

@@ -17,7 +17,7 @@ public:
 
     // These two are the cluster's own start and stop.
     void started(UnitState const& state);
-    void stopped();
+    void stopped(bool is_planned);
     void see(UnitState const& state, bool is_held);
 
     // The unit has ended. It is false for the crash of a good run, and then needs no disk.

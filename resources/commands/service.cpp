@@ -180,7 +180,7 @@ public:
         if (!bus) return unknown(bus.error());
         if (stray_) [[maybe_unused]] auto const restored = take_control(**bus);  // its drop-in may have been removed
         bool const was_down = has_failed_ || !change_.complaint().empty();
-        change_.stopped();
+        change_.stopped(patient_);
         // A reboot can follow `disable --now` before the watch has seen it.
         bool is_disabled = false;
         if (obeys_ && holds_ && was_online)
@@ -425,8 +425,8 @@ private:
         if (!state || (only_if_kept_ && state->load != "loaded")) return state;
         for (Result<bool> const& written : {holds_ ? manual_.install(state->id) : Result<bool>(manual_.uninstall()),
                                             install_condition(bus, *state), confine_triggered(bus, *state),
-                                            take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "", keeps_restart_))}) {
-            changed = changed || !written || *written;
+                                            take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "", keeps_restart_) + (obeys_ ? least_timeout_lines(bus, *state, drop_in()) : ""))}) {
+            changed = changed || (written ? *written : !only_if_kept_);
             if (!written) return Error{say(written.error())};
         }
         return state;
@@ -558,7 +558,7 @@ private:
         }
         std::string const complaint = change_.complaint();
         bool const is_on_its_way = state.job_type == "restart" || state.job_type == "start" ||
-                                   (!state.ended() && !state.runs() && (state.restarts || (before == Intervention::restarting && obeys_)));
+                                   (!state.ended() && !state.runs() && ((state.restarts && state.active == "activating") || (before == Intervention::restarting && obeys_)));
         Intervention const next = is_held                                          ? kind_of_hold(bus, state)
                                   : !complaint.empty()                             ? Intervention::broken
                                   : !is_up && is_on_its_way && !is_resting(state) ? Intervention::restarting
@@ -577,7 +577,7 @@ private:
     void renew_drop_ins(SystemdManager& bus, bool only_if_kept) {
         bus.deadline(boot_now() + std::chrono::seconds(30));
         auto const state = take_control(bus, only_if_kept);
-        if (!state) drop_ins_are_old_ = true;
+        if (!state && !only_if_kept) drop_ins_are_old_ = true, rest();
         if (state && holds_) manual_.arm_for_running(bus, unit_);
     }
     bool has_warnings() {
@@ -623,7 +623,7 @@ private:
             if (state && std::exchange(id, state->id).empty() && obeys_ && enable_once(*bus, *state)) continue;
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             Intervention const intervention = state && which != 0 ? follow_administrator(*bus, *state, which) : Intervention::none;
-            bool const is_between_runs = state && which != 0 && !state->runs() && (intervention == Intervention::restarting || (intervention == Intervention::none && is_resting(*state)));
+            bool const is_between_runs = state && which != 0 && !state->runs() && (intervention == Intervention::restarting || (intervention == Intervention::none && state->restarts && !state->ended()));
             if (state && patience.has_run_out(*bus, *state, is_between_runs && obeys_)) ended_outside(*state, which, "the unit's restart does not end");
             if (intervention == Intervention::broken && change_.retry_is_due() && state->ended() && !state->job && !condition_.in_maintenance()) {
                 (void)bus->reset_failed(unit_);

@@ -2,8 +2,13 @@
 
 #include "agents/service_activity.hpp"
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
 
+#include <fmt/format.h>
+
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -32,6 +37,22 @@ bool UnitPatience::has_run_out(SystemdManager& bus, UnitState const& state, bool
         return follows_failure || !lasts(bus, state);
     }
     return false;
+}
+
+std::string least_timeout_lines(SystemdManager& bus, UnitState const& state, std::string const& own_file) {
+    if (state.type.empty()) return {};
+    std::set<std::string> keys;
+    for (std::string const& file : bus.files_of(state.id)) {
+        std::string const text = file == own_file ? "" : unit_files::read_text(file);
+        for (std::string_view const line : split_lines(text)) keys.emplace(trim(line.substr(0, line.find('='))));
+    }
+    if (state.type == "oneshot") keys.emplace("TimeoutStartSec");  // It has no limit by default.
+    Duration const least = ResourceSpec().online_timeout;
+    std::string lines;
+    for (std::string const name : {"TimeoutStart", "TimeoutStop"})
+        if (!keys.contains("TimeoutSec") && !keys.contains(name + "Sec") && bus.default_is_below(name, least))
+            lines += fmt::format("{}Sec={}ms\n", name, to_ms(least));
+    return lines;
 }
 
 Result<UnitState> await_own_restart(SystemdManager& bus, UnitState const& failed, Instant until) {

@@ -29,6 +29,9 @@ private:
     Instant next_look_ = forever;
 };
 
+// Where no file but `own_file` sets a timeout, these lines raise systemd's default to clusterd's.
+std::string least_timeout_lines(SystemdManager& bus, UnitState const& state, std::string const& own_file);
+
 // After a failed start, this waits for the unit's RestartSec= and for systemd's next attempt.
 Result<UnitState> await_own_restart(SystemdManager& bus, UnitState const& failed, Instant until);
 

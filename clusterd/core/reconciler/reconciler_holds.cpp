@@ -40,7 +40,10 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
     bool is_disturbed = false;
     for (Local* member : group.members) {
         follow_hold(*member, decided, is_mine, is_outdated);
-        is_disturbed = is_disturbed || (member->hold.disturbs_group() && member->spec->affects_group);
+        // A worker that keeps waiting for its RestartSec= must not excuse the group's servers for ever.
+        bool const is_crashed_worker = obeys_unit(*spec_, *member->spec) && member->spec->health.empty() && member->action == 0 &&
+                                       member->hold.seen == Intervention::restarting && member->hold.runs_since == forever;
+        is_disturbed = is_disturbed || (member->hold.disturbs_group() && member->spec->affects_group && !is_crashed_worker);
         bool const came_for_it = decided.owner == self_ && !decided.failovers.empty() && decided.failovers.back().from != self_ &&
                                  decided.failovers.back().resource == member->spec->name;
         member->fault.failover_wall_ms = came_for_it ? decided.failovers.back().wall_ms : 0;

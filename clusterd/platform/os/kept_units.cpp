@@ -43,20 +43,22 @@ void flush_boot_links() {
     for (auto const& folder : folders) (void)sync_directory_of(folder / "link");
 }
 
-// A unit that is missing, masked, static or enabled by a generator has no links to change.
 Result<Done> change_boot_links(std::vector<std::string> const& names, bool enables) {
     if (has_units_of_a_test()) return Done{};
     BootLinks const others = boot_links_except(names);
     Result<Done> result = Done{};
     for (std::string const& name : names) {
         ProgramResult const asked = systemctl::run({"is-enabled", "--", name});
-        if (asked.code < 0) result = Error{"systemctl is-enabled: " + asked.failure};
+        // Other links are removed below in any case, also those of a unit that is masked or missing.
+        bool const needs_systemctl = enables || ::access(("/etc/init.d" / std::filesystem::path(name).stem()).c_str(), F_OK) == 0;
+        if (asked.code < 0 && needs_systemctl) result = Error{"systemctl is-enabled: " + asked.failure};
         if (enables ? trim(asked.out) != "disabled" && trim(asked.out) != "linked" : trim(asked.out) != "enabled") continue;
         if (!enables) unit_files::keep_aliases(name);
-        if (auto done = systemctl::order({enables ? "enable" : "disable", "--no-reload", "--", name}); !done) result = done;
+        if (auto done = systemctl::order({enables ? "enable" : "disable", "--no-reload", "--", name}); !done && needs_systemctl)
+            result = done;
     }
     std::error_code error;
-    for (auto const& [link, target] : boot_links_except(names))
+    for (auto const& [link, target] : boot_links_except(enables ? names : std::vector<std::string>()))
         if (!others.contains(link)) std::filesystem::remove(link, error);
     for (auto const& [link, target] : others) {
         std::filesystem::create_directory(link.parent_path(), error);
@@ -113,6 +115,9 @@ Result<bool> release_kept_unit(std::string const& unit, std::string const& drop_
     UniqueFd const lock = lock_kept_units();
     std::vector<std::string> names = units_enabled_for(unit);
     if (names.empty()) names.push_back(unit);
+    for (auto const& folder : unit_files::entries_of_directory(kept_units_directory()))
+        if (folder != copy.parent_path())
+            for (std::string const& needed : units_enabled_for(folder.stem())) std::erase(names, needed);
     if (auto const disabled = change_boot_links(names, false); !disabled) return disabled.failure();
     unit_files::remove_drop_in(record_of_kept_unit(unit));
     unit_files::remove_drop_in(copy);
@@ -120,11 +125,13 @@ Result<bool> release_kept_unit(std::string const& unit, std::string const& drop_
     return true;
 }
 
-void await_release_of_kept_unit(std::string const& unit) {
-    if (!has_kept_condition(unit)) return;
+Result<Done> await_release_of_kept_unit(std::string const& unit) {
+    if (!has_kept_condition(unit)) return Done{};
     for (int round = 0; round < 600 && has_kept_condition(unit); ++round)
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    (void)systemctl::order({"daemon-reload"});
+    if (has_kept_condition(unit))
+        return Error{unit + " still has its start condition. Disable it, run 'systemctl reload clusterd', and repeat the command"};
+    return systemctl::order({"daemon-reload"});
 }
 
 }  // namespace clusterd::os

@@ -29,6 +29,6 @@ Result<Done> enable_kept_unit(std::string const& unit, std::vector<std::string> 
 // Disables the unit, and removes the copy of the drop-in. It is false if there was no copy. systemd has to reload afterwards.
 Result<bool> release_kept_unit(std::string const& unit, std::string const& drop_in);
 // The worker releases a unit a moment after its resource has left the configuration.
-void await_release_of_kept_unit(std::string const& unit);
+Result<Done> await_release_of_kept_unit(std::string const& unit);
 
 }  // namespace clusterd::os

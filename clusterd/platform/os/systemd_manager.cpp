@@ -276,6 +276,20 @@ bool SystemdManager::has_time_limit(std::string const& unit, bool of_start) {
     return limit != UINT64_MAX;
 }
 
+bool SystemdManager::default_is_below(std::string const& timeout, Duration least) {
+    std::uint64_t value = UINT64_MAX;
+    sd_bus_get_property_trivial(bus_, service, manager_path, manager, ("Default" + timeout + "USec").c_str(), nullptr, 't', &value);
+    return value != 0 && value / 1000 < static_cast<std::uint64_t>(to_ms(least));
+}
+
+std::vector<std::string> SystemdManager::files_of(std::string const& unit) {
+    auto const path = path_of(unit);
+    if (!path) return {};
+    std::vector<std::string> files = texts(*path, "DropInPaths");
+    files.push_back(text(*path, unit_interface, "FragmentPath"));
+    return files;
+}
+
 std::uint64_t SystemdManager::reloads() const { return signals_->reloads; }
 
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }

@@ -68,6 +68,8 @@ public:
     UnitAccount account(std::string const& unit);
     bool has_own_root(std::string const& unit);  // RootDirectory= or RootImage= of a service
     bool has_time_limit(std::string const& unit, bool of_start);
+    bool default_is_below(std::string const& timeout, Duration least);  // Such as "TimeoutStart".
+    std::vector<std::string> files_of(std::string const& unit);         // With its drop-ins.
     std::uint64_t reloads() const;  // It rises when systemd reads its unit files again.
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit, char const* mode = "replace");

@@ -40,10 +40,6 @@ void start_released_unit(std::string const& unit) {
     UnitRequest const request{UnitStep::start, {.unit = unit}, {unit}};
     UnitReply const reply = procedures::value_or_stop(parse_unit_reply(procedures::perform_unit_step(adoption_json(request))));
     if (!reply.error.empty()) throw std::runtime_error(reply.error);
-    for (std::string const& whole : machine::words_between(procedures::value_or_stop(systemctl::property(unit, "PartOf")), " "))
-        if (auto wrapper = procedures::value_or_stop(systemctl::properties(whole, "Type,UnitFileState"));
-            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
-            procedures::value_or_stop(systemctl::order({"enable", "--now", "--", whole}));
 }
 
 void offer_hand_back_actions(procedures::Performer& performer) {

@@ -17,10 +17,17 @@
 namespace clusterd::procedures {
 namespace {
 
+void enable_wrappers_of(std::string const& unit) {
+    for (std::string const& whole : machine::words_between(value_or_stop(systemctl::property(unit, "PartOf")), " "))
+        if (auto wrapper = value_or_stop(systemctl::properties(whole, "Type,UnitFileState"));
+            wrapper["Type"] == "oneshot" && wrapper["UnitFileState"] == "disabled")
+            value_or_stop(systemctl::order({"enable", "--now", "--", whole}));
+}
+
 UnitReply perform_on_service(UnitRequest const& request) {
     auto properties = value_or_stop(systemctl::properties(request.server.unit, "Id,LoadState,TriggeredBy,ControlGroup"));
     std::string const unit = properties["Id"];
-    if (request.step != UnitStep::inspect && request.step != UnitStep::retire) os::await_release_of_kept_unit(unit);
+    if (request.step != UnitStep::inspect && request.step != UnitStep::retire) value_or_stop(os::await_release_of_kept_unit(unit));
     Texts const triggers = machine::words_between(properties["TriggeredBy"], " ");
     Texts starters = triggers;
     starters.push_back(unit);
@@ -40,6 +47,7 @@ UnitReply perform_on_service(UnitRequest const& request) {
     std::erase_if(disabled, [&found](std::string const& each) { return std::ranges::count(found.enabled, each) != 0; });
     if (request.step == UnitStep::enable || request.step == UnitStep::start) change(UnitChange::enable, disabled);
     if (request.step == UnitStep::start) machine::start_database_unit(unit);
+    if (request.step == UnitStep::start && !request.enabled.empty()) enable_wrappers_of(unit);
     bool const must_stay_off = request.step == UnitStep::retire || request.step == UnitStep::vacate;
     found.starts_at_boot =
         must_stay_off &&

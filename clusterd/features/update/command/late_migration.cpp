@@ -7,15 +7,17 @@
 #include <fmt/format.h>
 
 #include <unistd.h>
+#include <csignal>
 
 namespace clusterd::tool {
 namespace {
 
-// A script that is ended halfway would leave the data of no version.
+// A script that is ended halfway would leave the data of no version, and one whose success is not recorded would run again.
 void run_migration_script(ops::PackageVersion const& mark) {
+    for (int const signal : {SIGHUP, SIGINT, SIGPIPE}) (void)std::signal(signal, SIG_IGN);
     os::ProgramResult const done = os::run_program({"/usr/libexec/clusterd/data-versions", "migrate", mark.package, mark.version},
                                                    {.timeout = std::chrono::hours(7 * 24), .ends_with_caller = false});
-    fmt::print(stderr, "{}{}", done.out, done.err);
+    (void)std::fputs((done.out + done.err).c_str(), stderr);
     if (done.code != 0)
         throw Stop{exit_failed,
                    fmt::format("the script of {} has failed. Correct the cause, and repeat the command", mark.package)};

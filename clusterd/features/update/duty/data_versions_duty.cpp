@@ -15,6 +15,13 @@ namespace {
 constexpr Duration version_survey_delay = std::chrono::seconds(3);  // A group that has just arrived is still starting.
 constexpr Duration longest_survey_before_leaving = std::chrono::seconds(10);
 
+bool has_its_data(GroupSpec const& group, GroupDecision const& placed) {
+    return placed.wanted_online && std::ranges::none_of(group.resources, [&placed](ResourceSpec const& each) {
+               return (each.type == "data" || each.traits.holds_shared_data() || each.traits.replicated) &&
+                      placed.held_offline.contains(each.name);
+           });
+}
+
 class DataVersionsDuty final : public Duty {
 public:
     DataVersionsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {
@@ -33,7 +40,7 @@ public:
         for (std::string const& group : groups_) {
             auto const placed = decision->groups.find(group);
             bool const is_here = !is_leaving_ && placed != decision->groups.end() && placed->second.owner == context_.self &&
-                                 placed->second.wanted_online;
+                                 has_its_data(*find_group(config_->spec, group), placed->second);
             if (is_here != known_.has_data_of(group)) survey_within(is_here ? version_survey_delay : Duration{0});
             known_.follow_group(group, is_here, context_.loop.now().wall_ms);
             if (is_here && (placed->second.maintenance_until != 0 || placed->second.pinned_to)) ++worked_on;

@@ -50,7 +50,12 @@ void DataVersions::follow_group(std::string const& group, bool is_here, std::int
 void DataVersions::take_installed(std::vector<PackageVersion> found) {
     for (PackageVersion& now : found) {
         PackageVersion const* const before = entry_for(installed, now);
-        if (now.essence.empty() && before != nullptr) now = *before;  // Its installation has not finished.
+        if (now.essence.empty() && before != nullptr) {
+            now = *before;
+            // The installation may have begun beside the data, but its script will run without it.
+            if (!has_data_of(now.group)) now.essence = "unfinished";
+            continue;
+        }
         if (now.essence.empty()) continue;
         PackageVersion const* const mark = entry_for(marks, now);
         bool const had_data = std::ranges::any_of(tenures, [&now](Tenure const& each) {

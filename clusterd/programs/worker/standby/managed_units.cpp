@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/standby/managed_units.hpp"
 
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/os/container_lock.hpp"
 #include "clusterd/platform/os/kept_units.hpp"
@@ -114,8 +115,15 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         auto const& groups = config_->spec.groups;
         auto const group = std::find_if(groups.begin(), groups.end(), [&key = name](auto const& g) { return g.name == key; });
         if (group == groups.end()) continue;
-        for (ResourceSpec const& resource : group->resources)
+        auto const is_offline = [&placed = state](std::string const& each) {
+            return !placed.wanted_online || placed.held_offline.contains(each);
+        };
+        for (ResourceSpec const& resource : group->resources) {
+            // A package's script would start an enabled unit, perhaps without its data.
+            if (obeys_unit(config_->spec, resource) && std::ranges::any_of(with_dependencies(*group, resource.name), is_offline))
+                continue;
             if (has_unit_condition(config_->spec, resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
+        }
     }
     return names;
 }

@@ -146,7 +146,8 @@ std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& syste
             if (!descriptor_of(resource).names_unit) continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
-            bool const obeys = obeys_unit(spec, resource);
+            bool const obeys =
+                obeys_unit(spec, resource) && !attribute_is(resource, "runs", "both");  // Its driver raises the defaults.
             std::string lines;
             if (!obeys || resource.written.start)
                 lines += timeout_line(systemd, unit, "Start", resource.online_timeout,

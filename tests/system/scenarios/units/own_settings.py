@@ -70,7 +70,10 @@ def test_restarts(pair, release):
         assert shown(alpha, "slow") == "inactive" and findings(alpha, "unit-held"), release
         alpha.systemctl("start", "slow")
     assert int(shown(alpha, "worker", "NRestarts")) > 4
+    assert shown(alpha, "later", "TimeoutStopUSec") == "3min"
+    alpha.sh("sed -i '1a TimeoutStopSec=15min' /usr/lib/systemd/system/later.service")
     edit(alpha, "later", "Restart=always")
+    wait_for("the unit's own timeout", lambda: shown(alpha, "later", "TimeoutStopUSec") == "15min")
     with pair.expecting("restarted"):
         for _ in range(5):
             alpha.sh("sleep 6; systemctl kill --signal KILL later")
@@ -124,7 +127,12 @@ def test_condition_and_holds(pair, release):
     wait_for("the starts", lambda: alpha.sh("systemctl enable --now disabled masked; systemctl is-active masked"), 60, 1)
     await_all_well(pair)
 
+    alpha.sh("clusterctl offline usual-server; clusterctl maintenance on usual; sleep 1; systemctl start usual")
+    assert shown(alpha, "usual") == "inactive"
+    alpha.clusterctl("maintenance off usual")
+    beta.systemctl("mask", "usual")
     alpha.clusterctl("remove", "usual", "--yes")
+    wait_for("the release", lambda: beta.sh("test ! -e /etc/systemd/system.attached/usual.service.d; systemctl unmask usual; echo"))
     wait_for("a disabled unit", lambda: {shown(node, "usual", "UnitFileState") for node in pair.both} == {"disabled"})
     beta.sh("dpkg --remove clusterd; test ! -e /etc/systemd/system.attached")
     assert shown(beta, "masked", "UnitFileState") == "disabled"
