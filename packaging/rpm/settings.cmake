@@ -42,11 +42,15 @@ set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")
 set(CPACK_RPM_POST_INSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/post)
 set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/preun)
 # CPack has no setting for triggers, so they follow the last script. They do for an upgrade what dpkg-hook does.
+# The second one does not run after a removal or an interruption, so a unit also waits for rpm to end.
 file(READ ${CMAKE_CURRENT_LIST_DIR}/postun postun)
 file(WRITE ${build_tree}/rpm-postun "${postun}
 %transfiletriggerun -- /usr /opt /var /srv
 /usr/libexec/clusterd/seal-data scratch || :
-%transfiletriggerpostun -- /usr /opt /var /srv
+if [ -d /var/lib/clusterd-data/sealed ]; then
+  systemd-run --quiet --collect sh -c \"tail --pid=$PPID -f /dev/null; /usr/libexec/clusterd/seal-data close || :\" || :
+fi
+%transfiletriggerin -- /usr /opt /var /srv
 /usr/libexec/clusterd/seal-data close || :
 ")
 set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${build_tree}/rpm-postun)
