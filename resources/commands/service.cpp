@@ -131,7 +131,9 @@ public:
         unwatch();
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return failed(bus.error());
-        auto const before = take_control(**bus);
+        // Clients are waiting, and the watch keeps the drop-ins of a loaded unit current.
+        auto before = is_controlled_ && !drop_ins_are_old_ ? (*bus)->state(unit_) : take_control(**bus);
+        if (before && before->restarts && !covers_restarts_) before = take_control(**bus);
         if (!before) return failed_with(before.error());
         if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install the unit, or exclude this node with possible=\"...\""), false};
         if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("the unit's load state on this node is '{}'; see systemctl status {}", before->load, unit_)), false};
@@ -403,9 +405,12 @@ private:
         std::lock_guard const lock(drop_ins_mutex_);
         only_if_kept_ = only_if_kept;
         bool changed = false;
-        auto const state = renew_once(bus, changed);
+        auto state = renew_once(bus, changed);
         // An earlier drop-in may have hidden the unit's own Restart=.
-        return state && keeps_restart_ && std::exchange(changed, false) ? renew_once(bus, changed) : state;
+        if (state && keeps_restart_ && std::exchange(changed, false)) state = renew_once(bus, changed);
+        is_controlled_ = obeys_ && state && state->load == "loaded" && os::is_kept_unit(state->id);
+        covers_restarts_ = state && state->restarts;
+        return state;
     }
     Result<UnitState> renew_once(SystemdManager& bus, bool& changed) const {
         static std::atomic<int> writers{0};  // the drivers of this host that may be about to need a reload
@@ -658,6 +663,7 @@ private:
     std::atomic<bool> obeys_{false};             // It has UnitRules.
     std::atomic<bool> keeps_restart_{false}, is_checked_{false};
     std::atomic<bool> drop_ins_are_old_{false};  // One of these has changed.
+    mutable std::atomic<bool> is_controlled_{false}, covers_restarts_{false};  // As take_control() has last found it.
     mutable std::mutex drop_ins_mutex_;
     mutable bool only_if_kept_ = false;  // The worker may be removing the drop-ins. Guarded by drop_ins_mutex_.
     std::atomic<std::uint32_t> own_restarts_{0};  // As last seen.

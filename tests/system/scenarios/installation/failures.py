@@ -86,7 +86,7 @@ def test_failed_test(pair):
         enter(pair.alpha, replaced("--service", "shop"))
     for node in pair.both:
         states = node.systemctl("is-enabled", "shop.socket", "shop.service", check=False).stdout.split()
-        expect(states == ["disabled", "enabled"], "only the socket to be disabled", states)
+        expect(states == ["enabled", "disabled"], "only the resource's unit to be enabled", states)
 
 
 @pytest.mark.pair(vote="witness")
