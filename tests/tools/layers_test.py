@@ -55,7 +55,9 @@ ONE_OF = {
     "runs systemctl": (r'"systemctl"[,)}]', (
         "os/systemctl.cpp", "machine_steps.hpp", "from_keepalived.cpp", "from_pacemaker.cpp", "cutover/takeover.cpp",
         "way_back.cpp", "keepalived_stops.cpp")),
-    "reads a unit's commands and files": (r'"(EnvironmentFiles|DropInPaths)"|argv\[\]="', ("service/description.cpp",)),
+    # A driver asks over D-Bus, because it looks again after each reload of systemd.
+    "reads a unit's commands and files": (r'"(EnvironmentFiles|DropInPaths)"|argv\[\]="',
+                                          ("service/description.cpp", "os/systemd_manager.cpp")),
     "lists a cgroup": (r'"[^"\n]*cgroup\.procs"', (
         "service/processes.cpp", "guard/cgroup.cpp", "guard/spawn.cpp", "sandbox_cgroup.cpp", "service_activity.cpp")),
     "lists sockets": (r'NETLINK_SOCK_DIAG|"[^"\n]*/net/(tcp|udp)6?"', ("net/sockets.cpp", "socket_table.cpp", "bound_sockets.hpp")),

@@ -21,7 +21,8 @@ ADDRESS = "10.0.0.101"
 def protect_servers(pair, *servers):
     for server in servers:
         pair.alpha.sh(f"{server.preparation}; systemctl restart {server.units}")
-    pair.alpha.clusterctl("protect", *(each.name for each in servers), "--address", ADDRESS, "--storage", "copy", "--yes", "--no-test")
+    pair.alpha.clusterctl("protect", *(each.name for each in servers), "--address", ADDRESS,
+                          "--storage", "copy", "--yes", "--no-test")
     await_all_well(pair)
 
 
@@ -50,13 +51,13 @@ def test_upgrade_with_older_defaults(pair, release):
     alpha.sh("""clusterctl show config | sed 's/ defaults="[^"]*"//' | clusterctl apply - --yes""")
     protect_servers(pair, POSTFIX)
     assert alpha.sh("systemctl is-enabled postfix || true") == "disabled\n", release
-    for command in ("DEBIAN_FRONTEND=noninteractive apt-get -y upgrade", "clusterctl update --package postfix --reboot never --yes"):
+    for command in ("apt-get -y upgrade", "clusterctl update --package postfix --reboot never --yes"):
         for node in pair.both:
             node.sh("apt-get -qq update; " + AGEING.format("postfix"))
         alpha.sh(command, timeout=600)
         wait_for("the mail server", lambda: POSTFIX.answers_at(ADDRESS))
         alpha.systemctl("reload", "postfix")
-        pair.beta.sh("DEBIAN_FRONTEND=noninteractive apt-get -y upgrade")
+        pair.beta.sh("apt-get -y upgrade")
         await_all_well(pair)
     alpha.clusterctl("apply --new-defaults")
     wait_for("enabled units", lambda: all(node.systemctl("is-enabled", "postfix") for node in pair.both))

@@ -25,7 +25,7 @@ def configure(pair, attributes=None, **units):
     pair.alpha.clusterctl("apply", "-", "--yes", input=xml)
     for name in units:
         pair.await_online(name, on=pair.alpha)
-        wait_for(f"the end of {name}'s probation", lambda name=name: "probation" not in pair.alpha.group(name)["resources"][0], 90, 1)
+        wait_for("the end of the probation", lambda name=name: "probation" not in pair.alpha.group(name)["resources"][0], 90, 1)
     for node in pair.both:
         wait_for("enabled units", lambda node=node: all(shown(node, name, "UnitFileState") == "enabled" for name in units))
     settle(pair.alpha)
@@ -44,14 +44,15 @@ def edit(node, unit, lines):
 @pytest.mark.pair(release="bare")
 def test_timeouts(pair):
     alpha, beta = pair.both
-    configure(pair, {"limited": 'offline-timeout="5s"'}, **dict.fromkeys(("saver", "recovery", "idler", "limited", "brief"), SLEEPER))
+    names = ("saver", "recovery", "idler", "limited", "brief")
+    configure(pair, {"limited": 'offline-timeout="5s"'}, **dict.fromkeys(names, SLEEPER))
     for node in pair.both:
         edit(node, "saver", "TimeoutStopSec=15min\nExecStop=/bin/sh -c 'sleep 200; touch /root/saved'")
         edit(node, "recovery", f"TimeoutStartSec=infinity\nExecStartPre={WORK}")
         edit(node, "brief", "TimeoutStopSec=3\nExecStop=/bin/sleep infinity")
         for name in ("idler", "limited"):
             edit(node, name, "TimeoutStopSec=infinity\nExecStop=/bin/sleep infinity")
-    screens = side_by_side(lambda name: beta.clusterctl("move", name, "beta", timeout=600), ("saver", "recovery", "idler", "limited", "brief"))
+    screens = side_by_side(lambda name: beta.clusterctl("move", name, "beta", timeout=600), names)
     assert ["was killed" in " ".join(each.split()) for each in screens] == [False, False, True, True, True]
     alpha.sh("test -e /root/saved")
     assert shown(beta, "recovery") == "active"
