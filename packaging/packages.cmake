@@ -9,6 +9,7 @@ install(PROGRAMS debian/apt-hook debian/dpkg-hook DESTINATION libexec/clusterd C
 install(PROGRAMS debian/apt-path/dpkg debian/apt-path/ischroot DESTINATION libexec/clusterd/apt-path COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/dpkg.cfg DESTINATION /etc/dpkg/dpkg.cfg.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
+install(FILES debian/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME clusterd.conf COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/needrestart DESTINATION /etc/needrestart/restart.d RENAME clusterd.service COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/clusterd.pam DESTINATION /etc/pam.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES firewall/ufw DESTINATION /etc/ufw/applications.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)

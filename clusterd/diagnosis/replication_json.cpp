@@ -5,6 +5,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/core/model/overruled_change.hpp"
 #include "clusterd/diagnosis/comparison_status.hpp"
 #include "clusterd/diagnosis/outside_replicas.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
@@ -35,6 +36,7 @@ constexpr auto copy_text_members = std::to_array<std::pair<char const*, char con
     {"restart_first", restart_first_key},
     {"uncopied", uncopied_key},
     {"unreadable", unreadable_key},
+    {"overruled_change", overruled_change_key},
     {"disputed", "disputed"},
 });
 constexpr auto copy_flag_members = std::to_array<std::pair<char const*, char const*>>({

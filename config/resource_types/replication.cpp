@@ -30,7 +30,7 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .choices = {"auto", "no"}});
     own.push_back({.name = "hang-timeout",
                    .kind = AttributeKind::duration,
-                   .description = "a server that does not answer for this long is killed",
+                   .description = "a server that neither answers nor works for this long is killed",
                    .default_value = "10s",
                    .min = "1s",
                    .max = "1h"});

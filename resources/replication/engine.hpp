@@ -36,6 +36,14 @@ struct CopyProgress {
     unsigned owner = 0;          // The id of the server's user.
     std::uint64_t changes = 0;   // A number that changes with the data, and stays the same on an idle server.
     std::uint64_t applied = 0;   // A replica has applied the log up to this offset.
+    // A text that changes whenever a client may have changed the shared settings. It is empty if the engine cannot tell.
+    std::string orders = {};
+};
+
+// A setting in the server's own files, which an attribute overrules.
+struct OverruledSetting {
+    std::string name, value, attribute;
+    std::string in_effect = {};
 };
 
 using TestWrite = std::function<Result<Done>(Instant deadline)>;
@@ -51,6 +59,10 @@ public:
 
     // What the last look() has found beyond the state.
     virtual CopyProgress progress() const = 0;
+    // The last look() has failed only because the server does not accept clusterd's login.
+    virtual bool refuses_login() { return false; }
+    // It is called after start().
+    virtual std::vector<OverruledSetting> overruled_settings() { return {}; }
     // The function adds something to the primary's log that changes no data. It runs in a thread that may outlive the engine.
     virtual TestWrite test_write() const = 0;
 
@@ -79,7 +91,7 @@ public:
     // is stopped, or is a replica that follows nobody. It is also called after a promotion that failed or was interrupted.
     virtual Result<LogPosition> demote(Instant deadline) = 0;
 
-    // Makes the running server use its configuration files. An error names what the server rejects.
+    // Makes the running server use its configuration files. An error names what the server rejects. It may still be starting.
     virtual Result<Done> reload(Instant /*deadline*/) { return Error{"this server reads its configuration only when it starts"}; }
     // The primary's settings that must hold after a failover, without those that clusterd or the node owns. They are read every
     // second and before a demotion. After an error, the replica keeps the settings that it has.

@@ -1,5 +1,6 @@
 #include "resources/replication/process_sockets.hpp"
 
+#include "clusterd/platform/net/sockets.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
@@ -8,7 +9,9 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <algorithm>
 #include <filesystem>
+#include <set>
 
 namespace clusterd {
 
@@ -24,6 +27,17 @@ bool for_each_socket_of(int pid, std::function<void(int)> const& use) {
         complete = complete && copy;
     }
     return complete;
+}
+
+bool listens_on_port(int pid, int port) {
+    std::set<std::filesystem::path> listeners;
+    net::for_each_socket({.states = 1U << TCP_LISTEN, .port = port}, [&](net::SocketEntry const& each) {
+        if (each.port == port) listeners.insert("socket:[" + std::to_string(each.inode) + "]");
+    });
+    return std::ranges::any_of(unit_files::entries_of_directory("/proc/" + std::to_string(pid) + "/fd"), [&](auto const& entry) {
+        std::error_code error;
+        return listeners.contains(std::filesystem::read_symlink(entry, error));
+    });
 }
 
 bool shut_down_sockets_of(int pid) {

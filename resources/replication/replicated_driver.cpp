@@ -4,9 +4,11 @@
 #include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/overruled_change.hpp"
 #include "clusterd/core/model/replacement.hpp"
 #include "clusterd/core/model/storage_fault.hpp"
 #include "config/attributes.hpp"
+#include "config/resource_types/replication.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/readiness.hpp"
 #include "resources/common/status_watch.hpp"
@@ -16,9 +18,12 @@
 #include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/look_pace.hpp"
+#include "resources/replication/overruled_settings.hpp"
 #include "resources/replication/server_process.hpp"
+#include "resources/replication/server_silence.hpp"
 #include "resources/replication/settings_exchange.hpp"
 #include "resources/replication/trouble_watch.hpp"
+#include "resources/replication/watcher_alarm.hpp"
 #include "resources/replication/write_proof.hpp"
 
 #include <atomic>
@@ -36,7 +41,7 @@ constexpr Duration foreign_look_pace = std::chrono::milliseconds(200);
 constexpr Duration adoption_check_pace = std::chrono::seconds(3);
 constexpr Duration unit_blocking_timeout = std::chrono::seconds(5);
 constexpr Duration unit_blocking_pace = std::chrono::minutes(1);
-constexpr Duration settings_pace = std::chrono::seconds(1);
+constexpr Duration settings_pace = std::chrono::seconds(1), idle_settings_pace = std::chrono::seconds(20);
 constexpr Duration longest_settings_handover = std::chrono::seconds(1);
 constexpr Duration program_check_pace = std::chrono::seconds(5);
 
@@ -57,11 +62,6 @@ std::string first_lack_of_server(ResourceSpec resource) {
     return lacks.front().message + (lacks.front().next.empty() ? "" : "; " + lacks.front().next);
 }
 
-std::string stamp_memory_of(std::string const& resource) {
-    char const* const state = std::getenv("CLUSTERD_STATE_DIR");
-    return state == nullptr || *state == '\0' ? "" : std::string(state) + "/copy-" + resource + ".stamps";
-}
-
 class ReplicatedDriver final : public Driver {
 public:
     ReplicatedDriver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine)
@@ -72,13 +72,13 @@ public:
           context_(std::move(context)),
           engine_(std::move(engine)),
           units_(resource),
-          exits_(context_.events.subscribe(name_, [this](GuardEvent const&) { wake_watcher(); })),
+          exits_(context_.events.subscribe(name_, [this](GuardEvent const&) { alarm_.ring(); })),
           watcher_([this] { watch(); }) {}
     ReplicatedDriver(ReplicatedDriver const&) = delete;
     ReplicatedDriver& operator=(ReplicatedDriver const&) = delete;
     ~ReplicatedDriver() override {
         ending_ = true;
-        wake_watcher();
+        alarm_.ring();
         watcher_.join();
         comparison_.reset();
     }
@@ -98,7 +98,7 @@ public:
         if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
         if (!dispute_.empty()) return {ResourceState::failed, "the copy is not current. " + dispute_};
         if (auto const claimed = claim_copy(); !claimed) return {ResourceState::failed, claimed.error()};
-        if (auto const armed = context_.guard.set_armed(name_, true); !armed) return {ResourceState::failed, armed.error()};
+        if (auto const armed = process_.set_armed(true); !armed) return {ResourceState::failed, armed.error()};
         armed_ = true;
         final_position_.reset();
         auto const promoted = engine_->promote(mode_ == ReplicationMode::strict, engine_deadline(deadline));
@@ -196,7 +196,9 @@ private:
         auto reclaimed = reclaim_data(deadline);
         if (reclaimed && is_disputed_now()) reclaimed = preserve_copy(deadline);
         state_.role = CopyRole::starting;
-        return reclaimed ? engine_->start(deadline) : reclaimed;
+        auto started = reclaimed ? engine_->start(deadline) : reclaimed;
+        if (started) overruled_change_ = changes_without_effect(name_, engine_->overruled_settings());
+        return started;
     }
 
     Result<Done> rejoin(Instant deadline) {
@@ -260,12 +262,13 @@ private:
     CopyProperties peer_attributes() const { return view().peer.value_or(CopyState{}).attributes; }
 
     void offer_settings() {
-        next_offer_ = boot_now() + settings_pace;
+        last_offer_ = boot_now();
+        offered_orders_ = engine_->progress().orders;
         if (auto const found = engine_->shared_settings(boot_now() + copy_look_timeout / 2)) settings_.offer(*found);
     }
 
     void hand_over_settings() {
-        if (state_.role != CopyRole::primary || !state_.acknowledged || silent_since_ != forever) return;
+        if (state_.role != CopyRole::primary || !state_.acknowledged || silence_.lasts()) return;
         Instant const end = boot_now() + longest_settings_handover;
         offer_settings();
         while (settings_.peer_is_behind(peer_attributes()) && boot_now() < end && read_state(true))
@@ -274,7 +277,9 @@ private:
 
     // A setting can be the reason why the server cannot start, and is then corrected on the primary.
     void share_settings() {
-        if (state_.role == CopyRole::primary && boot_now() >= next_offer_) offer_settings();
+        bool const is_unchanged = !offered_orders_.empty() && offered_orders_ == engine_->progress().orders;
+        if (state_.role == CopyRole::primary && boot_now() >= last_offer_ + (is_unchanged ? idle_settings_pace : settings_pace))
+            offer_settings();
         bool const takes = state_.following || (state_.cannot_start && !state_.foreign && !state_.foreign_server);
         settings_.receive(takes && !armed_ ? peer_attributes() : CopyProperties{}, boot_now(), [this](SharedSettings const& given) {
             return engine_->take_settings(given, boot_now() + 2 * copy_look_timeout);
@@ -283,7 +288,8 @@ private:
     }
 
     Result<Done> serve_request(std::string const& verb) {
-        if (state_.role != CopyRole::primary && state_.role != CopyRole::replica) return Error{"the server is not running"};
+        bool const runs = state_.role == CopyRole::primary || state_.role == CopyRole::replica;
+        if (!runs && (server_ == 0 || !engine_->refuses_login())) return Error{"the server is not running"};
         if (verb == "reload") {
             next_program_check_ = long_ago;
             Result<Done> done = engine_->reload(boot_now() + hang_timeout_);
@@ -303,7 +309,7 @@ private:
             auto const done = serve_request(request.substr(id.size()));
             response_ = id + (done ? "" : done.error());
         }
-        share_settings();
+        if (!silence_.lasts()) share_settings();
     }
 
     void add_upkeep(CopyState& state) {
@@ -311,10 +317,17 @@ private:
         if (!response_.empty()) state.attributes[server_response_key] = response_;
         if (state.role != CopyRole::primary && state.role != CopyRole::replica) {
             program_replaced_ = false;
+            next_program_check_ = long_ago;
+            unit_warning_.clear();
         } else if (boot_now() >= next_program_check_) {
             next_program_check_ = boot_now() + program_check_pace;
-            program_replaced_ = ServerProcess(name_, context_).program_is_replaced();
+            program_replaced_ = process_.program_is_replaced();
+            unit_warning_ = process_.confirm_start();
         }
+        if (state.warning.empty()) state.warning = unit_warning_;
+        if (!overruled_change_.empty()) state.attributes[overruled_change_key] = overruled_change_;
+        if (!overruled_change_.empty() && state.warning.empty() && state.role == CopyRole::primary)
+            state.warning = overruled_change_ + " The server's next start ends this warning.";
         if (!program_replaced_) return;
         std::string& pending = state.attributes[restart_pending_key];
         pending += pending.empty() ? "version" : ", version";
@@ -329,7 +342,7 @@ private:
         }
         bool const primary = state.role == CopyRole::primary;
         if (given.comparison.empty() || (!primary && state.role != CopyRole::replica)) return;
-        if (!comparison_) comparison_.emplace(given, primary, engine_->digest_job(), [this] { wake_watcher(); });
+        if (!comparison_) comparison_.emplace(given, primary, engine_->digest_job(), [this] { alarm_.ring(); });
         auto const verdict = comparison_->exchange(seen.peer ? seen.peer->attributes : CopyProperties{}, state.attributes);
         if (verdict == ComparisonState::Verdict::equal && std::exchange(state.unverified, false)) engine_->note_verified();
     }
@@ -423,20 +436,21 @@ private:
         engine_->abandon();
         DriverOutcome const killed = end_processes(context_.guard, name_, [](std::string const& what) { return what; });
         if (killed.state != ResourceState::offline) return killed;
+        if (auto const ended = process_.kill(); !ended) return {ResourceState::failed, ended.error(), true};
         DriverOutcome disarmed = disarm();
         (void)read_state(true);
         return disarmed;
     }
 
     DriverOutcome disarm() {
-        if (auto const done = context_.guard.set_armed(name_, false); !done) return {ResourceState::failed, done.error()};
+        if (auto const done = process_.set_armed(false); !done) return {ResourceState::failed, done.error()};
         armed_ = false;
         return {ResourceState::offline, {}};
     }
 
     // A busy server would miss every short look, so the next ones get more time. The core's calls wait meanwhile.
     Duration time_for_look() {
-        if (silent_since_ == forever || view().properties.contains(storage_stalled_key)) return copy_look_timeout;
+        if (!silence_.lasts() || view().properties.contains(storage_stalled_key)) return copy_look_timeout;
         return time_for_patient_look();
     }
 
@@ -449,15 +463,21 @@ private:
     Result<Done> look(bool always_report, Duration timeout = copy_look_timeout) {
         Result<Done> looked = read_state(always_report, timeout);
         Instant const now = boot_now();
-        silent_since_ = looked ? forever : std::min(silent_since_, now);
-        if (!looked && view().properties.contains(storage_stalled_key)) silent_since_ = now;
-        if (!looked && now - silent_since_ >= hang_timeout_) {
-            std::string const cause =
-                "the server did not answer for " + format_duration(hang_timeout_) + " and was killed: " + looked.error();
+        if (looked) silence_.end();
+        bool const is_shut_out = !looked && serving_ && engine_->refuses_login();
+        if (!looked &&
+            silence_.is_hang(now, server_, state_.port, is_shut_out || view().properties.contains(storage_stalled_key))) {
+            std::string const cause = "the server did not answer for " +
+                                      format_duration(silence_.length(now) / hang_timeout_ * hang_timeout_) +
+                                      " and was killed: " + looked.error();
             if (!serving_) start_failure_ = cause;
             kill_for(cause);
             return state_.role == CopyRole::stopped ? Result<Done>(Done{}) : looked;
         }
+        if (is_shut_out)
+            warn_of_silence("The server serves, but clusterd cannot control it: " + looked.error() + ". Undo that change.");
+        else if (!looked && silence_.length(now) >= hang_timeout_ && !view().properties.contains(storage_stalled_key))
+            warn_of_silence("The server is working, but is too busy to answer clusterd. Look for a long query or script.");
         if (looked && state_.role == CopyRole::primary && !armed_) {
             engine_->distrust_copy();
             std::string const cause = "the replica was made writable by something other than clusterd, and was killed";
@@ -469,8 +489,18 @@ private:
         return looked;
     }
 
+    // The sample keeps its time, because it says nothing about later writes.
+    void warn_of_silence(std::string const& warning) {
+        CopyState const before = state_;
+        state_.warning = warning;
+        // Without samples, the gate stays closed until the replica is marked as outdated.
+        if (mode_ == ReplicationMode::async && !resource_.traits.acknowledges_early) state_.acknowledged.reset();
+        if (!response_.empty()) state_.attributes[server_response_key] = response_;
+        if (state_ != before && state_.role != CopyRole::unknown) context_.copy_observed(sampled_, state_);
+    }
+
     void kill_for(std::string const& cause) {
-        silent_since_ = forever;
+        silence_.end();
         kill_server();
         if (std::exchange(serving_, false)) context_.changed({ResourceState::failed, cause});
     }
@@ -479,11 +509,13 @@ private:
         Instant const sampled = boot_now();
         proof_.before_look();
         Result<CopyState> found = engine_->look(sampled + timeout);
+        if (auto const process = process_.status()) server_ = process->pid;
         if (!found) return found.failure();
-        flush_.complete(ServerProcess(name_, context_), *found);
+        sampled_ = sampled;
+        flush_.complete(process_, *found);
         check_history(sampled, *found);
         proof_.complete(sampled, view(), engine_->progress(), *found);
-        pace_.looked(sampled, *found);
+        pace_.looked(sampled, *found, engine_->progress());
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
         if (found->role == CopyRole::stopped) explain_stop(*found);
         found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
@@ -507,19 +539,13 @@ private:
         return Done{};
     }
 
-    void wake_watcher() {
-        std::lock_guard const lock(wake_mutex_);
-        woken_ = true;
-        wake_.notify_all();
-    }
-
     // Returns the time until the next look.
     Duration watch_once(bool was_woken) {
         std::lock_guard const lock(engine_mutex_);
         if (!adopted_) return usual_look_pace;
-        if (was_woken || boot_now() < quick_until_ || silent_since_ != forever) pace_.disturb(boot_now());
+        if (was_woken || boot_now() < quick_until_ || silence_.lasts()) pace_.disturb(boot_now());
         if (!pace_.is_due(boot_now(), view())) return usual_look_pace;
-        if (silent_since_ == forever) do_upkeep();
+        if (!silence_.lasts() || engine_->refuses_login()) do_upkeep();
         bool const answered = static_cast<bool>(look(false, time_for_look()));
         if (answered && serving_ && state_.role != CopyRole::primary) {
             serving_ = false;
@@ -540,9 +566,7 @@ private:
     void watch() {
         for (bool was_woken = true; !ending_;) {
             Duration const pause = watch_once(was_woken);
-            std::unique_lock lock(wake_mutex_);
-            wake_.wait_for(lock, pause, [this] { return woken_; });
-            was_woken = std::exchange(woken_, false);
+            was_woken = alarm_.sleep(pause, server_);
         }
     }
 
@@ -573,23 +597,27 @@ private:
     TroubleWatch trouble_{[this] { return first_lack_of_server(resource_); }};
     std::optional<ComparisonRun> comparison_;
     SettingsExchange settings_;
-    Instant next_offer_ = long_ago;
+    Instant last_offer_ = long_ago;
+    std::string offered_orders_;
+    std::string unit_warning_, overruled_change_;
     std::string response_;  // To the worker's current request.
     bool program_replaced_ = false;
     Instant next_program_check_ = long_ago;
-    Instant silent_since_ = forever;
+    ServerProcess process_{resource_, context_};
+    ServerSilence silence_{resource_, hang_timeout_};
+    Instant sampled_ = long_ago;  // The time of state_.
     Instant quick_until_ = long_ago;
-    LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early};
+    LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early ? replication_spec(resource_).max_loss
+                                                                                          : Duration{0}};
     ForeignFlush flush_;
-    CopyStamps stamps_{replication_settings(resource_).node, stamp_memory_of(name_)};
+    CopyStamps stamps_{replication_settings(resource_).node, note_on_copy(name_, "stamps")};
     std::string dispute_;       // Why the copy has to become foreign.
     std::string last_dispute_;  // Why it is foreign.
     bool is_untouched_ = false;
     WriteProof proof_{[this] { return begin_test_write(); }};
 
-    std::mutex wake_mutex_;
-    std::condition_variable wake_;
-    bool woken_ = false;
+    WatcherAlarm alarm_;
+    std::atomic<int> server_ = 0;  // Its process at the last look.
     std::atomic<bool> ending_ = false;
     GuardEvents::SubscriptionPtr const exits_;
     std::thread watcher_;

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "config/profiles/layouts.hpp"
 #include "config/resource_types/server_instance.hpp"
+#include "resources/replication/systemd_server.hpp"
 
 #include <fmt/format.h>
 
@@ -25,13 +26,6 @@ std::string service_around(int pid) {
     if (end == std::string::npos) return {};
     std::size_t const begin = cgroups->rfind('/', end) + 1;
     return cgroups->substr(begin, end - begin) + ".service";
-}
-
-// A daemon that a test or the demo has started must leave the machine's own units alone.
-bool may_manage_units() {
-    static bool const is_system_service =
-        geteuid() == 0 && access("/run/systemd/system", F_OK) == 0 && service_around(getpid()) == "clusterd.service";
-    return is_system_service;
 }
 
 // A server that was started from a shell or a cron job may be in the cgroup of an unrelated unit.

@@ -12,9 +12,6 @@
 namespace clusterd {
 namespace {
 
-// The primary asks "NUMBER OFFSET HISTORY". A streaming replica always has the attribute: the question, followed by its answer.
-constexpr char const* write_proof_key = "proof";
-
 constexpr Duration busy_proof_interval = std::chrono::minutes(1);
 // A write to an idle server can cause a checkpoint, and a further file in the log's archive.
 constexpr Duration idle_proof_interval = std::chrono::hours(1);

@@ -10,6 +10,9 @@
 
 namespace clusterd {
 
+// The primary asks "NUMBER OFFSET HISTORY". A streaming replica always has the attribute: the question, followed by its answer.
+inline constexpr char const* write_proof_key = "proof";
+
 class WriteProof {
 public:
     // The function begins Engine::test_write().

@@ -23,6 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (clusterd::KnownStamps::parse(stamps.text()) != stamps) std::abort();
     parse_switch_points(text);
     setting_in(text, "data_directory");
+    variables_in(text);
     if (parse_lock_file(text).pid < 0) std::abort();
     Promotions const promotions = parse_promotions(text);
     if (parse_promotions(format_promotions(promotions)) != promotions) std::abort();

@@ -290,6 +290,20 @@ std::vector<std::string> SystemdManager::files_of(std::string const& unit) {
     return files;
 }
 
+bool SystemdManager::has_newer_files(std::string const& unit) {
+    auto const path = path_of(unit);
+    int newer = 1;
+    if (path) sd_bus_get_property_trivial(bus_, service, path->c_str(), unit_interface, "NeedDaemonReload", nullptr, 'b', &newer);
+    return newer != 0;
+}
+
+int SystemdManager::main_process(std::string const& unit) {
+    auto const path = path_of(unit);
+    std::uint32_t pid = 0;
+    if (!path || sd_bus_get_property_trivial(bus_, service, path->c_str(), service_interface, "MainPID", nullptr, 'u', &pid) < 0) return -1;
+    return static_cast<int>(pid);
+}
+
 std::uint64_t SystemdManager::reloads() const { return signals_->reloads; }
 
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }

@@ -70,6 +70,8 @@ public:
     bool has_time_limit(std::string const& unit, bool of_start);
     bool default_is_below(std::string const& timeout, Duration least);  // Such as "TimeoutStart".
     std::vector<std::string> files_of(std::string const& unit);         // With its drop-ins.
+    bool has_newer_files(std::string const& unit);                      // Newer than what systemd has read.
+    int main_process(std::string const& unit);                          // It is 0 if there is none, and -1 if that is unknown.
     std::uint64_t reloads() const;  // It rises when systemd reads its unit files again.
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit, char const* mode = "replace");

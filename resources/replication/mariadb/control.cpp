@@ -16,6 +16,9 @@ namespace {
 // This statement changes no data, but the server writes it to the binary log.
 constexpr char const* logged_no_op = "FLUSH QUERY CACHE";
 constexpr char const* log_only_on_primary = "SET lock_wait_timeout = 1, sql_log_bin = NOT @@read_only";
+constexpr auto conflict_errors = std::to_array<std::uint64_t>(
+    {ER_DUP_ENTRY, ER_DUP_KEY, ER_KEY_NOT_FOUND, ER_TABLE_EXISTS_ERROR, ER_DB_CREATE_EXISTS, ER_DUP_FIELDNAME, ER_DUP_KEYNAME,
+     ER_ROW_IS_REFERENCED_2, ER_NO_REFERENCED_ROW_2, ER_SP_ALREADY_EXISTS, ER_TRG_ALREADY_EXISTS, ER_SLAVE_CONVERSION_FAILED});
 constexpr int most_read_only_attempts = 5;
 
 Result<Done> read_gtids(Row& row, std::string const& column, GtidList& list) {
@@ -140,8 +143,10 @@ Result<Done> Control::read_replica_status(ServerStatus& status, Instant deadline
     std::uint64_t const end = number_in(row, in_one_file ? "Read_Master_Log_Pos" : "Relay_Log_Space");
     status.unapplied_bytes = end - std::min(end, number_in(row, in_one_file ? "Exec_Master_Log_Pos" : "Relay_Log_Pos"));
     // The server's own text may quote a statement, and with it a password or other private data.
-    if (std::uint64_t const error = number_in(row, "Last_SQL_Errno"); error != 0 && !status.applying)
+    if (std::uint64_t const error = number_in(row, "Last_SQL_Errno"); error != 0 && !status.applying) {
         status.apply_error = fmt::format("error {}", error);
+        status.has_conflict = std::ranges::count(conflict_errors, error) != 0;
+    }
     return read_gtids(row, "Gtid_IO_Pos", status.received);
 }
 

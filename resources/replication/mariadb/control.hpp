@@ -31,7 +31,8 @@ struct ServerStatus {
     GtidList applied;
     std::string receive_error;
     std::string apply_error;
-    std::string filter;  // The name of a setting that makes the replica leave out transactions.
+    bool has_conflict = false;  // That error shows that the copy's data is not what the log has made it.
+    std::string filter;         // The name of a setting that makes the replica leave out transactions.
 
     GtidList stored() const { return later_of(logged, applied); }
     std::uint64_t backlog() const { return log_position(later_of(applied, received)).offset - log_position(applied).offset; }

@@ -376,7 +376,7 @@ Result<Done> DataJob::launch_temporary_server(std::vector<std::string> const& op
     if (!argv) return argv.failure();
     argv->insert(argv->end(), {"--skip-networking", "--socket=" + temporary_socket(), "--general-log=OFF", "--slow-query-log=OFF"});
     argv->insert(argv->end(), options.begin(), options.end());
-    return server_.start(*argv, settings_.user);
+    return server_.start({*argv, settings_.user});
 }
 
 Result<Done> DataJob::start_temporary_server(Session& session) {

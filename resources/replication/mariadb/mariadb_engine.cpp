@@ -2,13 +2,16 @@
 //
 // A replica acknowledges a transaction when it is in the relay log, and a restarted replica discards its relay log. So from
 // follow() until everything is applied and replication is reset, the copy's id ends with the server's process.
+#include "agents/service_activity.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "resources/replication/detached_work.hpp"
 #include "resources/replication/file_activity.hpp"
 #include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
+#include "resources/replication/mariadb/bypass_watch.hpp"
 #include "resources/replication/mariadb/catch_up.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/crash_doubt.hpp"
@@ -19,10 +22,12 @@
 #include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/mariadb/live_options.hpp"
 #include "resources/replication/mariadb/local_events.hpp"
+#include "resources/replication/mariadb/log_budget.hpp"
 #include "resources/replication/mariadb/log_resets.hpp"
 #include "resources/replication/mariadb/long_replay.hpp"
 #include "resources/replication/mariadb/memory_tables.hpp"
 #include "resources/replication/mariadb/outside_watch.hpp"
+#include "resources/replication/mariadb/own_pid_file.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
@@ -46,7 +51,7 @@ namespace {
 constexpr Duration short_call_timeout = std::chrono::seconds(5);
 constexpr Duration apply_poll_interval = std::chrono::milliseconds(5);
 constexpr Duration lost_acknowledgement_after = std::chrono::milliseconds(500);
-constexpr Duration slow_check_interval = std::chrono::seconds(1);
+constexpr Duration slow_check_interval = std::chrono::seconds(1), listener_check_interval = std::chrono::seconds(15);
 // A stopped server asks for a rebuild only for this long. If there is no primary to copy, the old data is started again.
 constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
 constexpr Duration shut_out_replica_patience = std::chrono::seconds(5);
@@ -57,6 +62,8 @@ constexpr Duration farewell_patience = std::chrono::milliseconds(20);
 constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
 // The reason why a copy was made foreign in order to preserve it.
 constexpr char const* dispute_note = "clusterd-disputed";
+constexpr char const* conflict_text =
+    "Its rows conflict with the primary's, so it may have changes that bypassed the log, as with sql_log_bin = 0.";
 
 // A rebuild needs a finished commit in the log. While all commits wait for the replica, only a promotion writes one.
 std::string log_reset_text(Settings const& settings) {
@@ -95,7 +102,7 @@ public:
           context_(context),
           directory_(settings_.data, settings_.user),
           provenance_(settings_.data, settings_.user, settings_.serial_file),
-          process_(resource.name, context),
+          process_(resource, context),
           control_(settings_),
           replica_(settings_),
           activity_(resource) {}
@@ -127,6 +134,16 @@ public:
 
     CopyProgress progress() const override { return progress_; }
 
+    bool refuses_login() override { return !control_.session().is_open() && control_.session().access_denied(); }
+
+    std::vector<OverruledSetting> overruled_settings() override {
+        ServerOptions own = options_;
+        return {{"datadir", std::string(trim_end(own["datadir"], "/")), "data", settings_.data},
+                {"port", own["port"], "port", std::to_string(settings_.port)},
+                {"socket", own["socket"], "socket", settings_.socket},
+                {"bind-address", own["bind-address"], "reach"}};
+    }
+
     TestWrite test_write() const override {
         return [settings = settings_](Instant deadline) { return log_test_event(settings, deadline); };
     }
@@ -142,11 +159,11 @@ public:
         job_.reset();
         problem_.clear();
         if (!run_.stopping) {
-            if (!run_.answered) return kill_processes();
+            if (!run_.answered && !refuses_login()) return kill_processes();
             Instant const now = boot_now();
             (void)leave_replication(now + (deadline - now) / 2, true);
-            if (auto const status = control_.status(soon(deadline)); !status) return status.failure();
-            (void)run_.events.store_statuses(control_.session(), soon(deadline));
+            if (auto const status = control_.status(soon(deadline)); !status && !refuses_login()) return status.failure();
+            if (!refuses_login()) (void)run_.events.store_statuses(control_.session(), soon(deadline));
             (void)shut_down(now);
             run_.stopping = true;
         }
@@ -173,7 +190,7 @@ public:
         run_.rebuild_cause = *obstacle;
         if (obstacle->empty() && doubt_.needs_rebuild(context_.copy_view(), true))
             run_.rebuild_cause = "a crash or a failed transaction may have damaged this copy's tables outside InnoDB";
-        if (!run_.rebuild_cause.empty()) return Done{};
+        if (!run_.rebuild_cause.empty()) return has_conflict_ ? preserve(conflict_text) : Done{};
         if (run_.has_other_zone) drift_.note_other_time_zone();
         if (run_.has_other_zone && zone_.take_from(context_.copy_view())) {
             run_.restart_request = std::to_string(boot_now().ns);
@@ -198,6 +215,7 @@ public:
     }
 
     Result<Done> rejoin(Instant deadline) override {
+        if ((has_conflict_ || bypass_.has_difference()) && !job_) return preserve(conflict_text);
         CopyView const cluster = context_.copy_view();
         if (may_rewind() && !doubt_.needs_rebuild(cluster, false)) return rewind();
         std::string const objection = !job_ && identity_.origin == Origin::own ? doubt_.objection_to_rebuild(cluster) : "";
@@ -212,6 +230,7 @@ public:
         if (!status) return status.failure();
         if (!status->read_only) return Done{};
         if (auto left = leave_replication(deadline, true); !left) return left;
+        has_conflict_ = false;
         live_.watch(false, control_.session().login(), soon(deadline));
         if (auto owned = make_claimed_copy_own(deadline); !owned) return owned;
         resets_.forget_log();
@@ -421,6 +440,7 @@ private:
     // The cluster keeps a foreign copy until an operator chooses or discards it.
     Result<Done> preserve(std::string const& reason) {
         (void)directory_.write_note(dispute_note, reason);
+        has_conflict_ = false;
         run_.rebuild_cause.clear();
         offers_rebuild_until_ = long_ago;
         return store({draw_copy_id(), false, Origin::foreign, identity_.sealed});
@@ -436,6 +456,8 @@ private:
         if (directory_.is_initialized() && !identity_.is_half_rewound())
             if (auto dropped = store({0, false, origin, identity_.sealed}); !dropped) return dropped;
         failed_starts_ = 0;
+        has_conflict_ = false;
+        bypass_.forget();
         (void)zone_.take_from(context_.copy_view());
         doubt_.note_rebuild_began(context_.copy_view());
         resets_.note_rebuild_began(context_.copy_view());
@@ -470,15 +492,13 @@ private:
         control_.disconnect();
         replica_.set_active(false);
         probe_.forget();
+        if (run_.answered) publish_pid(settings_, options_, 0);
         run_ = {};
     }
 
     Result<Done> kill_processes() {
         forget_server();
-        auto const left = context_.guard.kill_all(settings_.resource);
-        if (!left) return left.failure();
-        if (*left != 0) return Error{"processes of the server did not exit after SIGKILL"};
-        return Done{};
+        return process_.kill();
     }
 
     Result<Done> shut_down(Instant deadline) {
@@ -518,7 +538,8 @@ private:
         argv->insert(argv->end(), last_options.begin(), last_options.end());
         live_.note_start(options_);
         run_.log_read = run_.log_start = directory_.log_size(error_log());
-        auto started = process_.start(*argv, settings_.user, zone_.note_start());
+        auto started =
+            process_.start({*argv, settings_.user, zone_.note_start(), -1, "MYSQLD_OPTS", settings_.config.empty() ? 1U : 2U});
         run_.launched = run_.expected = static_cast<bool>(started);
         return started;
     }
@@ -553,10 +574,14 @@ private:
         state.id = identity_.id;
         if (run_.stopping) return activity_.describe_shutdown(process->pid, state);
         run_.expected = true;
+        if (run_.answered && identity_.origin == Origin::own) budget_.look(process->pid);
         std::optional<LogPosition> const received = replica_.received();
         auto const status = local_.status(control_, deadline);
         if (!status) return run_.answered ? status.failure() : describe_start(process->pid, status.failure(), state);
-        if (!run_.answered) run_.state_at_start = status->state;
+        if (!run_.answered) {
+            run_.state_at_start = status->state;
+            publish_pid(settings_, options_, process->pid);
+        }
         look_at_log(*status, received, state);
         if (identity_.is_half_rewound()) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
         state.id = identity_.id;
@@ -600,12 +625,14 @@ private:
             (void)preserve(log_reset_text(settings_));
         progress_.applied = log_position(status.stored()).offset;
         progress_.changes = progress_.applied + log_position(status.logged).offset;
+        progress_.orders = fmt::format("{} {}", progress_.changes, status.runs_events);
     }
 
     // A log that has arrived does not yet make a replica equal and usable.
     void look_at_equality(ServerStatus const& status, CopyState& state, Instant deadline) {
         CopyView const cluster = context_.copy_view();
         outside_.look(status, control_.session(), cluster, state, deadline);
+        if (!bypass_.look(status, cluster, state)) progress_.applied = 0;
         probe_.look(status, state);
         state.foreign = identity_.origin == Origin::foreign;
         memory_.look(status, control_.session(), state, deadline);
@@ -653,11 +680,12 @@ private:
 
     // One thread accepts all new connections, and the open ones work without it. A refusal shows that this thread is alive.
     Result<Done> check_listener() {
-        if (boot_now() < run_.listener_check_due) return Done{};
+        if (boot_now() < run_.listener_check_due && !has_waiting_clients(settings_.port)) return Done{};
+        run_.listener_check_due = long_ago;
         Session client;
         auto const opened = client.open(control_.session().login());
         if (!opened && client.server_is_silent()) return Error{"the server does not accept new connections"};
-        run_.listener_check_due = boot_now() + slow_check_interval;
+        run_.listener_check_due = boot_now() + (opened ? listener_check_interval : slow_check_interval);
         run_.listener_warning = opened ? ""
                                        : "The server refuses new connections of clusterd: " + opened.error() +
                                              ". Correct that before clusterd has to reconnect.";
@@ -696,6 +724,7 @@ private:
     void describe_primary(CopyState& state, ServerStatus const& status, Instant deadline) {
         state.role = CopyRole::primary;
         state.position = log_position(status.logged);
+        replica_.expect(state.position);
         state.message = problem_.empty() ? replica_.problem() : problem_;
         run_.must_wait = run_.must_wait || status.waiting;
         if (run_.must_wait && !status.waiting) {
@@ -739,6 +768,8 @@ private:
         run_.replay.observe(boot_now(), state.position.offset, state.position.offset - status.backlog());
         run_.replay.describe(status.unapplied_bytes, state);
         if (state.streaming) rebuild_failure_.clear();
+        if (state.streaming && status.applying && status.backlog() == 0 && status.stored() != setback_position_)
+            has_conflict_ = false;
         if (state.needs_rebuild)
             state.message = rebuild_failure_.empty() ? run_.rebuild_cause : "the last rebuild failed: " + rebuild_failure_;
         else if (status.receiving && !status.applying)
@@ -782,6 +813,7 @@ private:
         if (!status.apply_error.empty()) {
             cause = fmt::format("the replica cannot apply a transaction ({}); see {}", status.apply_error, error_log());
             count_setback(status, cause);
+            has_conflict_ = has_conflict_ || status.has_conflict;
             doubt_.note_failed_replay();
         } else if (went_back || (!status.can_apply_backlog() && received > log_position(status.stored()).offset)) {
             cause = "replication was stopped by something other than clusterd, which discards the relay log";
@@ -883,6 +915,8 @@ private:
     SkippedEvents skipped_{settings_};
     CopyProgress progress_;
     TableProbe probe_{settings_};
+    BypassWatch bypass_{settings_};
+    LogBudget budget_{settings_};
     OutsideWatch outside_{settings_};
     std::unique_ptr<DataJob> job_;
     ChannelKeys const keys_;
@@ -901,6 +935,7 @@ private:
     int failed_starts_ = 0;
     Instant offers_rebuild_until_ = long_ago;
     int setbacks_ = 0;
+    bool has_conflict_ = false;
     GtidList setback_position_;
     std::string setback_cause_;
 };

@@ -57,7 +57,7 @@ void OutsideWatch::look(ServerStatus const& status, Session& server, CopyView co
 
 // The count and the list are not read at the same moment, so one difference between them proves nothing.
 void OutsideWatch::list_connections(Session& server, Instant deadline) {
-    due_ = boot_now() + outside_list_interval;
+    due_ = boot_now() + outside_list_interval * (connected_.empty() && expected_.empty() ? 5 : 1);
     auto rows =
         server.query("SELECT USER, HOST, STATE FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
     if (!rows) return;

@@ -1,12 +1,13 @@
 #include "resources/replication/mariadb/replica_watch.hpp"
 
+#include <utility>
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/mariadb/gtid.hpp"
 
 namespace clusterd::mariadb {
 namespace {
 
-constexpr Duration replica_query_interval = std::chrono::milliseconds(100);
+constexpr Duration replica_query_interval = std::chrono::milliseconds(100), idle_replica_interval = std::chrono::seconds(5);
 constexpr Duration replica_query_timeout = std::chrono::seconds(5);
 
 }  // namespace
@@ -29,6 +30,12 @@ void ReplicaWatch::set_active(bool active) {
     received_.reset();
     problem_.clear();
     changed_.notify_all();
+}
+
+void ReplicaWatch::expect(LogPosition const& end) {
+    std::lock_guard const lock(mutex_);
+    if (std::exchange(expected_, end) == end && received_ && received_->reaches(end)) return;
+    if (std::exchange(idle_from_, boot_now() + idle_replica_interval) <= boot_now()) changed_.notify_all();
 }
 
 std::optional<LogPosition> ReplicaWatch::received() const {
@@ -55,7 +62,7 @@ void ReplicaWatch::watch() {
         lock.lock();
         received_ = answer && active_ ? *answer : std::nullopt;
         problem_ = answer ? "" : "cannot query the replica on " + settings_.replication.peer + ": " + answer.error();
-        if (!ending_) changed_.wait_for(lock, replica_query_interval);
+        if (!ending_) changed_.wait_for(lock, boot_now() < idle_from_ ? replica_query_interval : idle_replica_interval);
     }
 }
 

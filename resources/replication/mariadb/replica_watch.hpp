@@ -20,6 +20,8 @@ public:
 
     // The watch starts inactive. Deactivating it forgets the position, and does not wait for a query.
     void set_active(bool active);
+    // The replica is asked less often once it has had this end of the primary's log for a while.
+    void expect(LogPosition const& end);
     // It is absent if the replica is not connected to a primary, or if it cannot be asked.
     std::optional<LogPosition> received() const;
     // Why the peer refuses the login, or an empty string.
@@ -34,6 +36,8 @@ private:
     std::condition_variable changed_;
     bool active_ = false;
     std::optional<LogPosition> received_;
+    LogPosition expected_;
+    Instant idle_from_ = long_ago;
     std::string problem_;
     std::atomic<bool> ending_ = false;
     std::thread thread_;

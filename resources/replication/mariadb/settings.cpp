@@ -142,6 +142,8 @@ std::vector<std::string> Settings::adjustments(ServerOptions const& options) con
         argv.insert(argv.end(), {"--slave-parallel-threads=8", "--slave-parallel-mode=conservative"});
     if (!options.contains("expire-logs-days") && !options.contains("binlog-expire-logs-seconds") && !options.contains("log-bin"))
         argv.emplace_back("--expire-logs-days=10");
+    // With a binary log, only SUPER may create triggers and functions.
+    if (!options.contains("log-bin")) argv.emplace_back("--log-bin-trust-function-creators=ON");
     // A statement that calls a function such as UUID() would give each copy another value.
     if (strcasecmp(value("binlog-format", "").c_str(), "statement") == 0) argv.emplace_back("--binlog-format=MIXED");
     if (logs_rows) argv.insert(argv.end(), {"--binlog-format=ROW", "--slave-run-triggers-for-rbr=NO"});

@@ -19,6 +19,7 @@
 #include "resources/replication/postgres/rebuild.hpp"
 #include "resources/replication/postgres/server_children.hpp"
 #include "resources/replication/postgres/shutdown.hpp"
+#include "resources/replication/postgres/slot_budget.hpp"
 #include "resources/replication/postgres/slot_copies.hpp"
 #include "resources/replication/postgres/stalled_start.hpp"
 #include "resources/replication/postgres/unlogged_tables.hpp"
@@ -44,6 +45,8 @@ constexpr Duration longest_restore = std::chrono::seconds(20);
 constexpr Duration longest_last_archive_command = std::chrono::seconds(30);
 // A shorter shutdown is reported only when it has ended.
 constexpr Duration long_shutdown = std::chrono::seconds(1);
+// A new server that shuts clusterd out takes no writes, so it reads its files again until they are corrected.
+constexpr Duration access_rules_pace = std::chrono::seconds(2);
 constexpr char const* shutdown_text = "shutting down";
 constexpr char const* incomplete_text = "the copy is half rebuilt, and is unusable until a rebuild from the primary succeeds";
 
@@ -52,10 +55,15 @@ Instant setting_deadline(Instant deadline) {
     return std::min(deadline, boot_now() + std::chrono::seconds(5));
 }
 
+bool is_refused_login(std::string const& error) {
+    return std::ranges::any_of(std::array{"fe_sendauth", "pg_hba.conf", "authentication failed", "not permitted to log in"},
+                               [&error](char const* sign) { return error.find(sign) != std::string::npos; });
+}
+
 class PostgresEngine final : public Engine {
 public:
     PostgresEngine(ResourceSpec resource, DriverContext context)
-        : resource_(std::move(resource)), context_(std::move(context)), process_(resource_.name, context_) {}
+        : resource_(std::move(resource)), context_(std::move(context)), process_(resource_, context_) {}
 
     Result<CopyState> look(Instant deadline) override {
         CopyState state;
@@ -94,6 +102,16 @@ public:
 
     CopyProgress progress() const override {
         return {installation_.data.path(), installation_.data.owner().uid, last_end_.lsn, applied_};
+    }
+
+    bool refuses_login() override { return refuses_login_; }
+
+    std::vector<OverruledSetting> overruled_settings() override {
+        if (!launched_) return {};
+        auto const addresses =
+            Tools(installation_, context_).configured(installation_.data, "listen_addresses", setting_deadline(forever));
+        if (!addresses) return {};
+        return {{"listen_addresses", *addresses, "reach"}};
     }
 
     TestWrite test_write() const override {
@@ -189,7 +207,12 @@ public:
         return LogPosition{end.history(), end.lsn};
     }
 
-    Result<Done> reload(Instant deadline) override { return configuration_.reload(deadline); }
+    Result<Done> reload(Instant deadline) override {
+        if (!refuses_login_) return configuration_.reload(deadline);
+        (void)process_.end(SIGHUP, boot_now());
+        return Done{};
+    }
+
     Result<SharedSettings> shared_settings(Instant deadline) override { return configuration_.shared(deadline); }
     Result<Done> take_settings(SharedSettings const& settings, Instant deadline) override {
         if (auto const found = locate(); !found) return found.failure();
@@ -365,12 +388,7 @@ private:
     }
 
     // An earlier agent host may have left a tool that is still writing.
-    Result<Done> end_leftovers() {
-        auto const left = context_.guard.kill_all(resource_.name);
-        if (!left) return left.failure();
-        if (*left != 0) return Error{"processes of the previous server did not exit after SIGKILL"};
-        return Done{};
-    }
+    Result<Done> end_leftovers() { return process_.kill(); }
 
     void forget_server() {
         server_.disconnect();
@@ -384,7 +402,7 @@ private:
         replay_ = {};
         follower_.reset();
         launched_ = false;
-        answered_ = false;
+        answered_ = refuses_login_ = false;
     }
 
     Result<Done> launch(Instant deadline) {
@@ -451,6 +469,7 @@ private:
         // A recovery conflict or an administrator can end a connection of a healthy server.
         auto view = server_.view(deadline);
         if (!view && ms_left(deadline) > 0) view = server_.view(deadline);
+        refuses_login_ = !view && is_refused_login(view.error());
         if (!view && is_in_long_shutdown(pid)) {
             state.message = shutdown_text;
             stopped_on_request_ = true;
@@ -459,6 +478,9 @@ private:
         if (!view && (answered_ || !launched_)) return view.failure();
         if (!view) {
             state.message = view.error() + ". pg_hba.conf must admit this user with the method peer";
+            if (boot_now() < next_reading_) return Done{};
+            next_reading_ = boot_now() + access_rules_pace;
+            (void)process_.end(SIGHUP, boot_now());
             return Done{};
         }
         if (!std::exchange(seen_running_, true)) provenance_.note(Seal::Phase::running);
@@ -488,6 +510,7 @@ private:
         configuration_.add_pending_restart(state, deadline);
         if (!checkup_.start_obstacle().empty()) state.attributes[start_obstacle_key] = checkup_.start_obstacle().substr(0, 200);
         slots_.look(view, state, deadline);
+        budget_.look(view, deadline);
         CopyView const cluster = cluster_view();
         outside_.look(view, cluster, state, deadline);
         databases_.look(view, cluster, state, deadline);
@@ -522,6 +545,7 @@ private:
     Checkup checkup_{installation_, server_, context_};
     Configuration configuration_{installation_, server_, context_};
     SlotCopies slots_{installation_, server_, context_};
+    SlotBudget budget_{installation_, server_};
     OutsideWatch outside_{installation_, server_};
     DatabaseWatch databases_{installation_, server_};
     UserDataWatch user_data_{installation_, server_};
@@ -543,6 +567,8 @@ private:
     bool launched_ = false;      // This engine has started the server that runs.
     bool answered_ = false;      // That server has finished starting.
     bool seen_running_ = false;  // The seal says that the server runs, and its exit has not been noted yet.
+    bool refuses_login_ = false;
+    Instant next_reading_ = long_ago;
     bool limits_checked_ = false;
     Instant switchover_until_ = long_ago;
     bool stopped_on_request_ = false;

@@ -223,6 +223,18 @@ std::optional<std::string> setting_in(std::string_view text, std::string_view na
     return value;
 }
 
+std::vector<std::string> variables_in(std::string_view text) {
+    std::vector<std::string> variables;
+    for (std::string_view line : split_lines(text)) {
+        std::string_view rest = line;
+        std::string const name(take_word(rest, " \t="));
+        if (take_setting_name(line).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos &&
+            !name.empty())
+            variables.push_back(name + "=" + setting_value(line));
+    }
+    return variables;
+}
+
 std::string with_settings(std::string_view text, std::map<std::string, std::string> const& settings) {
     std::string changed;
     for (std::string_view const line : split_lines(text)) {

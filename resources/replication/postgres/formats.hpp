@@ -94,6 +94,8 @@ std::string format_promotions(Promotions const& promotions);
 
 // The last value that a file in the format of postgresql.conf gives to a setting. Included files are not read.
 std::optional<std::string> setting_in(std::string_view text, std::string_view name);
+// Debian's file `environment`, as NAME=VALUE.
+std::vector<std::string> variables_in(std::string_view text);
 // Replaces these settings. The values must not contain line breaks.
 std::string with_settings(std::string_view text, std::map<std::string, std::string> const& settings);
 

@@ -34,7 +34,7 @@ Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instan
                        // A target that an earlier restore has left would end the replay before the last commit.
                        "recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
                        "recovery_target_xid=", "recovery_target_timeline=latest", "wal_retrieve_retry_interval=1s",
-                       "wal_receiver_timeout=10s", fmt::format("max_slot_wal_keep_size={}MB", found.slot_limit_mib)};
+                       "wal_receiver_timeout=10s"};
     if (std::string const wal = wal_link_target(found.data); !wal.empty()) settings.push_back("clusterd.wal_directory=" + wal);
     if (!found.cluster.empty()) {
         auto const port = tools.configured(found.data, "port", deadline);
@@ -97,6 +97,14 @@ Result<Done> prepare_files(Installation const& found, Tools& tools, Instant dead
     // The tools have taken a moment, in which `pg_ctl restart` may have started its server.
     if (auto const alone = check_no_other_server(found); !alone) return alone.failure();
     return data.write_settings(settings);
+}
+
+// This is what pg_ctlcluster gives its server. The first variable exposes the postmaster's children to the OOM killer.
+Arguments environment_of_server(Installation const& found) {
+    if (found.cluster.empty()) return {};
+    Arguments variables{"PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj"};
+    if (auto const text = read_as(found.data.owner(), found.configuration + "/environment")) append(variables, variables_in(*text));
+    return variables;
 }
 
 UniqueFd open_log(Installation const& found, int flags) {
@@ -175,7 +183,8 @@ Result<std::size_t> launch_server(Installation const& found, Tools& tools, Serve
         return Error{
             fmt::format("the user {} cannot write {}: {}", found.data.owner().name, found.log_file(), std::strerror(errno))};
     off_t const log_size = lseek(log.get(), 0, SEEK_END);
-    if (auto const started = process.start(std::move(command), found.data.owner().name, {}, log.get()); !started)
+    if (auto const started = process.start({std::move(command), found.data.owner().name, environment_of_server(found), log.get()});
+        !started)
         return started.failure();
     return static_cast<std::size_t>(std::max<off_t>(log_size, 0));
 }

@@ -102,15 +102,16 @@ void OutsideWatch::judge_absence(Receiver const& receiver, ServerView const& vie
     std::string const drop = fmt::format("If it is gone for good: SELECT pg_drop_replication_slot('{}');", receiver.name);
     if (receiver.lost)
         return warnings_.push_back(
-            {fmt::format("The receiver of the slot {} cannot continue, because it needs more WAL than 'slot-limit' ({} MiB) keeps.",
-                         receiver.name, installation_.slot_limit_mib),
-             "Drop the slot and create it again, and give its replica a new base backup. Consider a higher 'slot-limit'."});
+            {fmt::format("The receiver of the slot {} cannot continue, because it needs more WAL than the server has kept.",
+                         receiver.name),
+             "Drop the slot and create it again, and give its replica a new base backup. Consider a higher "
+             "max_slot_wal_keep_size."});
     if (receiver.position == 0 || boot_now() - since < longest_receiver_absence) return;
     auto const ends = parse_switch_points(installation_.data.read(fmt::format("pg_wal/{:08X}.history", view.end.timeline)));
     if (ends.empty() || receiver.position > ends.rbegin()->second)
-        return warnings_.push_back({fmt::format("No receiver uses the slot {}, so both nodes keep up to {} MiB of WAL for it.",
-                                                receiver.name, installation_.slot_limit_mib),
-                                    "Start its receiver, and let it connect to the virtual IP address. " + drop});
+        return warnings_.push_back(
+            {fmt::format("No receiver uses the slot {}, so both nodes keep their WAL for it.", receiver.name),
+             "Start its receiver, and let it connect to the virtual IP address. " + drop});
     warnings_.push_back(
         {fmt::format("The receiver of the slot {} has not continued since the last promotion, at {}.", receiver.name,
                      lsn_text(ends.rbegin()->second)),

@@ -1,18 +1,20 @@
 #include "resources/replication/redis/checkup.hpp"
 
+#include "agents/service_activity.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/redis/setting_lines.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd::redis {
 namespace {
 
-constexpr Duration new_connection_interval = std::chrono::seconds(1);
+constexpr Duration new_connection_interval = std::chrono::seconds(10), connection_retry = std::chrono::seconds(1);
 constexpr Duration new_connection_timeout = std::chrono::milliseconds(250);
-constexpr Duration settings_review_interval = std::chrono::seconds(5);
+constexpr Duration settings_review_interval = std::chrono::seconds(5), idle_review_interval = std::chrono::minutes(1);
 constexpr int tolerated_connection_failures = 2;
 
 void add_sentences(std::string& text, std::string const& more) {
@@ -30,12 +32,11 @@ std::string unused_configuration_warning(Settings const& settings) {
 }  // namespace
 
 void Checkup::reset() {
-    next_connection_ = long_ago;
-    next_review_ = long_ago;
+    next_connection_ = healthy_until_ = next_review_ = reviewed_until_ = long_ago;
     failed_connections_ = 0;
 }
 
-// Any answer will do, even the demand for a password.
+// Any answer will do. QUIT needs no password, so the server counts no error.
 void Checkup::connect_anew(Instant deadline) {
     Endpoint const address = endpoint("127.0.0.1", settings_.port);
     Channel connection(address);
@@ -43,13 +44,12 @@ void Checkup::connect_anew(Instant deadline) {
     Health const opened = connection.open(settings_, deadline).result;
     if (opened == Health::unknown) return;
     if (opened == Health::ok) {
-        (void)connection.say("PING\r\n", deadline);
+        (void)connection.say("QUIT\r\n", deadline);
         (void)connection.hear(greeting_, deadline);
     }
     tls_problem_ = connection.tls_problem();
     failed_connections_ = greeting_.empty() && tls_problem_.empty() ? failed_connections_ + 1 : 0;
-    // A TLS handshake is costly.
-    if (failed_connections_ == 0 && settings_.runs_with_tls()) next_connection_ = boot_now() + settings_review_interval;
+    if (greeting_.starts_with("+OK")) healthy_until_ = boot_now() + new_connection_interval;
 }
 
 // The server may be older than the account, and the password file may have changed.
@@ -84,30 +84,45 @@ std::string Checkup::settings_warning(Instant deadline) {
         add_sentences(text,
                       "Redis will refuse writes after a failover, because 'min-replicas-to-write' is set. Set it to 0, or use "
                       "replication=\"strict\" if you want that.");
+    auto const admits_anybody = [](std::string const& user) {
+        return user.starts_with("user default on ") && user.find(" nopass") != std::string::npos;
+    };
+    if (auto const users = server_.list({"ACL", "LIST"}, deadline);
+        users && settings_.sets_client_password() && std::ranges::any_of(*users, admits_anybody))
+        add_sentences(text,
+                      "Redis asks for no password, because its ACL rules override 'password-file'. Give the user 'default' "
+                      "that password in the rules.");
     return text;
+}
+
+void Checkup::review(Info const& info, Instant deadline) {
+    std::string const rules = settings_.own_account_rules();
+    if (boot_now() < reviewed_until_ && reviewed_ == rules + info.orders()) return;
+    reviewed_until_ = boot_now() + idle_review_interval;
+    renew_own_account(deadline);
+    if (auto const renewed = server_.info(deadline)) reviewed_ = rules + renewed->orders();
+    settings_warning_ = settings_warning(deadline);
 }
 
 Result<std::string> Checkup::run(Info const& info, Instant deadline) {
     Instant const now = boot_now();
     if (now >= next_connection_ && !info.is_loading()) {
-        next_connection_ = now + new_connection_interval;
-        connect_anew(std::min(deadline, now + new_connection_timeout));
+        next_connection_ = now + connection_retry;
+        if (has_waiting_clients(settings_.port)) healthy_until_ = long_ago;
+        if (now >= healthy_until_)
+            connect_anew(failed_connections_ < tolerated_connection_failures ? std::min(deadline, now + new_connection_timeout)
+                                                                             : deadline);
     }
     if (failed_connections_ > tolerated_connection_failures && !info.is_loading())
         return Error{fmt::format("Redis does not answer new connections on port {}", settings_.port)};
     if (now >= next_review_ && !info.is_loading()) {
         next_review_ = now + settings_review_interval;
-        renew_own_account(deadline);
-        settings_warning_ = settings_warning(deadline);
+        review(info, deadline);
     }
     std::string text = info.version_warning();
     add_sentences(text, settings_warning_);
     if (greeting_.starts_with("-ERR max number of clients")) add_sentences(text, too_many_clients_warning);
     if (!tls_problem_.empty()) add_sentences(text, "New connections to Redis fail: " + tls_problem_ + ".");
-    if (greeting_.starts_with("+PONG") && settings_.sets_client_password())
-        add_sentences(text,
-                      "Redis asks for no password, because its ACL rules override 'password-file'. Give the user 'default' "
-                      "that password in the rules.");
     return text;
 }
 

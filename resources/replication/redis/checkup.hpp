@@ -20,12 +20,14 @@ public:
 private:
     void connect_anew(Instant deadline);
     void renew_own_account(Instant deadline);
+    void review(Info const& info, Instant deadline);
     std::string settings_warning(Instant deadline);
 
     Settings const& settings_;
     Client& server_;
-    Instant next_connection_ = long_ago;
-    Instant next_review_ = long_ago;
+    Instant next_connection_ = long_ago, healthy_until_ = long_ago;
+    Instant next_review_ = long_ago, reviewed_until_ = long_ago;
+    std::string reviewed_;  // The account's rules and Info::orders() at the last review.
     int failed_connections_ = 0;
     std::string greeting_;
     std::string tls_problem_;

@@ -140,7 +140,7 @@ bool DataDirectory::has_data_files() const {
     if (std::filesystem::is_empty(settings_.data, error) || error) return static_cast<bool>(error);
     auto const may_have_data = [](std::filesystem::path const& entry) {
         std::string const name = entry.filename();
-        return name == old_data_directory || (!name.starts_with("clusterd") && name != "lost+found");
+        return name == old_data_directory || name == own_log_directory || (!name.starts_with("clusterd") && name != "lost+found");
     };
     auto const entries = unit_files::entries_of_directory(settings_.data);
     return std::any_of(entries.begin(), entries.end(), may_have_data);
@@ -220,27 +220,35 @@ bool DataDirectory::has_old_data() const {
 }
 
 // The rename makes sure that an incomplete set of files is never taken for the old data.
-void DataDirectory::discard_old_data() const {
+void DataDirectory::discard(char const* name) const {
+    if (access(path(name).c_str(), F_OK) != 0) return;
     auto const directory = open();
     if (!directory) return;
     remove_subdirectory(*directory, old_data_draft);
-    if (rename_within(*directory, old_data_directory, old_data_draft)) remove_subdirectory(*directory, old_data_draft);
+    if (rename_within(*directory, name, old_data_draft)) remove_subdirectory(*directory, old_data_draft);
 }
 
-void DataDirectory::archive_old_data() const {
+bool DataDirectory::archive(char const* name) const {
     auto const directory = open();
-    if (!directory) return;
-    std::time_t time = std::time(nullptr);
-    while (!rename_within(*directory, old_data_directory, fmt::format("{}-{}", old_data_directory, time)) &&
-           (errno == ENOTEMPTY || errno == EEXIST))
-        ++time;
+    if (!directory) return false;
+    for (std::time_t time = std::time(nullptr); !rename_within(*directory, name, fmt::format("{}-{}", old_data_directory, time));
+         ++time)
+        if (errno != ENOTEMPTY && errno != EEXIST) return false;
+    return true;
+}
+
+void DataDirectory::replace_subdirectory(std::string const& name, char const* replacement) const {
+    auto const directory = open();
+    if (!directory || !is_plain_name(name)) return;
+    archive(name.c_str());
+    rename_within(*directory, replacement, name);
 }
 
 Result<Done> DataDirectory::archive_files(std::string const& snapshot, std::string const& aof_directory) const {
-    archive_old_data();
+    archive(old_data_directory);
     if (has_old_data()) return Error{"cannot rename " + path(old_data_directory) + "; move it elsewhere"};
     Result<Done> kept = keep_old_data(snapshot, aof_directory);
-    archive_old_data();
+    archive(old_data_directory);
     return kept;
 }
 

@@ -15,6 +15,7 @@ namespace clusterd::redis {
 inline constexpr char const* clean_stop_file = "clusterd.stopped";
 inline constexpr char const* output_file = "clusterd-server.log";
 inline constexpr char const* old_data_directory = "clusterd-old";
+inline constexpr char const* own_log_directory = "clusterd-log";
 
 class DataDirectory {
 public:
@@ -53,9 +54,11 @@ public:
     // The same, but the server's own links are removed, so that it starts empty.
     Result<Done> set_data_aside(std::string const& snapshot, std::string const& aof_directory) const;
     [[nodiscard]] bool has_old_data() const;
-    void discard_old_data() const;
-    // Gives the old data a name with the time, so that it is not taken for the backup of a later rebuild.
-    void archive_old_data() const;
+    // These take a subdirectory.
+    void discard(char const* name) const;
+    // Gives it a name with the time, so that it is not taken for the backup of a later rebuild. Returns whether it existed.
+    bool archive(char const* name) const;
+    void replace_subdirectory(std::string const& name, char const* replacement) const;
     // Keeps the present files under such a name.
     Result<Done> archive_files(std::string const& snapshot, std::string const& aof_directory) const;
 

@@ -61,6 +61,13 @@ bool Info::is_understood() const {
            is_number("loading") && is_number("sync_full") && lists_databases_;
 }
 
+std::string Info::orders() const {
+    std::string all = text("run_id");
+    for (std::string const command : {"config|set", "config|rewrite", "acl|setuser", "acl|deluser", "acl|load", "acl|save"})
+        all += " " + text("cmdstat_" + command);
+    return all;
+}
+
 // Valkey also reports the version of Redis from which it descends.
 std::string Info::version_warning() const {
     bool const is_valkey = fields_.contains("valkey_version");

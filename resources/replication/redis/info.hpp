@@ -44,6 +44,8 @@ public:
     [[nodiscard]] bool has_data() const { return !databases().empty() || text("number_of_functions") != "0"; }
     // Whether the role, the position and the list of databases are there, in the form that we know.
     [[nodiscard]] bool is_understood() const;
+    // A text that changes with each command that can change a setting or a user.
+    [[nodiscard]] std::string orders() const;
     // It is empty for a tested version.
     [[nodiscard]] std::string version_warning() const;
 

@@ -54,6 +54,10 @@ Result<Done> LiveSettings::read_files() {
     return Done{};
 }
 
+std::string LiveSettings::in_files(std::string const& name) const {
+    return value_or_nothing(files_.values, name);
+}
+
 void LiveSettings::before_start() {
     (void)save_taken();
     taken_.clear();
@@ -64,7 +68,10 @@ void LiveSettings::before_start() {
 }
 
 void LiveSettings::after_start(Instant deadline) {
-    if (auto const running = running_values(deadline)) unsaved_.reset(*running);
+    auto running = running_values(deadline);
+    if (!running) return;
+    if (in_files("appendonly") != "yes") (*running)["appendonly"] = "no";  // The server may have loaded clusterd's own log.
+    unsaved_.reset(*running);
 }
 
 Result<SettingValues> LiveSettings::running_users(Instant deadline) {
@@ -219,22 +226,23 @@ void LiveSettings::review(Instant deadline) {
     needs_review_ = false;
 }
 
-void LiveSettings::find_second_port(Instant deadline) {
+bool LiveSettings::find_second_port(Instant deadline) {
     auto const ports = server_.list({"CONFIG", "GET", "port", "tls-port"}, deadline);
-    if (!ports) return;
+    if (!ports) return false;
     second_port_.clear();
     for (std::size_t index = 1; index < ports->size(); index += 2)
         if (std::string const& port = (*ports)[index]; port != "0" && port != std::to_string(settings_.port)) second_port_ = port;
+    return true;
 }
 
-void LiveSettings::look(CopyState& state, Instant deadline) {
+void LiveSettings::look(std::string const& orders, CopyState& state, Instant deadline) {
     if (Instant const now = boot_now(); now >= next_look_) {
         next_look_ = now + live_settings_interval;
         carry_rewrite(deadline);
         if (now >= save_due_) (void)save_taken();
         (void)read_files();
         if (needs_review_) review(deadline);
-        find_second_port(deadline);
+        if (orders != orders_ && find_second_port(deadline)) orders_ = orders;
     }
     if (!pending_.empty()) state.attributes[restart_pending_key] = pending_;
     if (!second_port_.empty()) state.attributes[second_port_key] = second_port_;

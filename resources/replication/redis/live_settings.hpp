@@ -15,10 +15,12 @@ class LiveSettings {
 public:
     LiveSettings(Settings const& settings, Client& server) : settings_(settings), server_(server) {}
 
+    // It is empty if the server's files lack the setting.
+    [[nodiscard]] std::string in_files(std::string const& name) const;
     void before_start();
     void after_start(Instant deadline);
     // Adds the pending restart, the second port and any warning. It does its work once a second.
-    void look(CopyState& state, Instant deadline);
+    void look(std::string const& orders, CopyState& state, Instant deadline);
     // Writes everything to the files that is waiting for that. Call it before a stop or a promotion.
     void flush(Instant deadline);
     void before_promotion(Instant deadline);
@@ -38,7 +40,7 @@ private:
     Result<Done> apply(Instant deadline);
     Result<Done> mirror_users(Instant deadline);
     void review(Instant deadline);
-    void find_second_port(Instant deadline);
+    bool find_second_port(Instant deadline);
 
     Settings const& settings_;
     Client& server_;
@@ -52,7 +54,7 @@ private:
     Instant next_look_ = long_ago;
     bool needs_review_ = true;
     std::string pending_;
-    std::string second_port_;
+    std::string second_port_, orders_;
     std::string save_failure_;
 };
 

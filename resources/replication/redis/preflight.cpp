@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/replication/process_sockets.hpp"
 #include "resources/replication/redis/setting_files.hpp"
 
 #include <fmt/format.h>
@@ -84,7 +85,7 @@ std::optional<Obstacle> installation_obstacle(Settings const& settings) {
     return directory_obstacle(settings, *account);
 }
 
-// Debian's further instances share a directory. The process title, such as "redis-server *:6379", tells them apart.
+// Debian's further instances share a directory. The port tells them apart, which a stopping server has only in its title.
 int server_in_place_of(Settings const& settings) {
     for (int const pid : servers_working_in(settings.data)) {
         auto title = os::read_file(fmt::format("/proc/{}/cmdline", pid), 65536);
@@ -92,7 +93,8 @@ int server_in_place_of(Settings const& settings) {
         // server.
         if (!title || title->find("-rdb-") != std::string::npos || title->find("-aof-") != std::string::npos) continue;
         std::ranges::replace(*title, '\0', ' ');
-        if ((*title + " ").find(fmt::format(":{} ", settings.port)) != std::string::npos) return pid;
+        if ((*title + " ").find(fmt::format(":{} ", settings.port)) != std::string::npos || listens_on_port(pid, settings.port))
+            return pid;
     }
     return 0;
 }

@@ -12,6 +12,9 @@
 #include "resources/replication/redis/replica_report.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <csignal>
 #include <cstdio>
 #include <ctime>
@@ -26,11 +29,7 @@ constexpr char const* after_crash_key = "after-crash";
 class RedisEngine final : public Engine {
 public:
     RedisEngine(ResourceSpec const& resource, DriverContext const& context)
-        : instance_(resource, context),
-          server_(instance_, context.guard),
-          link_(instance_),
-          guard_(context.guard),
-          view_(context.copy_view) {}
+        : instance_(resource, context), server_(instance_), link_(instance_), guard_(context.guard), view_(context.copy_view) {}
 
     Result<CopyState> look(Instant deadline) override {
         Result<CopyState> state = look_at_process(deadline);
@@ -42,7 +41,18 @@ public:
         Settings const& settings = instance_.settings;
         if (!account_) account_ = server_account(settings);
         return {account_ ? settings.data : "", account_ ? account_->user : 0, changes_,
-                last_seen_ ? last_seen_->position.offset : 0};
+                last_seen_ ? last_seen_->position.offset : 0, orders_};
+    }
+
+    std::vector<OverruledSetting> overruled_settings() override {
+        auto const own = instance_.settings.own_configuration();
+        if (!own) return {};
+        std::string addresses;
+        for (auto const& words : own->lines)
+            if (words.size() > 1 && words[0] == "bind") addresses = fmt::format("{}", fmt::join(words, " "));
+        return {{"dir", own->value("dir"), "data", instance_.settings.data},
+                {"port", own->value("port") == "0" ? "" : own->value("port"), "port", std::to_string(instance_.settings.port)},
+                {"bind", addresses, "reach"}};
     }
 
     // A message is replicated like a write, but touches no key and no file.
@@ -72,7 +82,8 @@ public:
 
     Result<Done> follow(Instant deadline) override {
         std::optional<CopyState> const peer = view_ ? view_().peer : std::nullopt;
-        return link_.follow(peer && peer->attributes.contains(after_crash_key), deadline);
+        std::string const loaded = peer ? copy_property(peer->attributes, after_crash_key) : "";
+        return link_.follow(loaded.empty() ? Recovery::none : loaded == "snapshot" ? Recovery::snapshot : Recovery::log, deadline);
     }
     Result<Done> unfollow(Instant deadline) override { return link_.unfollow(deadline); }
 
@@ -91,7 +102,7 @@ public:
             if (auto const killed = server_.kill(deadline); !killed) return killed.failure();
         }
         std::optional<CleanStop> const saved = instance_.directory.clean_stop();
-        if (!saved || saved->has_data) instance_.directory.archive_old_data();
+        if (!saved || saved->has_data) instance_.directory.archive(old_data_directory);
         return start_empty();
     }
 
@@ -102,8 +113,9 @@ public:
         if (status->pid == 0 || instance_.identity.phase() != Identity::Phase::steady)
             return Error{"Redis is not running as a replica"};
         link_.reset();
-        instance_.directory.archive_old_data();
+        instance_.directory.archive(old_data_directory);
         instance_.live.before_promotion(deadline);
+        is_promoted_now_ = true;
         return instance_.roles->promote(deadline);
     }
 
@@ -222,7 +234,7 @@ private:
             last_seen_->acknowledged.reset();
             last_seen_->warning =
                 is_locked_out ? "clusterd cannot control the server: " + info.error() + "." : too_many_clients_warning;
-            if (is_locked_out) instance_.live.look(*last_seen_, deadline);
+            if (is_locked_out) instance_.live.look(orders_, *last_seen_, deadline);
             return *last_seen_;
         }
         if (!info) return info.failure();
@@ -240,12 +252,17 @@ private:
             return looked.failure();
         }
         if (state.streaming || state.acknowledged) instance_.may_have_lost_writes = false;
-        if (instance_.may_have_lost_writes) state.attributes[after_crash_key] = "1";
+        if (instance_.may_have_lost_writes) state.attributes[after_crash_key] = instance_.loaded_snapshot ? "snapshot" : "1";
         state.id = instance_.identity.id();
         replicas_.look(*info, view_ ? view_().peer : std::nullopt, state, deadline);
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
-        if (!info->is_loading()) instance_.live.look(state, deadline);
+        orders_ = info->orders();
+        if (!info->is_loading()) instance_.live.look(orders_, state, deadline);
+        if (std::string const lack = is_promoted_now_ ? "" : instance_.log.look(*info, instance_.layout, deadline);
+            state.warning.empty())
+            state.warning = lack;
+        is_promoted_now_ = false;
         server_.maintain(*info, deadline);
         last_seen_ = state;
         // The position would also count the primary's pings.
@@ -264,6 +281,8 @@ private:
     ReplicaReport replicas_{instance_.settings, instance_.client};
     std::optional<CopyState> last_seen_;
     std::uint64_t changes_ = 0;
+    std::string orders_;
+    bool is_promoted_now_ = false;  // Clients wait for this look, and beginning a log takes a fork.
     mutable std::optional<Account> account_;
 };
 

@@ -58,7 +58,7 @@ Result<Done> ReplicaLink::connect(Instant deadline) {
     return instance_.roles->attach(deadline);
 }
 
-Result<Done> ReplicaLink::follow(bool primary_has_crashed, Instant deadline) {
+Result<Done> ReplicaLink::follow(Recovery recovery, Instant deadline) {
     auto const own = instance_.client.info(deadline);
     if (!own) return own.failure();
     if (own->link_is_up() || instance_.identity.phase() != Identity::Phase::steady) return Done{};
@@ -66,10 +66,11 @@ Result<Done> ReplicaLink::follow(bool primary_has_crashed, Instant deadline) {
     auto const primary = primary_info(deadline);
     if (!primary) return primary.failure();
     needs_rebuild_ = !primary->can_continue_from(own->position());
-    std::optional<bool> const ahead = primary->is_behind(*own, primary_has_crashed);
-    is_ahead_ = ahead.value_or(false);
+    std::optional<bool> const ahead = primary->is_behind(*own, recovery != Recovery::none);
     // An append-only file lacks only the last moments, but a snapshot can be hours old.
-    may_be_ahead_ = !ahead && own->has_data() && primary->number("aof_enabled") == 0;
+    may_be_ahead_ = !ahead && own->has_data() && (recovery == Recovery::snapshot || primary->number("aof_enabled") == 0);
+    // The files of a replica that has crashed too are all that it has, and rejoin() keeps those.
+    is_ahead_ = ahead.value_or(may_be_ahead_ && !instance_.may_have_lost_writes);
     if (needs_rebuild_) return Done{};
     CopyId const id = instance_.identity.id();
     if (auto const connected = connect(deadline); !connected) return connected.failure();
@@ -109,7 +110,7 @@ Result<Done> ReplicaLink::rejoin(Instant deadline) {
         problem_ = kept.error();
         return kept.failure();
     }
-    if (std::exchange(may_be_ahead_, false)) instance_.directory.archive_old_data();
+    if (std::exchange(may_be_ahead_, false)) instance_.directory.archive(old_data_directory);
     return connect(deadline);
 }
 
@@ -159,10 +160,11 @@ Result<Done> ReplicaLink::look(Info const& replica, CopyState& state, Instant de
     } else if (replica.is_in_full_sync()) {
         instance_.identity.set(Identity::Phase::rebuilding, 0);  // An administrator has started the transfer.
     } else if (replica.link_is_up()) {
-        instance_.client.prompt_acknowledgement(deadline);
+        if (std::exchange(prompted_offset_, replica.position().offset) != replica.position().offset)
+            instance_.client.prompt_acknowledgement(deadline);
         // After a full resynchronisation, the new data is on the disk only when the append-only file has been rewritten.
         if (!replica.aof_is_busy() && !replica.aof_has_failed() && instance_.directory.has_old_data())
-            instance_.directory.discard_old_data();
+            instance_.directory.discard(old_data_directory);
     } else if (instance_.roles->needs_detach(replica)) {
         done = unfollow(deadline);
     }

@@ -8,12 +8,15 @@
 
 namespace clusterd::redis {
 
+// What the primary has loaded, if it was started after a crash and has not replicated since.
+enum class Recovery : std::uint8_t { none, log, snapshot };
+
 class ReplicaLink {
 public:
     explicit ReplicaLink(Instance& instance) : instance_(instance) {}
 
     // Connects if a partial resynchronisation is possible. Otherwise the copy needs a rebuild.
-    Result<Done> follow(bool primary_has_crashed, Instant deadline);
+    Result<Done> follow(Recovery recovery, Instant deadline);
     // Begins a full resynchronisation.
     Result<Done> rejoin(Instant deadline);
     // This also cancels a rebuild, unless the server is already loading the new data.
@@ -40,6 +43,7 @@ private:
     bool needs_rebuild_ = false;
     bool is_ahead_ = false;
     bool may_be_ahead_ = false;
+    std::uint64_t prompted_offset_ = 0;
     std::string problem_;
     Instant connecting_since_ = forever;
 };

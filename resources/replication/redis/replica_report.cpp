@@ -9,23 +9,20 @@
 
 namespace clusterd::redis {
 
-void ReplicaReport::read_settings(bool has_outsiders, Instant deadline) {
-    next_reading_ = boot_now() + std::chrono::seconds(5);
+void ReplicaReport::read_settings(Info const& info, Instant deadline) {
+    clients_wait_ = !info.text("cmdstat_wait").empty() || !info.text("cmdstat_waitaof").empty();
+    if (info.orders() == orders_) return;
     auto const reply = server_.ask(
         {"CONFIG", "GET", "client-output-buffer-limit", "repl-timeout", "repl-ping-replica-period", "min-replicas-to-write"},
         deadline);
     if (!reply) return;
+    orders_ = info.orders();
     std::map<std::string, std::string> values;
     for (std::size_t index = 0; index + 1 < reply->elements.size(); index += 2)
         values[reply->elements[index]] = reply->elements[index + 1];
     limits_ =
         ReplicationLimits::of(values["client-output-buffer-limit"], values["repl-timeout"], values["repl-ping-replica-period"]);
     std::istringstream(values["min-replicas-to-write"]) >> required_replicas_;
-    if (!has_outsiders) return;
-    if (auto const commands = server_.ask({"INFO", "commandstats"}, deadline)) {
-        Info const used(commands->text);
-        clients_wait_ = !used.text("cmdstat_wait").empty() || !used.text("cmdstat_waitaof").empty();
-    }
 }
 
 // Redis cannot tell its replicas apart when it counts confirmations, and does not show how many a client asks for.
@@ -65,7 +62,7 @@ void ReplicaReport::look(Info const& info, std::optional<CopyState> const& peer,
         if (!cause.empty() && state.role == CopyRole::replica && !state.streaming) state.message = cause;
         return;
     }
-    if (boot_now() >= next_reading_) read_settings(!outsiders.empty(), deadline);
+    read_settings(info, deadline);
     warn_of_confirmations(outsiders.size(), state);
     bool const peer_runs = peer && (peer->role == CopyRole::replica || peer->role == CopyRole::rebuilding);
     losses_.observe(boot_now(), info, own, peer_runs, limits_);

@@ -14,12 +14,12 @@ public:
     void look(Info const& info, std::optional<CopyState> const& peer, CopyState& state, Instant deadline);
 
 private:
-    void read_settings(bool has_outsiders, Instant deadline);
+    void read_settings(Info const& info, Instant deadline);
     void warn_of_confirmations(std::size_t outsiders, CopyState& state) const;
 
     Settings const& settings_;
     Client& server_;
-    Instant next_reading_ = long_ago;
+    std::string orders_;  // When the settings were last read.
     ReplicationLimits limits_;
     std::uint64_t required_replicas_ = 0;
     bool clients_wait_ = false;

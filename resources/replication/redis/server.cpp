@@ -43,7 +43,7 @@ Instance::Instance(ResourceSpec const& resource, DriverContext const& context)
       directory(settings),
       client(settings, "127.0.0.1"),
       identity(resource.name),
-      process(resource.name, context),
+      process(resource, context),
       activity(resource),
       roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {
     (void)read_configuration();
@@ -55,7 +55,7 @@ Result<RedisConfiguration> Instance::read_configuration() {
     return own;
 }
 
-Server::Server(Instance& instance, GuardClient& guard) : instance_(instance), guard_(guard), output_(instance.directory) {}
+Server::Server(Instance& instance) : instance_(instance), output_(instance.directory) {}
 
 Result<RedisConfiguration> Server::prepare_start() {
     Settings const& settings = instance_.settings;
@@ -66,7 +66,7 @@ Result<RedisConfiguration> Server::prepare_start() {
     damage_seen_ = forever;
     instance_.client.close();
     // A process that the previous server forked for saving would count as a rival.
-    if (auto const killed = guard_.kill_all(settings.name); !killed) return killed.failure();
+    if (auto const killed = instance_.process.kill(); !killed) return killed.failure();
     std::optional<Obstacle> obstacle = installation_obstacle(settings);
     if (!obstacle) obstacle = rival_obstacle(settings);
     if (obstacle) return Error{obstacle->problem + "; " + obstacle->next_step};
@@ -90,8 +90,11 @@ Result<Done> Server::launch(RedisConfiguration const& own) {
     if (!role_lines) return role_lines.failure();
     instance_.directory.trim_unwritten_end(instance_.layout.log_directory);
     instance_.record_files(Provenance::Phase::running);
+    // Without a unit, several servers may include the same file.
+    std::string const lines =
+        (instance_.process.packaged_unit().empty() ? "pidfile \"\"\n" : "") + instance_.log.before_start(own) + *role_lines;
     auto const written =
-        instance_.directory.write_for_server(configuration_file, server_configuration(settings, own, *password, *role_lines));
+        instance_.directory.write_for_server(configuration_file, server_configuration(settings, own, *password, lines));
     if (!written) return written.failure();
 
     Account const account = server_account(settings).value_or(Account{});
@@ -99,8 +102,11 @@ Result<Done> Server::launch(RedisConfiguration const& own) {
     stopped_since_ = forever;
     instance_.identity.set(Identity::Phase::starting, 0);
     UniqueFd const output = output_.begin(own.value("logfile"), account.user);
-    return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user,
-                                   {}, output.get());
+    // Redis would start on a read-only directory, and fail only later.
+    return instance_.process.start({.argv = {find_program(settings.program), instance_.directory.path(configuration_file)},
+                                    .user = settings.user,
+                                    .output_fd = output.get(),
+                                    .writable = settings.data});
 }
 
 CopyState Server::stored_state() const {
@@ -142,6 +148,11 @@ CopyState Server::look_while_stopped(std::string const& how_it_ended) {
     if (had_started) return state;
     StartFailure const failure = output_.start_failure();
     state.message += ": " + failure.last_words;
+    // A power cut can damage the log, and a server without it would have started.
+    if (failure.damaged_data && damage_seen_ == forever && instance_.log.set_aside()) {
+        cancelled_start_ = state.message;
+        return state;
+    }
     if (failure.damaged_data) damage_seen_ = std::min(damage_seen_, boot_now());
     state.needs_rebuild = failure.damaged_data && boot_now() - damage_seen_ < damage_retry_after;
     return state;
@@ -153,6 +164,7 @@ Result<Done> Server::start_without_data() {
     DataLayout const& layout = instance_.layout;
     if (file_stamp(instance_.directory, layout.log_name))
         return Error{"Redis would load " + instance_.directory.path(layout.log_name) + " again; move that file elsewhere"};
+    instance_.log.set_aside();
     auto const moved = instance_.directory.set_data_aside(layout.snapshot, layout.log_directory);
     return moved ? launch(*own) : moved;
 }
@@ -204,6 +216,7 @@ Result<Done> Server::finish_start(Info const& loaded, Instant deadline) {
         (void)instance_.client.run({"CONFIG", "SET", setting, "no"}, deadline);
     instance_.live.after_start(deadline);
     instance_.may_have_lost_writes = !stop;
+    instance_.loaded_snapshot = loaded.number("aof_enabled") == 0;
     if (!stop || stop->keys != loaded.keys()) {
         instance_.identity.renew();
         return Done{};
@@ -230,7 +243,7 @@ void Server::maintain(Info const& info, Instant deadline) {
     if (info.snapshot_has_failed()) (void)instance_.client.run({"BGSAVE", "SCHEDULE"}, deadline);
     // A write that failed halfway can leave a hole in the append-only file, so that file is replaced. While the disk is full the
     // rewrite fails too, and Redis remembers that failure even for the next agent host.
-    if (info.aof_has_failed()) (void)instance_.client.run({"BGREWRITEAOF"}, deadline);
+    if (info.aof_has_failed() && !instance_.log.is_only_ours()) (void)instance_.client.run({"BGREWRITEAOF"}, deadline);
 }
 
 Result<Info> Server::wait_until_quiet(Instant deadline) {
@@ -275,6 +288,7 @@ Result<Done> Server::begin_stop(Instant deadline) {
     instance_.live.flush(deadline);
     auto const snapshot = instance_.client.setting("dbfilename", deadline);
     if (!snapshot) return snapshot.failure();
+    if (auto const info = instance_.client.info(deadline)) instance_.log.before_stop(*info, deadline);
     auto const last = wait_until_quiet(deadline);
     if (!last) return last.failure();
     stop_requested_ = true;
@@ -296,6 +310,7 @@ Result<Done> Server::finish_stop() {
     if (status->end != exit_in_words(0)) return Error{"Redis " + status->end + " while it was saving its data"};
     if (log_has_failed_)
         return Error{"Redis could not write its append-only file; check the free space in " + instance_.settings.data};
+    instance_.log.after_stop(instance_.layout);
     instance_.record_files(Provenance::Phase::stopped);
     return instance_.directory.record_clean_stop(stop);
 }

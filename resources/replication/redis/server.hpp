@@ -4,6 +4,7 @@
 #include "resources/replication/file_activity.hpp"
 #include "resources/replication/redis/identity.hpp"
 #include "resources/replication/redis/live_settings.hpp"
+#include "resources/replication/redis/own_log.hpp"
 #include "resources/replication/redis/provenance.hpp"
 #include "resources/replication/redis/roles.hpp"
 #include "resources/replication/redis/server_output.hpp"
@@ -24,8 +25,10 @@ struct Instance {
     Provenance provenance{directory};
     Client client;
     LiveSettings live{settings, client};
+    OwnLog log{directory, client, live};
     Identity identity;
     bool may_have_lost_writes = false;  // The server was started after a crash, and has not replicated since.
+    bool loaded_snapshot = false;       // That start has loaded no append-only file.
     ServerProcess process;
     FileActivity activity;
     std::unique_ptr<Roles> const roles;
@@ -33,7 +36,7 @@ struct Instance {
 
 class Server {
 public:
-    Server(Instance& instance, GuardClient& guard);
+    explicit Server(Instance& instance);
 
     Result<Done> start();
     // The state of a server that has been started. When the data is loaded, the identity leaves the phase `starting`.
@@ -66,7 +69,6 @@ private:
     Result<Info> wait_until_quiet(Instant deadline);
 
     Instance& instance_;
-    GuardClient& guard_;
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;

@@ -121,7 +121,6 @@ std::string server_configuration(Settings const& settings, RedisConfiguration co
     }
     text += fmt::format(R"(daemonize no
 supervised no
-pidfile ""
 dir {data}
 bind * -::*
 protected-mode no

@@ -47,7 +47,10 @@ Result<Done> examine_data(Settings const& settings, DataDirectory const& directo
     std::set<std::string> const foreign = provenance.foreign_files(layout);
     if (!foreign.empty()) {
         if (auto const marked = provenance.mark(); !marked) return marked.failure();
+        directory.archive(own_log_directory);
     }
+    if (!directory.clean_stop() && file_stamp(directory, fmt::format("{}/{}.manifest", own_log_directory, layout.log_name)))
+        return Done{};
     // 'appendonly' has just been turned on, or a snapshot has been restored. Redis alone would start empty.
     FileStamps const files = data_files(directory, layout);
     bool const begins_log = layout.loads_log && files.size() == 1 && snapshot_header(directory, layout.snapshot);

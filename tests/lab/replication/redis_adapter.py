@@ -48,8 +48,11 @@ class RedisConnection:
                                                                  socket_connect_timeout=1, decode_responses=True, **options)
         self._connection.connect()
 
-    def __call__(self, *command):
+    def send(self, *command):
         self._connection.send_command(*command)
+
+    def __call__(self, *command):
+        self.send(*command)
         return self._connection.read_response()
 
     def info(self, section):

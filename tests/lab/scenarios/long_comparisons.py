@@ -35,7 +35,8 @@ def mariadb_is_compared_regularly(run):
                          "CREATE TABLE shop.cache (n INT) ENGINE MEMORY; SET sql_log_bin = 0; INSERT INTO shop.cache VALUES (1)")
         begin_comparing(pair)
         await_comparison(pair, "equal")
-        pair.adapter.sql(primary, f"DROP TABLE shop.cache; SET sql_log_bin = 0; {SLIGHT_CHANGES}")
+        pair.adapter.sql(primary, f"DROP TABLE shop.cache; SET sql_log_bin = 0; {SLIGHT_CHANGES}; SET sql_log_bin = 1; "
+                         "OPTIMIZE TABLE samples.typed, shop.words, shop.times")  # The servers then forget when these have changed.
         expect_only_reported(pair, "`typed`", "`words`", "`times`")
 
         primary = routine.move(pair)

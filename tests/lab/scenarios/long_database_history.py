@@ -118,7 +118,10 @@ def redis_later_save_is_preserved(run):
     """After a blackout, the primary starts unattended. The replica is preserved only if it has saved later than the primary."""
     adapter = RedisAdapter('max-loss="20s"', append_only=())
     adapter.accepts_loss = adapter.may_lose = True
-    with Pair(run, adapter) as pair:
+    with Pair(run, adapter, start=False) as pair:
+        for node in pair.nodes:
+            adapter.configure(node, 'save ""')  # Otherwise the primary has a log.
+        pair.start()
         primary = pair.settle()
         replica = pair.other(primary)
         for order in ((replica, primary), (primary, replica)):

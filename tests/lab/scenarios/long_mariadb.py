@@ -221,7 +221,7 @@ def mariadb_stopped_listener_is_noticed(run):
         server = pair.server(primary)
         pair.adapter.sql(primary, "SET GLOBAL max_connections = 10")
         for _ in range(12):
-            primary.background("mariadb -e 'DO SLEEP(12)'", "sleepers.log")
+            primary.background("mariadb -e 'DO SLEEP(25)'", "sleepers.log")
         await_finding(pair, primary, "server-warning")
         pair.wait("free connections", lambda: not has_finding(primary, "server-warning"))
         run.expect(alive(server), "the busy server was killed")

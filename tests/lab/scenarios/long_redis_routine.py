@@ -12,7 +12,7 @@ from scenarios.redis_pair import UnconfirmedWrites, is_silent
 from tools import run as run_program
 
 RELAXED = 'accept-loss="no" max-loss="20s"'
-USERS = "user default off\nuser shop on >secret ~* &* +@all\n"
+USERS = "user default off ~* +@all\nuser shop on >secret ~* &* +@all\n"
 TLS = "tls-cert-file /etc/redis/tls.pem\ntls-key-file /etc/redis/tls.pem\ntls-ca-cert-file /etc/redis/tls.pem"
 
 

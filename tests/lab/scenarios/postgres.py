@@ -62,7 +62,7 @@ def postgres_with_debians_layout(run):
         pair.start_writer()
         pair.settle("alpha")
         run.expect("online,recovery" in beta.run(["pg_lsclusters"]).stdout, "pg_lsclusters does not show the replica")
-        run.expect(sql(alpha, "SHOW max_slot_wal_keep_size") == "32MB", "the slot has no limit")
+        run.expect(sql(alpha, "SHOW max_slot_wal_keep_size") == "-1", "the user's slots have got a limit")
 
         expect_warning(pair, '"db"', '"renamed"', "forgets which copy is current")
         expect_warning(pair, '/main"', '/other"', "does not move the data")

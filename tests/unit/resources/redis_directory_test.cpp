@@ -42,15 +42,15 @@ TEST_F(RedisDirectory, ASecondRebuildDoesNotReplaceTheDataThatTheFirstOneKept) {
     ASSERT_TRUE(directory.set_data_aside("dump.rdb", "aof"));
     EXPECT_EQ(files(), (std::set<std::string>{"clusterd-old/appendonly.aof.1.incr.aof", "clusterd-old/dump.rdb"}));
     EXPECT_EQ(directory.read("clusterd-old/dump.rdb", 100), "snapshot");
-    directory.discard_old_data();
+    directory.discard(old_data_directory);
     EXPECT_EQ(files(), std::set<std::string>{});
 }
 
 TEST_F(RedisDirectory, ArchivedDataIsNotDiscardedLater) {
     ASSERT_TRUE(directory.set_data_aside("dump.rdb", "aof"));
-    directory.archive_old_data();
+    directory.archive(old_data_directory);
     EXPECT_FALSE(directory.has_old_data());
-    directory.discard_old_data();
+    directory.discard(old_data_directory);
     EXPECT_EQ(files().size(), 2U);
 }
 

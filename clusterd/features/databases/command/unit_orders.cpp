@@ -1,4 +1,5 @@
 #include "clusterd/adapters/actions/units.hpp"
+#include "clusterd/core/model/overruled_change.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/databases/command/commands.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -45,12 +46,15 @@ public:
         if (!group_.wanted_online || own_resource().held_offline)
             throw Stop{exit_failed,
                        fmt::format("an operator has taken {} offline. Run 'clusterctl online {}'", resource_, group_.name)};
-        if (!runs() || is_held()) order(false, false);
+        bool const starts = !runs() || is_held();
+        if (starts) order(false, false);
         Instant const began = boot_now();
         await("start", [&] {
             if (boot_now() - began > time_to_leave_old_failure || needs_choice()) refuse_hopeless_start();
             return runs();
         });
+        if (auto const& attributes = own_copy().state.attributes; starts && attributes.contains(overruled_change_key))
+            throw Stop{exit_failed, "the server runs as before. " + attributes.at(overruled_change_key)};
         fmt::print("clusterd runs this server as the resource {}. 'clusterctl status' shows its role.\n", resource_);
     }
 

@@ -5,6 +5,7 @@
 #include "config/parse.hpp"
 #include "config/resource_types/reach.hpp"
 #include "config/resource_types/server_instance.hpp"
+#include "resources/replication/packaged_units.hpp"
 #include "resources/replication/postgres/installation.hpp"
 #include "resources/replication/redis/settings.hpp"
 
@@ -25,6 +26,9 @@ Result<machine::AuditedServer> audited_server_of(ResourceSpec const& resource) {
                                    .is_managed = true,
                                    .password_file = given.text("password-file")};
     PackagedDatabase& server = audited.server;
+    if (may_manage_units())
+        for (PackagedUnit const& unit : packaged_units(resource))
+            if (unit.same_data && server.unit.empty()) server.unit = unit.service;
     if (resource.type == "postgres") {
         // A replica may still lack its data directory, which no check of a need uses.
         if (auto const found = postgres::find_installation(resource)) {

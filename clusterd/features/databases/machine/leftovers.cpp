@@ -35,6 +35,7 @@ bool is_record_of_cluster(std::string const& name) {
                                              "clusterd-inherited",
                                              "time-zone",
                                              "excused-gtids",
+                                             "differing-table",
                                              "log-generation",
                                              "slave-exec-mode",
                                              "sealed",

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/server_unit.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <sys/stat.h>
@@ -105,7 +106,8 @@ std::string unit_in_cgroups(std::string_view text) {
     auto const parts = words_between(text, "/\n");
     auto const unit = std::ranges::find_if(parts, [](std::string const& part) { return part.ends_with(".service"); });
     if (unit == parts.end()) return {};
-    // A replicated database's server has a cgroup with another prefix.
+    if (std::string const database = os::resource_of_server_unit(*unit); !database.empty()) return process_unit(database);
+    // Without a unit, a replicated database's server has a cgroup with another prefix.
     auto const resource = std::find_if(unit, parts.end(), [](std::string const& part) {
         return part.starts_with(process_unit("")) || part.starts_with("server-");
     });

@@ -88,8 +88,8 @@ void FileUsers::reload(std::string const& set) {
         reloads_due_.insert(set);
         return;
     }
-    if (resource->type == "postgres") (void)context_.guard.signal(resource->name, "server", SIGHUP);
-    if (resource->type == "mariadb" || resource->type == "redis")
+    if (resource->type == "postgres" && context_.guard.signal(resource->name, "server", SIGHUP)) return;
+    if (resource->type == "postgres" || resource->type == "mariadb" || resource->type == "redis")
         post_.ask(context_.self, {"servers", "reload", JsonObject{{"resource", resource->name}}.text()}, std::chrono::minutes(1),
                   {});
     if (resource->type != "process" || context_.guard.signal(resource->name, "main", SIGHUP)) return;

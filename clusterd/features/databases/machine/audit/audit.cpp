@@ -1,6 +1,9 @@
 #include "clusterd/features/databases/machine/audit/report.hpp"
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/machine/service/description.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "config/resource_types/reach.hpp"
 
 #include <netdb.h>
@@ -18,6 +21,20 @@ void name_packages_of_needs(std::vector<MachineNeed>& needs) {
     auto const packages = package_manager().owners(paths);
     for (MachineNeed& need : needs)
         if (packages && packages->contains(need.name)) need.package = packages->at(need.name);
+}
+
+constexpr AuditRule unit_commands{
+    "unit-commands", AuditWeight::risk,
+    "clusterd starts the server with its unit's settings, but runs none of the commands in these files",
+    "Put options into the server's configuration, and other commands into a unit of their own."};
+
+void audit_unit(std::string const& unit, AuditReport& report) {
+    for (std::string const& file : describe_service({.unit = unit}, {.unit = true}).unit_files) {
+        if (!file.starts_with("/etc/") || file.find("/service.d/") != std::string::npos) continue;
+        report.need({NeedKind::content, file, "the settings of " + unit});
+        std::string const text = text_of_file(file);
+        if (text.find("\nExecSt") != std::string::npos && file.ends_with(".conf")) report.add(unit_commands, file);
+    }
 }
 
 }  // namespace
@@ -62,6 +79,7 @@ DatabaseAudit audit_database(AuditedServer const& audited) {
         if (audited.server.type == "postgres") audit_postgres(audited, report);
         if (audited.server.type == "mariadb") audit_mariadb(audited, report);
         if (audited.server.type == "redis") audit_redis(audited, report);
+        if (!audited.server.unit.empty()) audit_unit(audited.server.unit, report);
     } catch (std::exception const& error) {
         report.result.error = error.what();
     }

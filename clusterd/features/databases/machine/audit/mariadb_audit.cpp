@@ -62,7 +62,7 @@ constexpr AuditRule inner_secrets{"keys-in-data-directory", AuditWeight::obstacl
                                   "Move them beside the server's configuration in /etc, and correct the options."};
 constexpr AuditRule unsaved_options{"unsaved-options", AuditWeight::obstacle,
                                     "The running server has these values, but its configuration files have others",
-                                    "Put them into the files. clusterd does not use the options in the server's unit."};
+                                    "Put them into the files. A replica is built without the options in the server's unit."};
 constexpr AuditRule query_logs{
     "query-logs", AuditWeight::risk,
     "This log stays on each node. If it has all queries, clusterd's checks soon push your records out of it",
@@ -149,6 +149,7 @@ public:
         if (!login) throw std::runtime_error("clusterd cannot log in to the server");
         login_ = *login;
         audit_variables();
+        if (!audited_.is_managed) preview_changes();
         audit_libraries();
         audit_tables();
     }
@@ -235,6 +236,28 @@ private:
         if (values[0] != options_["lower_case_table_names"]) report_.add(unsaved_options, "lower_case_table_names", values[0]);
         if (values[1] != options_["innodb_page_size"]) report_.add(unsaved_options, "innodb_page_size", values[1]);
         if (values[2] == "SYSTEM") report_.need({NeedKind::time_zone, "the machine's time zone", "time_zone=SYSTEM"});
+    }
+
+    // The values are those of resources/replication/mariadb/settings.cpp.
+    void preview_changes() {
+        std::map<std::string, std::string> after{{"log_bin", "ON"},          {"sync_binlog", "1"},  {"log_slave_updates", "ON"},
+                                                 {"gtid_strict_mode", "ON"}, {"bind_address", "*"}, {"skip_networking", "OFF"}};
+        if (!options_.contains("log_bin")) after["log_bin_trust_function_creators"] = "ON";
+        if (!options_["log_error"].starts_with('/')) after["log_error"] = server_.data + "/mariadbd.err";
+        for (auto const& row : ask("SHOW GLOBAL VARIABLES;", 2)) {
+            std::string const &name = row[0], &value = row[1];
+            if (after.contains(name) && after.at(name) != value) report_.add(changed_settings, name + "=" + after.at(name));
+            if (name == "innodb_flush_log_at_trx_commit" && (value == "0" || value == "2"))
+                report_.add(unflushed_commits, name + "=" + value);
+            if (name == "innodb_doublewrite" && value == "OFF") report_.add(torn_pages, name + "=" + value);
+        }
+        for (char const* const name : {"binlog_*", "expire_logs_days", "server_id", "pid_file", "ignore_db_dirs",
+                                       "innodb_temp_data_file_path", "relay_log*", "rpl_semi_sync_*", "slave_*"})
+            report_.add(changed_settings, name);
+        auto const databases =
+            ask("SHOW DATABASES WHERE `Database` NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'test');", 1);
+        for (auto const& row : databases)
+            if (databases.size() > 1) report_.add(several_databases, row[0]);
     }
 
     // The replica may have a plugin's library, and have failed to load it.

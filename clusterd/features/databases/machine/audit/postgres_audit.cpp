@@ -18,6 +18,10 @@ namespace {
 // Each row of the queries has a tag, a name and a detail. These tags name an object with a problem.
 std::map<std::string, AuditRule> const& postgres_rules() {
     static std::map<std::string, AuditRule> const rules{
+        {"changed", changed_settings},
+        {"unflushed", unflushed_commits},
+        {"torn", torn_pages},
+        {"several", several_databases},
         {"unlogged",
          {"unlogged-tables", AuditWeight::risk, "A move, a failover or a crash empties these unlogged tables",
           "To keep a table's rows, run ALTER TABLE NAME SET LOGGED.", true}},
@@ -67,6 +71,20 @@ constexpr char const* postgres_server_query = R"(
     SELECT 'order ' || datlocprovider::text, datcollate, 'database ' || datname FROM pg_database WHERE datallowconn;
     SELECT 'database', datname, '' FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY oid DESC;)";
 
+// The values are those of resources/replication/postgres/launch.cpp.
+constexpr char const* postgres_changes_query = R"(
+    SELECT 'changed', name || '=' || value, '' FROM (VALUES ('listen_addresses', '*'), ('hot_standby', 'on'), ('wal_log_hints', 'on'),
+        ('restart_after_crash', 'off'), ('recovery_init_sync_method', 'syncfs'), ('wal_retrieve_retry_interval', '1s'),
+        ('wal_receiver_timeout', '10s'), ('wal_level', replace(current_setting('wal_level'), 'minimal', 'replica')),
+        ('max_wal_senders', greatest(current_setting('max_wal_senders')::int, 6)::text),
+        ('max_replication_slots', coalesce(nullif(current_setting('max_replication_slots'), '0'), '10'))
+    ) s (name, value) WHERE current_setting(name, true) <> value;
+    SELECT 'changed', 'synchronous_standby_names', '';
+    SELECT CASE name WHEN 'full_page_writes' THEN 'torn' ELSE 'unflushed' END, name || '=off', '' FROM pg_settings
+        WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off';
+    WITH own AS (SELECT datname FROM pg_database WHERE oid >= 16384)
+    SELECT 'several', datname, '' FROM own WHERE (SELECT count(*) FROM own) > 1;)";
+
 // Objects from number 16384 on are the user's. The sequence of an unlogged table's column shares the table's fate.
 constexpr char const* postgres_database_query = R"(
     SELECT CASE relkind WHEN 'S' THEN 'sequence' ELSE 'unlogged' END, format('%I.%s', current_database(), c.oid::regclass), ''
@@ -105,6 +123,7 @@ public:
 
     void run() {
         report_.need({NeedKind::architecture, "the processor"});
+        if (!audited_.is_managed) read("postgres", postgres_changes_query);
         read("postgres", postgres_server_query);
         auto const deadline = std::chrono::steady_clock::now() + std::chrono::minutes(4);
         for (std::string const& database : databases_) {

@@ -69,6 +69,15 @@ void audit_redis_reach(AuditedServer const& audited, RedisConfiguration const& o
     report.result.admits_anybody = is_open;
 }
 
+// The values are those of resources/replication/redis/settings.cpp and own_log.cpp.
+void preview_redis_changes(RedisConfiguration const& own, AuditReport& report) {
+    if (!own.is_on("appendonly") && !own.value("save", "default").empty())
+        for (char const* const setting : {"appendonly=yes", "appenddirname=clusterd-log"}) report.add(changed_settings, setting);
+    if (own.value("shutdown-on-sigterm").empty()) report.add(changed_settings, "shutdown-on-sigterm");
+    for (char const* const setting : {"bind*", "protected-mode=no", "supervised=no", "master*", "repl*"})
+        report.add(changed_settings, setting);
+}
+
 }  // namespace
 
 void audit_redis(AuditedServer const& audited, AuditReport& report) {
@@ -76,6 +85,7 @@ void audit_redis(AuditedServer const& audited, AuditReport& report) {
     if (!own) throw std::runtime_error(own.error());
     audit_redis_reach(audited, *own, report);
     audit_redis_commands(*own, report);
+    if (!audited.is_managed) preview_redis_changes(*own, report);
     for (std::string const& file : own->files)
         if (file != own->path) report.need({NeedKind::file, file, "include", true});
     for (auto const& [name, path] : own->values) {

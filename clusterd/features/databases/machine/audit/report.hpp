@@ -16,6 +16,17 @@ struct AuditRule {
     bool suits_mirror = false;
 };
 
+// These four are only for an adoption's plan.
+inline constexpr AuditRule changed_settings{"changed-settings", AuditWeight::note, "Replication changes these settings",
+                                            "A hand-back restores them."};
+inline constexpr AuditRule unflushed_commits{"unflushed-commits", AuditWeight::note,
+                                             "Replication flushes every commit, despite these settings",
+                                             "Commits may become slower."};
+inline constexpr AuditRule torn_pages{"torn-pages", AuditWeight::note, "With these settings, a power cut can damage the data",
+                                      "Turn them on, unless the filesystem writes pages atomically."};
+inline constexpr AuditRule several_databases{"several-databases", AuditWeight::note, "The server moves with all its databases",
+                                             "Give their users on other machines the group's address."};
+
 class AuditReport {
 public:
     void add(AuditRule const& rule, std::string_view name, std::string_view detail = {});

@@ -41,6 +41,8 @@ ServerProcesses processes_of_server(WatchedServer const& server, std::string con
         if (kind == "cgroup") add_unit_processes(rest, found);
         if (int pid = 0; kind == "process" && std::istringstream(rest) >> pid) found.insert(std::to_string(pid));
     }
+    if (std::string unit, cgroup; std::ifstream(run_dir + "/servers/" + server.resource) >> unit >> cgroup)
+        add_unit_processes(cgroup, found);
     if (auto const base = read_inspected_file(run_dir + "/guard.cgroup"))
         for (char const* const kind : {"res", "server"})
             add_server_processes(machine::processes_in_cgroup_directory(fmt::format("{}/{}-{}", *base, kind, server.resource),

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/container_cgroups.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
+#include "clusterd/platform/os/server_unit.hpp"
 
 #include <fmt/format.h>
 
@@ -58,7 +59,8 @@ CgroupSet Cgroups::of_resources() const {
     for (std::string const& resource : resources_) {
         std::string const record = fmt::format("{}/owned/res-{}", run_directory_, resource);
         found.insert(fmt::format("{}/res-{}", guard, resource));
-        found.insert(directory_of(line_after(record, "cgroup ")));
+        if (std::string const unit = line_after(record, "cgroup "); unit.find(os::server_unit_prefix) == std::string::npos)
+            found.insert(directory_of(unit));
         if (std::string const object = line_after(record, "object "); !object.empty())
             objects.insert(object.substr(object.rfind(' ') + 1));
     }
