@@ -44,6 +44,8 @@ struct Surroundings {
     std::string failover = {};  // The group's verdict, in sentences.
     std::string backups = {};
     Texts backup_risks = {};
+    Texts stored_databases = {};
+    std::map<std::string, std::string> successors = {};  // By resource, the new units of a major upgrade.
 };
 
 // `spec` has the plan's services.

@@ -183,6 +183,8 @@ std::vector<PlanRow> plan_rows(Plan const& plan, Facts const& facts, Surrounding
         listed(Texts(former_units.begin(), former_units.end())), " will run.");
     Names const fixed = fixed_parts(plan, facts);
     add.list("Database", plan.databases, ": replicated. It restarts once. " + reach_in_words(surroundings.reach), fixed);
+    add.list("Database", surroundings.stored_databases,
+             ": unchanged, and kept with the data. A failover includes its crash recovery.", fixed);
     for (std::string const& path : plan.data) {
         add("Data", "", data_in_words(path, facts));
         add.is_about(path);

@@ -5,11 +5,15 @@
 
 namespace clusterd::tool::protect {
 
-void add_plan_options(Syntax const& verb, std::string& storage, Texts& with, Texts& without) {
+void add_plan_options(Syntax const& verb, std::string& storage, std::string& replicate, Texts& with, Texts& without) {
     verb.add_option("--storage", storage,
                     "mirror, copy, or a filesystem of the group (default: the group's storage, or else a mirror). mirror:PLACE "
                     "names a directory, a volume group or an empty disk")
         .type_name("STORAGE");
+    verb.add_option("--replicate", replicate,
+                    "yes replicates the application's database, and no keeps it on the group's storage (default: yes, but the "
+                    "prompt proposes no for an SQL database beside a mirror or a shared filesystem)")
+        .type_name("yes|no");
     verb.add_option("--with", with, "Also protect this path, job or server; can be repeated").type_name("PATH");
     verb.add_option("--without", without, "Leave out this path, job or server, also in later runs; can be repeated")
         .type_name("PATH");
@@ -26,7 +30,7 @@ void add_protect(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("ADDRESS");
     verb.add_option("--group", requested.group, "The group (default: that of the unit or the address, or the first unit's name)")
         .type_name("NAME");
-    add_plan_options(verb, requested.storage, requested.with, requested.without);
+    add_plan_options(verb, requested.storage, request->replicate, requested.with, requested.without);
     verb.add_option("--root-password-file", request->root_password_file,
                     "MariaDB: a file with the password of root, if root needs one")
         .type_name("FILE");

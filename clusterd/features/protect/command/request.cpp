@@ -97,6 +97,7 @@ std::string command_of(Request const& request) {
     add("--address", requested.address);
     add("--group", requested.group);
     add("--storage", requested.storage);
+    add("--replicate", request.replicate);
     add("--root-password-file", request.root_password_file);
     for (std::string const& each : requested.with) add("--with", each);
     for (std::string const& each : requested.without) add("--without", each);

@@ -10,7 +10,9 @@ using namespace applications;
 struct Request {
     ProtectOptions requested = {};
     std::string root_password_file = {}, root_password = {};
-    Texts notes = {};  // Why a database is not replicated.
+    Texts notes = {};                          // Why a database is not replicated.
+    std::string replicate = {};                // "yes", "no", or empty for the usual choice.
+    std::map<std::string, Texts> stored = {};  // The databases that stay on the group's storage by that choice, with their notes.
 };
 
 // Checks the names, and gives each the form that the plan uses.

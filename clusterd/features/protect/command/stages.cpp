@@ -12,6 +12,7 @@
 #include "clusterd/features/protect/command/conversion.hpp"
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/peer_check.hpp"
+#include "clusterd/features/protect/command/stored_database.hpp"
 #include "clusterd/features/protect/machine/account_rights.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/observation.hpp"
@@ -209,7 +210,10 @@ private:
         for (std::string const& path : plan_.data)
             if (std::string const options = mount_options_at(*pair_, here().name, path); !options.empty())
                 mounted.mount_options[path] = options;
-        return procedures::value_or_stop(with_application(xml, mounted, protection_.address, storage_.name, marked));
+        ApplicationEdit edit =
+            procedures::value_or_stop(with_application(xml, mounted, protection_.address, storage_.name, marked));
+        replace_superseded_units(edit, plan_.group, protection_.surroundings.successors);
+        return edit;
     }
 
     procedures::Procedure plan_application(std::string const& active) {

@@ -145,6 +145,11 @@ std::string obstacle_to_directory(TerminalPair& pair, std::string const& path) {
     return pair.obstacle_to([&] { pair.nodes[0]->perform(procedures::MeasureData{path}); });
 }
 
+bool gets_filesystem(TerminalPair& pair, GroupSpec const* group, std::string desired) {
+    std::string const place = take_volume_place(desired), name = storage_of_group(group, desired);
+    return name.empty() || name == "mirror" ? obstacle_to_volume(pair, place).empty() : name != copy_storage;
+}
+
 StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& desired, Facts const& facts,
                              Plan& plan) {
     if (plan.data.empty()) return {};

@@ -19,6 +19,9 @@ struct StorageChoice {
 // Why one of the nodes could not mount a <data> at the path, or an empty text.
 std::string obstacle_to_directory(TerminalPair& pair, std::string const& path);
 
+// Whether choose_storage() would give a mirror or a shared filesystem.
+bool gets_filesystem(TerminalPair& pair, GroupSpec const* group, std::string desired);
+
 // It changes nothing, and adds notes to the plan. `daemons` is null before the pair runs. If the user accepts copies in place of a
 // mirror, that becomes the request.
 StorageChoice choose_storage(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, std::string& desired, Facts const& facts,

@@ -13,6 +13,7 @@
 #include "clusterd/features/protect/command/own_command.hpp"
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/peer_check.hpp"
+#include "clusterd/features/protect/command/stored_database.hpp"
 #include "clusterd/features/protect/machine/containers/containers.hpp"
 #include "clusterd/features/protect/machine/followers.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
@@ -73,6 +74,7 @@ public:
 
     Protection run(Facts const* observed) {
         choose_group();
+        for (std::string const& unit : found_.request.requested.without) found_.request.stored.erase(unit);
         found_.request.requested.peers_homes = administrators_homes_on_peer(site_.pair);
         while (true) {
             requested_ = effective_options();
@@ -80,6 +82,7 @@ public:
             if (!found_.facts.refusals.empty()) throw data_refusal(std::string(trim_end(found_.facts.refusals.front(), ".")));
             if (joins_group_of_its_parts()) continue;
             found_.plan = make_plan(found_.facts, requested_, spec_, group_);
+            if (stores_databases()) continue;
             if (keeps_one_database() && (found_.plan.databases.empty() || can_replicate(found_.plan.databases.front()))) break;
         }
         complete_plan();
@@ -88,7 +91,8 @@ public:
         found_.storage =
             choose_storage(site_.pair, site_.daemons, spec_, found_.request.requested.storage, found_.facts, found_.plan);
         plan_syncing();
-        found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise, .reach = reach_};
+        found_.surroundings = {.peer = peer().name, .promise = found_.storage.promise, .reach = reach_, .successors = successors_};
+        describe_stored_databases();
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
         preview_backups();
@@ -244,6 +248,11 @@ private:
             found_.address = addresses.front();
         }
         if (site_.daemons != nullptr) require_settled_cluster();
+        if (GroupSpec const* const group = find_group(spec_, group_))
+            for (ResourceSpec const& each : group->resources)
+                if (std::string const unit = successor_of_unit(Attributes(each.attributes).text("unit"));
+                    !unit.empty() && group_of_unit(spec_, unit) == nullptr)
+                    successors_[each.name] = unit;
     }
 
     void require_settled_cluster() const {
@@ -260,7 +269,7 @@ private:
             for (ResourceSpec const& each : group->resources)
                 if (std::string const unit = Attributes(each.attributes).text("unit");
                     unit.ends_with(".service") && !is_cron_unit(unit))
-                    units.push_back(unit);
+                    units.push_back(successors_.contains(each.name) ? successors_.at(each.name) : unit);
         return units;
     }
 
@@ -274,6 +283,7 @@ private:
                 if (each.type == "file-share") requested.shared.push_back(each.attributes.at("path"));
         for (std::string const& unit : managed_units())
             if (!database_type_of(unit).empty()) requested.unreplicated.insert(unit);
+        for (auto const& [unit, notes] : found_.request.stored) requested.unreplicated.insert(unit);
         return requested;
     }
 
@@ -308,6 +318,39 @@ private:
         Facts facts = observe(units, requested_, spec_);
         start_databases_first(facts.units, requested_.unreplicated);
         return facts;
+    }
+
+    bool suits_storage(std::string const& unit) const {
+        bool const is_alone = managed_units().empty() && std::ranges::none_of(named_units(), &std::string::empty, database_type_of);
+        return !is_alone && database_type_of(unit) != "redis" &&
+               gets_filesystem(site_.pair, find_group(spec_, group_), requested_.storage);
+    }
+
+    // Released scripts rely on replication, so only a person is offered the other way. True if the options have changed.
+    bool stores_databases() {
+        Request& request = found_.request;
+        bool const proposes = request.replicate.empty() && site_.pair.dialog.asks() && !requested_.dry_run;
+        std::size_t const before = request.stored.size();
+        for (std::string const& unit : found_.plan.databases)
+            if (request.replicate == "no" || (proposes && suits_storage(unit)))
+                request.stored[unit] = notes_on_stored_database(
+                    unit, adoption_options(unit, here().name, request.root_password_file), ask_through(site_.pair));
+        return request.stored.size() > before;
+    }
+
+    void describe_stored_databases() {
+        Plan& plan = found_.plan;
+        for (auto const& [unit, notes] : found_.request.stored) {
+            found_.surroundings.stored_databases.push_back(unit);
+            std::ranges::copy(notes, std::back_inserter(plan.notes));
+        }
+        for (auto const& [resource, unit] : successors_)
+            plan.notes.push_back(fmt::format("{} replaces the stopped resource {}, whose data stays.", unit, resource));
+        if (!found_.request.replicate.empty()) return;
+        if (!found_.request.stored.empty())
+            plan.add_note("To replicate the database instead, ", "add '--replicate yes'.", "go back and choose that.");
+        if (!plan.databases.empty() && suits_storage(plan.databases.front()))
+            plan.notes.emplace_back("To keep the database unchanged, on the same storage as the other data, add '--replicate no'.");
     }
 
     // A group has one replicated resource, and Redis is more often a cache than the others are. False if the options have changed.
@@ -558,6 +601,7 @@ private:
     ProtectOptions requested_;
     Texts warnings_;  // About the database.
     std::string reach_;
+    std::map<std::string, std::string> successors_;
 };
 
 }  // namespace
@@ -566,6 +610,8 @@ Protection survey_application(Site const& site, Request request, Facts const* ob
     if (!machine::package_manager().can_install())
         throw data_refusal(fmt::format("this command needs {}. Use 'clusterctl add service' and 'clusterctl add data'",
                                        machine::package_manager().traits.installer));
+    if (!request.replicate.empty() && request.replicate != "yes" && request.replicate != "no")
+        throw Stop{exit_usage, fmt::format("--replicate '{}': expected yes or no", request.replicate)};
     return Surveyor(site, std::move(request)).run(observed);
 }
 

@@ -95,6 +95,7 @@ public:
         observe_jobs();
         observe_what_jobs_run();
         observe_temporary_places();
+        observe_units_of_databases();
         paths_.examine(ownership_);
         note_other_ways(facts_, paths_, places_of_group());
         take_remainder(facts_, paths_);
@@ -446,6 +447,15 @@ private:
             std::ranges::copy_if(named, std::inserter(facts_.places, facts_.places.end()),
                                  [](std::string const& path) { return std::filesystem::is_directory(path); });
         }
+    }
+
+    // A replicated server has its unit's settings on either node.
+    void observe_units_of_databases() {
+        for (ServerFacts const& server : neighbours().servers(named_databases_))
+            if (server.is_used && !server.database.empty() && server.group.empty() &&
+                std::ranges::count(requested_.without, server.unit) == 0)
+                for (std::string const& path : own_unit_files(described_unit(server.unit)))
+                    paths_.add_exactly(path, Clue::configured);
     }
 
     void observe_host_names() {

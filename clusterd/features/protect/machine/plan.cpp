@@ -140,8 +140,9 @@ private:
             return listener.first.empty() || listener.first == "0.0.0.0" || listener.first == address;
         };
         if (std::ranges::count(facts_.settings, unit.name, &ServerSetting::unit) > 0) return;  // They may change where it listens.
-        bool const has_client =
-            std::ranges::any_of(facts_.units, [&unit](UnitFacts const& other) { return other.reason.ends_with(" " + unit.name); });
+        bool const has_client = std::ranges::any_of(facts_.units, [&unit](UnitFacts const& other) {
+            return other.reason.ends_with(" " + unit.name) || std::ranges::count(other.needs, unit.name) > 0;
+        });
         if (unit.port == 0 && unit.reason.empty() && !has_client && unit.udp_ports.empty() &&
             std::ranges::none_of(unit.listeners, is_reached))
             plan_.notes.push_back(fmt::format(

@@ -93,6 +93,7 @@ std::optional<Error> check_database_choices(Answers const& answers) {
 
 std::optional<Error> check_application_choices(Answers const& answers) {
     if (answers.protect.empty()) {
+        if (!answers.replicate.empty()) return Error{"--replicate needs --protect"};
         if (answers.storage.empty() && answers.with.empty() && answers.without.empty()) return std::nullopt;
         return Error{"--storage, --with and --without need --protect"};
     }

@@ -38,7 +38,7 @@ struct Answers {
     std::string database = {}, primary = {}, root_password_file = {}, root_password = {};
 
     std::vector<std::string> protect = {}, with = {}, without = {};
-    std::string storage = {};
+    std::string storage = {}, replicate = {};
 
     std::string package = {};
 

@@ -24,7 +24,10 @@ protect::Request request_of(Answers const& answers) {
                                          .yes = answers.yes,
                                          .dry_run = answers.dry_run,
                                          .no_test = answers.skip_test}),
-            answers.root_password_file};
+            answers.root_password_file,
+            {},
+            {},
+            answers.replicate};
 }
 
 protect::Site planned_site(Session& session) {

@@ -103,7 +103,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--protect", answers->protect,
                     "A running application to protect with its data, files and jobs. Repeat the option for each of its units")
         .type_name("UNIT");
-    protect::add_plan_options(verb, answers->storage, answers->with, answers->without);
+    protect::add_plan_options(verb, answers->storage, answers->replicate, answers->with, answers->without);
     verb.add_option("--database", answers->database, "Adopt this database server, and replicate it to the other machine")
         .type_name("postgres|mariadb|redis");
     verb.add_option("--primary", answers->primary, "If both machines' databases have data: the host name of the right one")

@@ -58,7 +58,7 @@ constexpr std::pair<std::string_view, Role> request_table[] = {
 
 // Each procedure with its options. None has --yes, because the user is to read the plan.
 constexpr std::pair<std::string_view, std::string_view> procedure_table[] = {
-    {"protect", "--address --group --storage --with --without --no-test"},
+    {"protect", "--address --group --storage --replicate --with --without --no-test"},
     {"add share", "--protocol --address --group --storage --name --writers --clients --read-only"},
     {"add data", "--group --storage"},
     {"remove", "--hand-back"},

@@ -68,7 +68,7 @@ function screenFor(command: string, finding: Advice, status: Status): Step | und
 }
 
 const PROCEDURE =
-  /^(protect|add data|remove) ([^\s-]\S*)((?: --no-test| --hand-back| --(?:address|group|storage|with|without) \S+)*)$/;
+  /^(protect|add data|remove) ([^\s-]\S*)((?: --no-test| --hand-back| --(?:address|group|storage|replicate|with|without) \S+)*)$/;
 
 function procedureFor(command: string): Step | undefined {
   const [, target, subject, rest = ""] = PROCEDURE.exec(command) ?? [];

@@ -15,6 +15,12 @@ const STORAGES = [
   ["copy", "Copies: a failover loses the last seconds"],
 ] as const;
 
+const DATABASES = [
+  ["", "With the data, if that is on a mirror or a shared disk"],
+  ["yes", "Replicated: a failover needs no crash recovery"],
+  ["no", "With the data: the server stays as it is"],
+] as const;
+
 /** The values of a command's options, by name. A flag is true or false. */
 type Options = Record<string, string | boolean>;
 
@@ -101,6 +107,7 @@ export function ServiceForm({ status, again, onlyDatabases }: FormProps & { only
       <div class="fields">
         <AddressField status={status} binding={binding} />
         {!onlyDatabases && <StorageField binding={binding} />}
+        {!onlyDatabases && <Choice label="Its SQL server" options={[...DATABASES]} {...binding.text("replicate")} />}
         <GroupNameField status={status} binding={binding} />
       </div>
       <Checkbox label="Leave out the test, which moves it to the other node and back" {...binding.flag("no-test")} />

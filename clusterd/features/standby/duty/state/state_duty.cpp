@@ -10,6 +10,7 @@
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/attributes.hpp"
+#include "config/profiles/layouts.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -255,7 +256,18 @@ private:
                                     join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
                 .group = state.group,
                 .resource = state.resource,
-                .hinders = other(context_.self)};
+                .hinders = other(context_.self),
+                .definite = is_upgraded_database(state)};
+    }
+
+    // A move would start the old version on its old data.
+    bool is_upgraded_database(procedures::UnprotectedState const& state) const {
+        auto const added = layouts::DebianCluster::of_unit(state.name);
+        GroupSpec const* const group = find_group(context_.node.spec(), state.group);
+        return added && group != nullptr && std::ranges::any_of(group->resources, [&added](ResourceSpec const& each) {
+                   auto const old = layouts::DebianCluster::of_unit(Attributes(each.attributes).text("unit"));
+                   return old && old->name == added->name;
+               });
     }
 
     Finding describe_left(procedures::UnprotectedState const& state, std::string const& node) const {
