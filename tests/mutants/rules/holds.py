@@ -16,6 +16,6 @@ mutant("held-replica-runs", "A replica that was stopped with systemctl is starte
 mutant("fault-keeps-moving-its-group", "A fault that has followed the group causes further failovers.",
        ("reconciler_holds.cpp", "«!stays_with_its_fault(spec)»", "true"))
 mutant("reboot-starts-a-disabled-unit", "A unit that was disabled on its owner starts on the peer.",
-       (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "false"))
+       (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "std::optional<NodeIndex>()"))
 mutant("systemd-restarts-for-ever", "A service that systemd restarts in vain never fails over.",
        ("reconciler_holds.cpp", "bool const is_free = «has_served(now, local)»", "true"))

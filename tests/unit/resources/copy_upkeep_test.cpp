@@ -110,14 +110,15 @@ TEST(ReplayMeter, IsSilentUnlessTheReplayFallsBehind) {
 }
 
 TEST(LookPace, OnlyACalmServerIsReadLessOften) {
-    auto const looks_in_ten_seconds = [](bool loss_is_bounded, CopyState const& state, bool view_changes) {
-        LookPace pace(loss_is_bounded);
+    auto const looks_in_ten_seconds = [](bool loss_is_bounded, CopyState const& state, bool view_changes,
+                                         std::string const& orders = {}) {
+        LookPace pace(std::chrono::seconds(loss_is_bounded ? 2 : 0));
         pace.disturb(Instant{0});
         int looks = 0;
         for (int tenth = 0; tenth < 200; ++tenth) {
             Instant const now = Instant{0} + std::chrono::milliseconds(100 * tenth);
             if (!pace.is_due(now, {.owner = view_changes && tenth % 20 < 10})) continue;
-            pace.looked(now, state);
+            pace.looked(now, state, {.orders = orders});
             looks += tenth >= 100 ? 1 : 0;
         }
         return looks;
@@ -129,6 +130,10 @@ TEST(LookPace, OnlyACalmServerIsReadLessOften) {
     EXPECT_EQ(looks_in_ten_seconds(false, primary, false), 20);
     EXPECT_EQ(looks_in_ten_seconds(true, primary, false), 100);
     EXPECT_EQ(looks_in_ten_seconds(false, primary, true), 100);
+    EXPECT_EQ(looks_in_ten_seconds(true, primary, false, "none"), 100) << "the replica is not at the primary's position";
+    primary.position.offset = 1;
+    EXPECT_LE(looks_in_ten_seconds(false, primary, false, "none"), 4);
+    EXPECT_NEAR(looks_in_ten_seconds(true, primary, false, "none"), 17, 1);
 }
 
 }  // namespace

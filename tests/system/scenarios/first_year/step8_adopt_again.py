@@ -39,7 +39,7 @@ def harden_redis(db, add):
         fails(db, [*add, "--set", "program=" + broken], code, outcome)
     db.shell(node, f"""sed -i -E '/^(user|requirepass|aclfile) /d' {db.config_file}
         echo 'aclfile /etc/redis/users.acl' >>{db.config_file}
-        printf 'user default off\nuser shop on >{PASSWORD} ~* &* +@all\n' >/etc/redis/users.acl
+        printf 'user default off ~* +@all\nuser shop on >{PASSWORD} ~* &* +@all\n' >/etc/redis/users.acl
         chown redis: /etc/redis/users.acl; systemctl restart {db.unit}""")
     db.user, db.client = "shop", (*db.client, "--user", "shop")
 

@@ -66,6 +66,8 @@ def edit_configuration(node, script, text=""):
 @pytest.mark.pair(**options_for(WordPress), stage="off")
 def test_web_application(pair):
     page, app = page_for_storage(pair, "jobs/web-application.md"), WordPress(pair, SECOND_ADDRESS)
+    if pair.options.storage != "mirror":
+        page.blocks[0].commands = page.blocks[0].commands.rstrip() + " --storage copy --replicate no\n"
     install(app)
     follow(pair, page.blocks)
     app.address = SECOND_ADDRESS

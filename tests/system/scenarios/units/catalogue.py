@@ -6,7 +6,7 @@ from .servers import NGINX, POSTFIX, SETS
 
 # dpkg then believes that it has older versions, so apt has real upgrades to install.
 AGEING = r"""for version in $(dpkg-query -Wf '${{Version}}\n' {} | sort -u); do
-  V=$version perl -pi -e 's/(^Version: |= )\Q$ENV{{V}}\E(?=\)|$)/$&~/g' /var/lib/dpkg/status; done
+  V=$version perl -pi -e 's/(^Version: |= |<< )\Q$ENV{{V}}\E(?=\)|$)/$&~/g' /var/lib/dpkg/status; done
 apt-get -s upgrade | grep ^Inst || exit"""
 UNATTENDED = """echo 'Unattended-Upgrade::Origins-Pattern { "site=*"; }; Unattended-Upgrade::MinimalSteps "false";' \\
   >/etc/apt/apt.conf.d/60all

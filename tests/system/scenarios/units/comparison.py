@@ -8,17 +8,22 @@ from harness.protect_steps import complaints
 from tools import LabError, wait_for
 
 # Some servers overwrite their environment with their title.
+PROCESS = r"""grep -v 'pending signals' limits; grep -H . oom_score_adj
+grep -E '^(Cap...|NoNewPrivs|Seccomp|Umask):' status; ps -o user=,group=,nice= ${PWD#/proc/}
+[ $(readlink ns/mnt) = $(readlink /proc/1/ns/mnt) ] || echo has its own mounts
+tr '\0' '\n' <environ | grep -aE '^[A-Z_]+=' | grep -avE '^(INVOCATION_ID|JOURNAL_STREAM|TRIGGER_\w*|[A-Z_]*PID|HAPROXY_\w*)='
+"""
 DESCRIPTION = r"""for unit; do echo $unit $(systemctl is-enabled $unit) $(systemctl is-active $unit); done
 for unit in "$@" $(systemctl show -P ConsistsOf "$@" | grep -o '[^ ]*@[^ ]*'); do
   eval "$(systemctl show -p MainPID,ControlGroup,Restart $unit)"
   [ $MainPID != 0 ] || MainPID=$(pgrep --oldest --cgroup "${ControlGroup:-none}") || continue
   cd /proc/$MainPID || continue
-  { echo Restart=$Restart; grep -v 'pending signals' limits; grep -H . oom_score_adj
-    grep -E '^(Cap...|NoNewPrivs|Seccomp|Umask):' status; ps -o user=,group=,nice= $MainPID
-    [ $(readlink ns/mnt) = $(readlink /proc/1/ns/mnt) ] || echo has its own mounts
-    tr '\0' '\n' <environ | grep -aE '^[A-Z_]+=' | grep -avE '^(INVOCATION_ID|JOURNAL_STREAM|TRIGGER_\w*|[A-Z_]*PID|HAPROXY_\w*)='
-  } | sed "s/^/$unit: /"
+  { echo Restart=$Restart; """ + PROCESS + """ } | sed "s/^/$unit: /"
 done"""
+# The packaged units start these servers through a shell or pg_ctlcluster, pass them sockets, and wait for their notice.
+OF_DATABASE = "systemctl is-active $1; cd /proc/$(cat $2)/fd/.. && { " + PROCESS + """ } |
+  grep -vE '^(NOTIFY_SOCKET|LISTEN_.*|_WSREP_.*|PWD|MEMORY_PRESSURE_WATCH)=' |
+  if [ $1 = postgresql ]; then grep -v =; else cat; fi"""
 
 
 def side_by_side(work, items):
@@ -60,7 +65,9 @@ class Comparison:
 
     def compare(self, server):
         def describe(machine):
-            return set(machine.run(["sh", "-c", DESCRIPTION, "sh", *server.units.split()], check=False).stdout.splitlines())
+            script = OF_DATABASE if server.pid_file else DESCRIPTION
+            words = f"{server.units} {server.pid_file}".split()
+            return set(machine.run(["sh", "-c", script, "sh", *words], check=False).stdout.splitlines())
 
         def is_alike():
             if not server.answers_at(self.addresses[server]):
@@ -75,7 +82,7 @@ class Comparison:
         except LabError as error:
             self.differs([server], error)
         standby = self.pair.other(self.owner)
-        if standby.on() and server.answers_at(standby.address):
+        if standby.on() and not server.pid_file and server.answers_at(standby.address):
             self.differs([server], "the standby answers")
 
     @contextlib.contextmanager

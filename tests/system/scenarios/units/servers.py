@@ -19,6 +19,7 @@ class Server:
     request: bytes
     answer: bytes
     preparation: str = "true"  # $f is the file with the settings.
+    pid_file: str = ""  # Of a replicated database, whose unit only stands for it.
 
     @property
     def name(self):
