@@ -72,7 +72,12 @@ void ServerUnits::show(bool server_runs, bool at_once) {
     // An order of systemctl may be in progress just after a change.
     next_show_ = now + (is_new || at_once || standing_in_.empty() ? unit_stop_delay : unit_show_pace);
     auto const systemd = SystemdManager::connect(now + unit_show_timeout);
-    if (systemd && install_conditions(**systemd) && !standing_in_.empty()) stand_in_.show(**systemd, standing_in_, server_runs);
+    if (!systemd || !install_conditions(**systemd) || standing_in_.empty()) return;
+    stand_in_.show(**systemd, standing_in_, server_runs);
+    // The unit that stands for all clusters is disabled on a node that got the package from `protect`.
+    if (!server_runs || !layouts::DebianCluster::of_unit(standing_in_) || condition_.is_held(standing_in_)) return;
+    if (std::string const parent = layouts::DebianCluster::parent_unit; !unit_is_busy(**systemd, parent))
+        (*systemd)->order_alone(parent, true);
 }
 
 // A unit that still runs the real server needs its own commands for the stop.

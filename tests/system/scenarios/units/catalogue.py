@@ -46,6 +46,9 @@ def routine(both):
     for verb in ("restart", "reload"):
         with both.act(f"a {verb}"):
             both.run_for_each(f"systemctl {verb} $units")
+    for server in both.servers:
+        if server.pid_file:  # Its package leaves that to the administrator, whom the status asks.
+            exit_code(both.pair.beta, f"systemctl restart {server.units}")
     with both.act("logrotate"):
         both.run(both.servers, "logrotate --force /etc/logrotate.conf")
 

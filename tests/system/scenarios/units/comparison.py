@@ -21,8 +21,9 @@ for unit in "$@" $(systemctl show -P ConsistsOf "$@" | grep -o '[^ ]*@[^ ]*'); d
   { echo Restart=$Restart; """ + PROCESS + """ } | sed "s/^/$unit: /"
 done"""
 # The packaged units start these servers through a shell or pg_ctlcluster, pass them sockets, and wait for their notice.
+# A MariaDB replica takes its primary's time zone.
 OF_DATABASE = "systemctl is-active $1; cd /proc/$(cat $2)/fd/.. && { " + PROCESS + """ } |
-  grep -vE '^(NOTIFY_SOCKET|LISTEN_.*|_WSREP_.*|PWD|MEMORY_PRESSURE_WATCH)=' |
+  grep -vE '^(NOTIFY_SOCKET|LISTEN_.*|_WSREP_.*|TZ|PWD|MEMORY_PRESSURE_WATCH)=' |
   if [ $1 = postgresql ]; then grep -v =; else cat; fi"""
 
 
@@ -56,7 +57,8 @@ class Comparison:
         """On the plain machine, the owner and the others."""
         codes = side_by_side(lambda machine: exit_code(machine, command), (self.plain, self.owner, *others))
         assert may_fail or codes[0] == 0, command
-        if len(set(codes)) > 1:
+        is_extra = servers[0].pid_file and "reload" in command and codes == [3, 0]  # The packaged unit cannot reload.
+        if len(set(codes)) > 1 and not is_extra:
             self.differs(servers, f"{command} exited with {codes}")
 
     def run_for_each(self, command):
