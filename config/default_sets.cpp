@@ -3,6 +3,16 @@
 #include "config/edit/xml_text.hpp"
 
 namespace clusterd {
+namespace {
+
+char const* rule_for_unit(ResourceSpec const& resource, Defaults defaults) {
+    if (resource.attributes.contains("runs") && resource.attributes.at("runs") == "both")
+        return defaults >= Defaults::v0_6 ? "its unit's own timeouts hold" : "clusterd's timeouts hold";
+    return defaults >= Defaults::v0_6 ? "its unit is enabled behind a start condition, and its own timeouts and Restart= hold"
+                                      : "its unit is disabled, and clusterd's timeouts and restarts hold";
+}
+
+}  // namespace
 
 std::string name_of_defaults(Defaults defaults) {
     return defaults == Defaults::v0_6 ? "0.6" : "0.5";
@@ -16,16 +26,10 @@ std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec
                                          : "writes keep waiting for a far slower standby";
     char const* const crawling_disk = spec.defaults >= Defaults::v0_6 ? "its group leaves a disk that completes hardly any I/O"
                                                                       : "its group stays on a disk that completes hardly any I/O";
-    char const* const unit = spec.defaults >= Defaults::v0_6
-                                 ? "its unit is enabled behind a start condition, and its own timeouts and Restart= hold"
-                                 : "its unit is disabled, and clusterd's timeouts and restarts hold";
-    char const* const clone = spec.defaults >= Defaults::v0_6 ? "its unit's own timeouts hold" : "clusterd's timeouts hold";
     for (GroupSpec const& group : spec.groups) {
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type == "service" && !resource.attributes.at("unit").starts_with("clusterd-cron@"))
-                changes.push_back({resource.name, resource.attributes.contains("runs") && resource.attributes.at("runs") == "both"
-                                                      ? clone
-                                                      : unit});
+                changes.push_back({resource.name, rule_for_unit(resource, spec.defaults)});
             auto const& traits = resource.traits;
             bool const commits_wait = traits.replicated && !traits.agent_replicates && !traits.acknowledges_early;
             if (traits.mirrored || (commits_wait && resource.replication.mode == ReplicationMode::sync))

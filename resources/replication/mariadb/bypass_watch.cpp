@@ -1,5 +1,6 @@
 #include "resources/replication/mariadb/bypass_watch.hpp"
 
+#include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/mariadb/both_servers.hpp"

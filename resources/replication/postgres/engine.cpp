@@ -55,7 +55,8 @@ Instant setting_deadline(Instant deadline) {
     return std::min(deadline, boot_now() + std::chrono::seconds(5));
 }
 
-bool is_refused_login(std::string const& error) {
+bool is_refused_login(Result<ServerView> const& view) {
+    std::string const error = view ? "" : view.error();
     return std::ranges::any_of(std::array{"fe_sendauth", "pg_hba.conf", "authentication failed", "not permitted to log in"},
                                [&error](char const* sign) { return error.find(sign) != std::string::npos; });
 }
@@ -463,26 +464,28 @@ private:
         return false;
     }
 
+    Result<Done> await_admission(std::string const& error, CopyState& state) {
+        state.message = error + ". pg_hba.conf must admit this user with the method peer";
+        if (boot_now() < next_reading_) return Done{};
+        next_reading_ = boot_now() + access_rules_pace;
+        (void)process_.end(SIGHUP, boot_now());
+        return Done{};
+    }
+
     Result<Done> describe_running(int pid, CopyState& state, Instant deadline) {
         state.role = CopyRole::starting;
         if (!answered_ && !admits_connections(pid, state, deadline)) return Done{};
         // A recovery conflict or an administrator can end a connection of a healthy server.
         auto view = server_.view(deadline);
         if (!view && ms_left(deadline) > 0) view = server_.view(deadline);
-        refuses_login_ = !view && is_refused_login(view.error());
+        refuses_login_ = is_refused_login(view);
         if (!view && is_in_long_shutdown(pid)) {
             state.message = shutdown_text;
             stopped_on_request_ = true;
             return Done{};
         }
         if (!view && (answered_ || !launched_)) return view.failure();
-        if (!view) {
-            state.message = view.error() + ". pg_hba.conf must admit this user with the method peer";
-            if (boot_now() < next_reading_) return Done{};
-            next_reading_ = boot_now() + access_rules_pace;
-            (void)process_.end(SIGHUP, boot_now());
-            return Done{};
-        }
+        if (!view) return await_admission(view.error(), state);
         if (!std::exchange(seen_running_, true)) provenance_.note(Seal::Phase::running);
         auto const warning = checkup_.run(deadline);
         // On a busy machine, the first connections and the seal can use up the time. Such a server is starting, and does not hang.

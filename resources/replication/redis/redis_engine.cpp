@@ -223,6 +223,14 @@ private:
         return state;
     }
 
+    void keep_up(Info const& info, CopyState& state, Instant deadline) {
+        orders_ = info.orders();
+        if (!info.is_loading()) instance_.live.look(orders_, state, deadline);
+        std::string const lack = std::exchange(is_promoted_now_, false) ? "" : instance_.log.look(info, instance_.layout, deadline);
+        if (state.warning.empty()) state.warning = lack;
+        server_.maintain(info, deadline);
+    }
+
     Result<CopyState> look_while_running(Instant deadline) {
         auto const info = instance_.client.info(deadline);
         if (!info) recognise_locked_primary();
@@ -257,13 +265,7 @@ private:
         replicas_.look(*info, view_ ? view_().peer : std::nullopt, state, deadline);
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
-        orders_ = info->orders();
-        if (!info->is_loading()) instance_.live.look(orders_, state, deadline);
-        if (std::string const lack = is_promoted_now_ ? "" : instance_.log.look(*info, instance_.layout, deadline);
-            state.warning.empty())
-            state.warning = lack;
-        is_promoted_now_ = false;
-        server_.maintain(*info, deadline);
+        keep_up(*info, state, deadline);
         last_seen_ = state;
         // The position would also count the primary's pings.
         changes_ = (info->number("rdb_last_save_time") << 32U) + info->number("rdb_changes_since_last_save");

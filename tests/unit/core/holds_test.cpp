@@ -145,6 +145,12 @@ TEST(Holds, ADisabledUnitStaysStoppedThroughARebootOrAPowerCut) {
         is_orderly ? pair.c.leave(a, true) : pair.c.power_cut(a);
         pair.run(30 * s);
         EXPECT_TRUE(pair.is_held(b));
+        if (is_orderly) pair.c.power_cut(a);
+        pair.c.power_on(a);
+        pair.run(30 * s);
+        pair.c.leave(b, true);
+        pair.run(30 * s);
+        EXPECT_TRUE(pair.is_held(a));
     }
 }
 

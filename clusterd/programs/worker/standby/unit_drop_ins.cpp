@@ -135,26 +135,30 @@ std::string activation_delay_lines(ResourceSpec const& resource) {
     return fmt::format("[Unit]\nWants={0}\nAfter={0}\n", "clusterd-activation-delay@" + resource.name + ".service");
 }
 
+std::string timeout_lines(SystemdQueries& systemd, Spec const& spec, ResourceSpec const& resource, std::string const& unit) {
+    ResourceSpec const defaults;
+    bool const obeys = obeys_unit(spec, resource) && !attribute_is(resource, "runs", "both");  // Its driver raises the defaults.
+    std::string lines;
+    if (!obeys || resource.written.start)
+        lines += timeout_line(systemd, unit, "Start", resource.online_timeout,
+                              obeys || resource.online_timeout != defaults.online_timeout);
+    if (!obeys || resource.written.stop)
+        lines += timeout_line(systemd, unit, "Stop", resource.offline_timeout,
+                              obeys || resource.offline_timeout != defaults.offline_timeout);
+    return lines;
+}
+
 // The text of each drop-in, by the name of its directory.
 std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& systemd, Spec const& spec) {
     std::map<std::string, std::string> texts;
     texts[std::string(unit_files::shutdown_target) + ".d"] = shutdown_order_text(systemd, spec);
     std::set<std::string> const activated = socket_activated_services(systemd, spec);
-    ResourceSpec const defaults;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             if (!descriptor_of(resource).names_unit) continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
-            bool const obeys =
-                obeys_unit(spec, resource) && !attribute_is(resource, "runs", "both");  // Its driver raises the defaults.
-            std::string lines;
-            if (!obeys || resource.written.start)
-                lines += timeout_line(systemd, unit, "Start", resource.online_timeout,
-                                      obeys || resource.online_timeout != defaults.online_timeout);
-            if (!obeys || resource.written.stop)
-                lines += timeout_line(systemd, unit, "Stop", resource.offline_timeout,
-                                      obeys || resource.offline_timeout != defaults.offline_timeout);
+            std::string lines = timeout_lines(systemd, spec, resource, unit);
             if (activated.contains(unit)) lines += activation_delay_lines(resource);
             if (!lines.empty()) texts[unit + ".d"] = std::string(runtime_drop_in_title) + "[Service]\n" + lines;
         }
