@@ -17,5 +17,5 @@ mutant("fault-keeps-moving-its-group", "A fault that has followed the group caus
        ("reconciler_holds.cpp", "«!stays_with_its_fault(spec)»", "true"))
 mutant("reboot-starts-a-disabled-unit", "A unit that was disabled on its owner starts on the peer.",
        (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "std::optional<NodeIndex>()"))
-mutant("systemd-restarts-for-ever", "A service that systemd restarts in vain never fails over.",
+mutant("systemd-restarts-for-ever", "A service that systemd restarts without success never fails over.",
        ("reconciler_holds.cpp", "bool const is_free = «has_served(now, local)»", "true"))
