@@ -32,7 +32,7 @@ mutant("chain-looks-one-down", "A failure at the bottom of a dependency chain af
 # ---- what can't be stopped -----------------------------------------------------------------------------------------------------
 
 mutant("killed-in-vain-counts-as-stopped", "A resource that survived a kill is considered offline.",
-       (HAPPENED, "if («e.state == ResourceState::offline») {\n            l.attempts.forget_failed_stops();", "e.state == ResourceState::offline || kind == ActionKind::kill"))
+       (HAPPENED, "kind == ActionKind::kill)) {\n        if («e.state == ResourceState::offline») {", "e.state == ResourceState::offline || kind == ActionKind::kill"))
 
 # ---- another configuration while the cluster runs -------------------------------------------------------------------------------
 
