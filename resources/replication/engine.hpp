@@ -38,6 +38,7 @@ struct CopyProgress {
     std::uint64_t applied = 0;   // A replica has applied the log up to this offset.
     // A text that changes whenever a client may have changed the shared settings. It is empty if the engine cannot tell.
     std::string orders = {};
+    bool withholds_proof = false;  // A replica is still looking for changes that have bypassed the log.
 };
 
 // A setting in the server's own files, which an attribute overrules.

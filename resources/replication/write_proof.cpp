@@ -63,7 +63,9 @@ void WriteProof::judge(Instant now, std::string const& answer, CopyState& state)
 
 void WriteProof::complete(Instant now, CopyView const& cluster, CopyProgress const& progress, CopyState& state) {
     std::string const of_peer = cluster.peer ? copy_property(cluster.peer->attributes, write_proof_key) : "";
-    if (state.streaming) state.attributes[write_proof_key] = answer_to_proof(of_peer, state.position, progress.applied);
+    if (state.streaming)
+        state.attributes[write_proof_key] =
+            answer_to_proof(progress.withholds_proof ? "" : of_peer, state.position, progress.applied);
     if (state.role != CopyRole::primary || of_peer.empty()) {
         step_ = Step::idle;
         for_move_ = false;

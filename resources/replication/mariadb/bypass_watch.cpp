@@ -9,14 +9,18 @@
 #include <fmt/format.h>
 
 #include <thread>
+#include <utility>
 
 namespace clusterd::mariadb {
 namespace {
 
 constexpr Duration usual_bypass_pause = std::chrono::seconds(30), pause_after_difference = std::chrono::seconds(3);
 constexpr Duration longest_bypass_round = std::chrono::seconds(5);
+// The primary gives up on a replica that has not answered for 15 s.
+constexpr Duration longest_proof_delay = std::chrono::seconds(12);
 constexpr Duration update_time_tick = std::chrono::milliseconds(1050);
 constexpr std::uint64_t most_hashed_bytes = 8U << 20U, most_counted_rows = 100'000, most_watched_tables = 2000;
+constexpr std::size_t most_differences = 8;  // One that lasts is enough.
 
 constexpr char const* difference_note = ".clusterd/differing-table";
 
@@ -83,7 +87,8 @@ private:
         Instant const end = boot_now() + longest_bypass_round;
         for (auto& [table, facts] : theirs) {
             std::string const sign = facts["changed"] + "/" + facts["n"] + "/" + own[table]["changed"];
-            if (!is_suspect(facts, own[table]) || (compared[table] != sign && boot_now() >= end)) continue;
+            bool const has_ended = boot_now() >= end || differences.size() >= most_differences;
+            if (!is_suspect(facts, own[table]) || (compared[table] != sign && has_ended)) continue;
             auto const difference = compared[table] == sign ? Result<std::string>(std::string()) : difference_in(table);
             if (difference && difference->empty()) round.compared[table] = sign;
             if (difference && !difference->empty()) differences[table] = *difference;
@@ -134,12 +139,16 @@ bool BypassWatch::look(ServerStatus const& status, CopyView const& cluster, Copy
         due_ = boot_now() + (last_.differing ? pause_after_difference : usual_bypass_pause);
     }
     std::string const question = cluster.peer ? copy_property(cluster.peer->attributes, write_proof_key) : "";
-    if (status.connected && round_.is_idle() && (boot_now() >= due_ || (!question.empty() && question != question_))) {
-        question_ = question;
+    if (std::exchange(question_, question) != question && !question.empty()) {
+        due_ = long_ago;
+        answer_due_ = boot_now() + longest_proof_delay;
+        round_.cancel();  // It may have passed a table before the write.
+    }
+    if (status.connected && round_.is_idle() && boot_now() >= due_) {
         round_.start(
             [this, last = last_](std::atomic<bool> const& cancelled) { return BypassRound(cancelled).run(settings_, last); });
     }
-    if (!last_.differing) return round_.is_idle();
+    if (!last_.differing) return round_.is_idle() || boot_now() >= answer_due_;
     state.attributes[unreadable_key] =
         "the " + last_.differing->label() + " differs from the primary's, as after a write with sql_log_bin = 0";
     state.attributes[unreadable_next_key] =

@@ -32,7 +32,8 @@ private:
     Settings const settings_;
     DataDirectory const directory_;
     Round last_;
-    std::string question_;  // The primary's, when the last round began.
+    std::string question_;  // The primary's latest.
+    Instant answer_due_ = long_ago;
     Instant due_ = long_ago;
     Background<Result<Round>> round_;
 };

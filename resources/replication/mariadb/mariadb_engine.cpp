@@ -632,7 +632,7 @@ private:
     void look_at_equality(ServerStatus const& status, CopyState& state, Instant deadline) {
         CopyView const cluster = context_.copy_view();
         outside_.look(status, control_.session(), cluster, state, deadline);
-        if (!bypass_.look(status, cluster, state)) progress_.applied = 0;
+        progress_.withholds_proof = !bypass_.look(status, cluster, state);
         probe_.look(status, state);
         state.foreign = identity_.origin == Origin::foreign;
         memory_.look(status, control_.session(), state, deadline);

@@ -137,7 +137,8 @@ def mariadb_unlogged_rows_are_kept(run):
         for statement in ("CREATE TRIGGER noted AFTER INSERT ON ballast FOR EACH ROW SET @n = 1",
                           "CREATE FUNCTION one() RETURNS INT RETURN 1"):
             pair.ask(lambda connection, statement=statement: execute(connection, statement))
-        pair.adapter.sql(primary, load.format("first"))
+        restored = ("first", *(f"further_{number}" for number in range(150)))
+        pair.adapter.sql(primary, "; SET sql_log_bin = 1; ".join(map(load.format, restored)))
         moved = primary.ctl("move", "data", "--to", replica.name)
         run.step(moved.stdout + moved.stderr + primary.ctl("status").stdout)
         run.expect(moved.returncode != 0 and pair.replication(primary)["primary"] == primary.name, "the group has moved")

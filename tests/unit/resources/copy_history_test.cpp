@@ -101,7 +101,8 @@ public:
             CopyState replica;
             replica.streaming = peer_knows_proofs;
             replica.position = {"h", arrives ? end : 5};
-            of_replica.complete(now, {false, primary, {}}, {.applied = replica.position.offset}, replica);
+            of_replica.complete(now, {false, primary, {}}, {.applied = replica.position.offset, .withholds_proof = compares},
+                                replica);
             of_primary.before_look();
             primary = {};
             primary.role = CopyRole::primary;
@@ -119,7 +120,7 @@ public:
         return written.get_future();
     }
 
-    bool arrives = true, can_write = true, peer_knows_proofs = true;
+    bool arrives = true, can_write = true, peer_knows_proofs = true, compares = false;
     std::uint64_t end = 5;
     std::map<std::string, std::string> properties{{proof_wanted_key, "1"}};
     std::promise<Result<Done>> written;
@@ -146,6 +147,16 @@ TEST_F(ProvenMove, AFalseConfirmationIsWithdrawn) {
     arrives = true;
     pass(1);
     EXPECT_TRUE(primary.acknowledged);
+}
+
+TEST_F(ProvenMove, ItWaitsWhileTheReplicaComparesItsTables) {
+    compares = true;
+    pass(12);
+    EXPECT_TRUE(delays_move());
+    EXPECT_TRUE(primary.acknowledged);
+    compares = false;
+    pass(1);
+    EXPECT_FALSE(delays_move());
 }
 
 TEST_F(ProvenMove, APrimaryThatCannotWriteMayLeave) {
