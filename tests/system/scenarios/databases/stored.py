@@ -111,6 +111,8 @@ def upgrade_cluster(site):
     owner.run(["sh", "-c", "cd /; pg_upgradecluster --method upgrade 15 main"], timeout=900)
     await_service(site, 60)
     owner.clusterctl("move", GROUP, code=5)
+    patiently("the advice", lambda: owner.sh("clusterctl status notes | tr -s ' \\n' ' ' | grep 'Leave it stopped. Run'"))
+    assert "clusterctl protect" in owner.clusterctl("move", GROUP, code=5)
     say(complaints(owner))
     owner.clusterctl("protect", "notes", "--yes", "--no-test")
     owner.sh("pg_dropcluster 15 main")
