@@ -22,14 +22,6 @@ bool has_started_without_data(Status const& status, std::string const& resource,
     return copies[at(owner)].state.role == CopyRole::replica && !copies[at(owner)].current && copies[at(other(owner))].current;
 }
 
-// After pg_upgradecluster, the stopped unit has the old data, and another unit serves.
-Finding const* unprotected_successor(Status const& status, std::string const& group, std::string const& unit) {
-    auto const found = std::ranges::find_if(status.typed_warnings, [&group](Finding const& each) {
-        return each.cause == Cause::state_unprotected && each.definite && each.group == group;
-    });
-    return unit.starts_with("postgresql@") && found != status.typed_warnings.end() ? &*found : nullptr;
-}
-
 }  // namespace
 
 bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource) {
@@ -50,10 +42,11 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
     if (!hold.disabled_on.empty()) {
         finding->message += fmt::format(" It is disabled or masked on {}, so a reboot does not start it.", hold.disabled_on);
         finding->next += fmt::format(" Unmask and enable it on {} first.", hold.disabled_on);
-    }
-    if (Finding const* const successor = unprotected_successor(found.status, group.name, hold.unit)) {
-        finding->message = fact + ", and another version of the server has replaced it.";
-        finding->next = "Leave it stopped. " + successor->next;
+        if (hold.unit.starts_with("postgresql@"))
+            finding->next = fmt::format(
+                "If pg_upgradecluster has replaced it, leave it stopped, and repeat 'clusterctl protect' for the application on "
+                "{}. Otherwise unmask and enable it on {}, and {}.",
+                owner, hold.disabled_on, start);
     }
     if (has_started_without_data(found.status, resource.name, *group.owner)) {
         std::string const& peer = found.status.nodes[at(other(*group.owner))].name;
