@@ -9,15 +9,16 @@ from harness.application import fetch, options_for
 from harness.incidents import KINDS
 from harness.network import SERVICE
 from harness.output import announce, say
-from harness.protect_steps import complaints, install, patiently
+from harness.protect_steps import findings, install, patiently
 from harness.terminal import Terminal
-from scenarios.first_year.step6_b_major_upgrade import upgrade_machine
+from scenarios.first_year.step6_b_major_upgrade import unpack_newer_servers
 from scenarios.matrix.cells import Cell
 from scenarios.matrix.clients import Client, install_application, request
 from scenarios.matrix.judge import Play, await_redundancy, await_service
 from scenarios.matrix.sites import ACCOUNT, GROUP, Site
 from scenarios.protect.web import WordPress
 from scenarios.units.catalogue import AGEING
+from tools import wait_for
 
 pytestmark = [pytest.mark.pair(machines="uml", release="bare", storage="mirror", vote="witness"), pytest.mark.load(1)]
 ROWS_PAGE = """<?php define('SHORTINIT', true); require '/usr/share/wordpress/wp-load.php';
@@ -88,6 +89,8 @@ class Stored(Site):
 @pytest.mark.pair(**options_for(WordPress))
 def test_wordpress(pair):
     app = WordPress(pair, SERVICE)
+    for node in pair.both:  # By default, MariaDB reserves more address space than User-Mode Linux has.
+        node.write("/etc/mysql/conf.d/small.cnf", "[mysqld]\nloose-innodb_buffer_pool_size_max=128M\n")
     pair.alpha.write("/var/www/tools/rows.php", ROWS_PAGE)
     install(app)
     pair.alpha.sh("mariadb -e 'CREATE DATABASE old; CREATE TABLE old.visits (n INT) ENGINE MyISAM; "
@@ -98,26 +101,6 @@ def test_wordpress(pair):
         site.restore("mariadb", "/var/lib/mysql", "mariadb -e 'DROP DATABASE old'")
         site.upgrade("mariadb-server")
     assert "before-the-cluster" in fetch(SERVICE, "/tools/words.php")
-
-
-def upgrade_cluster(site):
-    announce("pg_upgradecluster")
-    with isolation.downloading():
-        subprocess.run([f"{TOP}/tests/servers/with", "debian13", "true"], check=True)
-    first = site.owner()
-    for node in (site.pair.other(first), first):
-        upgrade_machine(node)
-        owner = site.owner()
-    owner.run(["sh", "-c", "cd /; pg_upgradecluster --method upgrade 15 main"], timeout=900)
-    await_service(site, 60)
-    owner.clusterctl("move", GROUP, code=5)
-    patiently("the advice", lambda: owner.sh("clusterctl status notes | tr -s ' \\n' ' ' | grep 'Leave it stopped. Run'"))
-    assert "clusterctl protect" in owner.clusterctl("move", GROUP, code=5)
-    say(complaints(owner))
-    owner.clusterctl("protect", "notes", "--yes", "--no-test")
-    owner.sh("pg_dropcluster 15 main")
-    site.strike("power-cut")
-    assert "PostgreSQL 17" in site.owner().sh("cd /; runuser -u postgres -- psql -c 'SELECT version()'")
 
 
 def install_notes(alpha):
@@ -138,4 +121,27 @@ def test_postgres(pair):
         site.restore("postgresql@15-main", "/var/lib/postgresql/15/main",
                      "cd /; runuser -u postgres -- psql notes -c 'DROP TABLE cache'")
         site.upgrade("postgresql-15")
-        upgrade_cluster(site)
+
+
+@pytest.mark.pair(installed=("python3", "python3-psycopg2", "postgresql"), stage="off")
+def test_major_upgrade(pair):
+    with isolation.downloading():
+        subprocess.run([f"{TOP}/tests/servers/with", "debian13", "true"], check=True)
+    for node in pair.both:
+        unpack_newer_servers(node)
+    pair.install_and_boot()
+    install_notes(pair.alpha)
+    site = Stored(pair, "notes", Client("rows"))
+    owner = site.owner()
+    with pair.expecting(*KINDS):
+        announce("pg_upgradecluster")
+        owner.run(["sh", "-c", "cd /; pg_upgradecluster --method upgrade 15 main"], timeout=900)
+        await_service(site, 60)
+        owner.clusterctl("move", GROUP, code=5)
+        assert "If pg_upgradecluster has replaced it" in owner.clusterctl("status", GROUP)
+        wait_for("the new unit to be named", lambda: "postgresql@17-main" in str(findings(owner, "state-unprotected")), 600, 15)
+        owner.clusterctl("move", GROUP, code=5)
+        owner.clusterctl("protect", "notes", "--yes", "--no-test")
+        owner.sh("pg_dropcluster 15 main")
+        site.strike("power-cut")
+    assert "PostgreSQL 17" in site.owner().sh("cd /; runuser -u postgres -- psql -c 'SELECT version()'")

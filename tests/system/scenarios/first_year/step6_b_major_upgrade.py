@@ -12,15 +12,19 @@ PAGE = "reference/database-maintenance.md"
 TREE = os.path.join(os.environ.get("CLUSTERD_SERVERS_CACHE", "/var/cache/clusterd-tests/servers"), "debian13/tree")
 
 
-def upgrade_machine(node):
+def unpack_newer_servers(node):
     """Unpacks the packages that tests/servers/with has downloaded. Their maintainer scripts do not run."""
-    node.power_off()
     run(["cp", "-a", "--remove-destination", TREE + "/usr", node.root], timeout=300)
     run(["cp", "-a", TREE + "/etc/mysql", node.root + "/etc"])
     with open(node.root + "/var/lib/dpkg/status", "a") as status:  # pg_upgradecluster asks dpkg for them.
         for package in ("postgresql-17", "postgresql-client-17"):
             status.write(f"Package: {package}\nStatus: install ok installed\nVersion: 17\nArchitecture: all\n"
                          "Maintainer: none\nDescription: unpacked\n\n")
+
+
+def upgrade_machine(node):
+    node.power_off()
+    unpack_newer_servers(node)
     node.boot()
     wait_active(node)
 
