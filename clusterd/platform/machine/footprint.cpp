@@ -167,6 +167,14 @@ void add_default_configuration(Footprint& found, std::string const& type, Attrib
         if (found.named.empty() && each.value("dir") == attributes.text("data")) found.named.insert(each.path);
 }
 
+// Such as /etc/powerdns/pdns.conf, whose directory belongs to the package pdns-server.
+bool is_main_file(std::string const& path, std::string const& directory, std::string const& unit) {
+    std::string const folder = "/etc/" + directory;
+    if (path != folder + "/" + unit + ".conf") return false;
+    auto const owners = package_manager().owners({folder});
+    return owners && owners->contains(folder) && owners->at(folder).starts_with(unit);
+}
+
 }  // namespace
 
 std::string samba_configuration() {
@@ -213,7 +221,7 @@ void add_packaged_configuration(Footprint& footprint, std::map<std::string, std:
         for (std::string const& path : package_manager().configuration(package->second)) {
             std::string const entry = path.substr(5, path.find('/', 5) - 5);
             std::string const stem = entry.substr(0, entry.find('.'));
-            if (!stem.empty() && (unit.starts_with(stem) || package->second.starts_with(stem)))
+            if (!stem.empty() && (unit.starts_with(stem) || package->second.starts_with(stem) || is_main_file(path, stem, unit)))
                 footprint.configuration.insert("/etc/" + entry);
         }
     }

@@ -24,8 +24,10 @@ def protect_all(both):
             both.run([server], f"f={server.settings}; {server.preparation}; systemctl restart {server.units}")
         both.run(both.servers, "apt-get -qq update", both.pair.beta)
         for server in both.servers:
-            both.owner.clusterctl("protect", *server.units.split(), "--group", server.name, "--address", both.addresses[server],
-                                  "--storage", "copy", "--yes", "--no-test")
+            plan = both.owner.clusterctl("protect", *server.units.split(), "--group", server.name, "--address",
+                                         both.addresses[server], "--storage", "copy", "--yes", "--no-test")
+            if not server.pid_file and "/".join(server.settings.split("/")[:3]) not in plan:
+                both.differs([server], "its settings do not follow it")
         both.await_calm()
 
 
