@@ -20,7 +20,6 @@ constexpr Duration longest_bypass_round = std::chrono::seconds(5);
 constexpr Duration longest_proof_delay = std::chrono::seconds(12);
 constexpr Duration update_time_tick = std::chrono::milliseconds(1050);
 constexpr std::uint64_t most_hashed_bytes = 8U << 20U, most_counted_rows = 100'000, most_watched_tables = 2000;
-constexpr std::size_t most_differences = 8;  // One that lasts is enough.
 
 constexpr char const* difference_note = ".clusterd/differing-table";
 
@@ -87,8 +86,7 @@ private:
         Instant const end = boot_now() + longest_bypass_round;
         for (auto& [table, facts] : theirs) {
             std::string const sign = facts["changed"] + "/" + facts["n"] + "/" + own[table]["changed"];
-            bool const has_ended = boot_now() >= end || differences.size() >= most_differences;
-            if (!is_suspect(facts, own[table]) || (compared[table] != sign && has_ended)) continue;
+            if (!is_suspect(facts, own[table]) || (compared[table] != sign && boot_now() >= end)) continue;
             auto const difference = compared[table] == sign ? Result<std::string>(std::string()) : difference_in(table);
             if (difference && difference->empty()) round.compared[table] = sign;
             if (difference && !difference->empty()) differences[table] = *difference;
