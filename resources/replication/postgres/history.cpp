@@ -18,6 +18,10 @@ Promotions promotions_up_to(Promotions const& promotions, Timeline last) {
 
 }  // namespace
 
+std::string lsn_text(Lsn position) {
+    return fmt::format("{:X}/{:X}", position >> 32U, position & 0xffffffffU);
+}
+
 std::string LogEnd::history() const {
     return fmt::format("{}/{}/{:016x}", system, timeline, promotion_of(*this));
 }

@@ -5,6 +5,9 @@
 
 namespace clusterd::postgres {
 
+// A position as PostgreSQL prints and reads it.
+std::string lsn_text(Lsn position);
+
 // Where a server's log ends, and how it got there.
 struct LogEnd {
     std::string system;  // The identifier that initdb chose.

@@ -1,6 +1,7 @@
 #include "resources/replication/postgres/outside_watch.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/postgres/history.hpp"
 
 #include <fmt/format.h>
 
@@ -35,10 +36,6 @@ constexpr char const* receivers_query = R"(
 constexpr char const* own_standby_names_query = R"(
     SELECT sourcefile FROM (SELECT * FROM pg_file_settings WHERE lower(name) = 'synchronous_standby_names'
                             AND sourcefile !~ '/postgresql[.]auto[.]conf$' ORDER BY seqno DESC LIMIT 1) f WHERE setting <> '')";
-
-std::string lsn_text(Lsn position) {
-    return fmt::format("{:X}/{:X}", position >> 32U, position & 0xffffffffU);
-}
 
 bool is_connected_to(std::optional<CopyState> const& node, std::string const& name) {
     return node && std::ranges::any_of(outside_replicas_of(*node).listed, [&name](OutsideReplica const& each) {

@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/replication/detached_work.hpp"
+#include "resources/replication/postgres/history.hpp"
 
 #include <fmt/format.h>
 
