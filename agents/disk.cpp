@@ -41,6 +41,7 @@ public:
     explicit Disk(HealthSpec const& health) {
         Attributes const attributes(health.attributes);
         path_ = attributes.text("path");
+        on_group_storage_ = attributes.yes("group-storage", false);
         min_free_ = attributes.number("min-free", 0);
     }
 
@@ -81,7 +82,8 @@ private:
     static long ms_since(Instant begun) { return static_cast<long>((boot_now() - begun).count() / 1'000'000); }
 
     CheckOutcome error(int e, std::string const& what) const {
-        return {not_run(e) ? Health::unknown : Health::failed, fmt::format("{}: {}: {}", path_, what, std::strerror(e))};
+        bool const is_shared = on_group_storage_ && (e == ENOSPC || e == EDQUOT || e == ENOENT || e == ENOTDIR);  // A move would not help.
+        return {not_run(e) ? Health::unknown : is_shared ? Health::degraded : Health::failed, fmt::format("{}: {}: {}", path_, what, std::strerror(e))};
     }
 
     CheckOutcome judge_space(Instant begun) const {
@@ -95,6 +97,7 @@ private:
 
     std::string path_;
     int min_free_;
+    bool on_group_storage_;
 };
 
 }  // namespace

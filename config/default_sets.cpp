@@ -1,6 +1,11 @@
 #include "config/default_sets.hpp"
 
+#include "config/attributes.hpp"
 #include "config/edit/xml_text.hpp"
+#include "config/parse.hpp"
+
+#include <algorithm>
+#include <map>
 
 namespace clusterd {
 namespace {
@@ -10,6 +15,29 @@ char const* rule_for_unit(ResourceSpec const& resource, Defaults defaults) {
         return defaults >= Defaults::v0_6 ? "its unit's own timeouts hold" : "clusterd's timeouts hold";
     return defaults >= Defaults::v0_6 ? "its unit is enabled behind a start condition, and its own timeouts and Restart= hold"
                                       : "its unit is disabled, and clusterd's timeouts and restarts hold";
+}
+
+char const* rule_for_storage(ResourceSpec const& resource, Defaults defaults) {
+    if (resource.type == "file-share")
+        return defaults >= Defaults::v0_6 ? "a missing directory fails only this share" : "a missing directory moves its group";
+    return defaults >= Defaults::v0_6 ? "its group stays when it is full" : "failures on it move its group, also when it is full";
+}
+
+// What `is` has gained, each as a few words that precede the names of the resources.
+std::vector<char const*> safeguards_gained(ResourceSpec const& was, ResourceSpec const& is) {
+    auto const gains = [&](char const* name) { return !was.attributes.contains(name) && is.attributes.contains(name); };
+    auto const patient = [](HealthSpec const& check) { return check.attributes.contains("patience"); };
+    std::vector<char const*> gained;
+    if (gains("manual-stop")) gained.push_back("'systemctl stop' is undone");
+    if (gains("fault-follows")) gained.push_back("a fault that follows the group keeps moving it");
+    if (gains("seal")) gained.push_back("the standby shows an empty or old directory, which a backup would take for the data");
+    if (was.depends != is.depends) gained.push_back("the start does not wait for the group's filesystem");
+    if (std::ranges::count_if(was.health, patient) != std::ranges::count_if(is.health, patient))
+        gained.push_back("a slow answer counts as a failure");
+    if (gains("group-storage"))
+        gained.push_back(is.type == "file-share" ? "a renamed directory moves the whole group"
+                                                 : "a full filesystem causes failovers, and another disk of that name is mounted");
+    return gained;
 }
 
 }  // namespace
@@ -30,6 +58,8 @@ std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type == "service" && !resource.attributes.at("unit").starts_with("clusterd-cron@"))
                 changes.push_back({resource.name, rule_for_unit(resource, spec.defaults)});
+            if (resource.type == "file-share" || resource.type == "filesystem")
+                changes.push_back({resource.name, rule_for_storage(resource, spec.defaults)});
             auto const& traits = resource.traits;
             bool const commits_wait = traits.replicated && !traits.agent_replicates && !traits.acknowledges_early;
             if (traits.mirrored || (commits_wait && resource.replication.mode == ReplicationMode::sync))
@@ -41,16 +71,38 @@ std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec
     return changes;
 }
 
+std::vector<MissingSafeguard> missing_safeguards(std::string const& xml, Spec const& spec) {
+    if (spec.defaults == newest_defaults) return {};
+    auto const newest = parse_config(with_newest_defaults(xml), "", Standing::counts).spec;
+    if (!newest) return {};
+    std::map<std::string, std::vector<std::string>> resources;
+    for (std::size_t group = 0; group < spec.groups.size(); ++group)
+        for (std::size_t place = 0; place < spec.groups[group].resources.size(); ++place) {
+            ResourceSpec const& was = spec.groups[group].resources[place];
+            for (char const* const lack : safeguards_gained(was, newest->groups.at(group).resources.at(place)))
+                resources[lack].push_back(was.name);
+        }
+    std::vector<MissingSafeguard> missing;
+    missing.reserve(resources.size());
+    for (auto& [lack, names] : resources) missing.push_back({lack, std::move(names)});
+    return missing;
+}
+
 bool names_defaults(std::string const& xml) {
     return xml.find("defaults") != std::string::npos && editing::outline_of(xml).attribute("defaults") != nullptr;
 }
 
 std::optional<std::string> addition_to_fifth_format(std::string const& xml) {
     if (names_defaults(xml)) return "the attribute 'defaults' of <cluster>";
-    if (xml.find("grow") == std::string::npos) return std::nullopt;
+    constexpr std::pair<char const*, char const*> additions[] = {
+        {"mirror", "grow"}, {"filesystem", "seal"}, {"filesystem", "uuid"}, {"process", "fault-follows"}};
+    if (std::ranges::none_of(additions, [&xml](auto const& each) { return xml.find(each.second) != std::string::npos; }))
+        return std::nullopt;
     for (editing::ElementText const& group : editing::outline_of(xml).children)
         for (editing::ElementText const& each : group.children)
-            if (each.attribute("grow") != nullptr) return "the attribute 'grow' of <mirror>";
+            for (auto const& [tag, name] : additions)
+                if (each.tag == tag && each.attribute(name) != nullptr)
+                    return std::string("the attribute '") + name + "' of <" + tag + ">";
     return std::nullopt;
 }
 

@@ -21,6 +21,13 @@ struct DefaultChange {
 // What is different for the resources of `spec` because it has other defaults than `before`.
 std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec);
 
+struct MissingSafeguard {
+    std::string consequence;
+    std::vector<std::string> resources;
+};
+// What the newest defaults would prevent. `spec` was made of `xml`.
+std::vector<MissingSafeguard> missing_safeguards(std::string const& xml, Spec const& spec);
+
 // `xml` is valid in these two. Version 0.5.0 cannot read the attribute.
 bool names_defaults(std::string const& xml);
 // What version 0.5.0 could not read.

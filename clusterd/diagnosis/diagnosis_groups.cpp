@@ -61,7 +61,8 @@ private:
         finding.group = group_.name;
         if (resource == nullptr) return;
         finding.resource = resource->name;
-        finding.requests_fail = cause == Cause::resource_unhealthy && last_check_failed(resource->report);
+        finding.requests_fail =
+            cause == Cause::shared_fault || (cause == Cause::resource_unhealthy && last_check_failed(resource->report));
     }
 
     void report_not_taken_over() {
@@ -162,6 +163,8 @@ private:
                 ", so it is restarted where it is instead of failing over" + (why.empty() ? "." : why),
                 "The cause is probably in the application: read its log. To allow failovers again: clusterctl reset " + group_.name,
                 &resource);
+        } else if (report.shared_fault) {
+            add(Cause::shared_fault, name + " is unavailable", why + ". A move would not help, so the group stays.", {}, &resource);
         } else if (report.blocked && group_.wanted_online) {
             add(Cause::resource_waiting, name + " is waiting" + why, "", {}, &resource);
         } else if (report.state == ResourceState::failed) {

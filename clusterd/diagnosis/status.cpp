@@ -210,6 +210,7 @@ void write_resource(Text& out, Status const& s, GroupStatus const& g, ResourceSt
     if (r.report.probation != Probation::none) out.field(",\"probation\":", std::string_view(r.report.probation == Probation::failed ? "failed" : "begun"));
     if (r.held_offline) out.field(",\"held_offline\":", true);
     if (r.report.fault_follows) out.field(",\"fault_follows\":", true);
+    if (r.report.shared_fault) out.field(",\"shared_fault\":", true);
     if (r.hold) out.raw(",\"hold\":" + hold_json(*r.hold));
     if (r.on_standby && g.owner) write_standby(out, s, other(*g.owner), *r.on_standby);
     if (s.replicated.contains(r.name)) out.raw(",\"replication\":" + write(replication_json(s, r.name)));
@@ -356,6 +357,7 @@ ResourceStatus read_resource(Fields const& in) {
     if (in.has("probation")) r.report.probation = in.text("probation") == "failed" ? Probation::failed : Probation::begun;
     r.held_offline = in.has("held_offline") && in.flag("held_offline");
     r.report.fault_follows = in.has("fault_follows") && in.flag("fault_follows");
+    r.report.shared_fault = in.has("shared_fault") && in.flag("shared_fault");
     if (in.has("hold")) r.hold = read_hold(in.object("hold"));
     if (in.has("standby")) r.on_standby = read_resource_report(in.object("standby"));
     return r;

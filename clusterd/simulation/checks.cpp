@@ -22,6 +22,11 @@ bool met(Dependency const& d, std::function<bool(std::string const&)> const& the
     return false;
 }
 
+bool stands(GroupSpec const& group, ResourceSpec const& r, std::function<bool(std::string const&)> const& there) {
+    bool const has_optional = r.traits.floating_address && std::ranges::any_of(group.resources, [](auto const& each) { return each.traits.only_delays_address; });
+    return has_optional ? can_stay(group, r, there) : met(r.depends, there);
+}
+
 GroupSpec const& group_of(Spec const& spec, std::string const& resource) {
     for (auto const& g : spec.groups)
         for (auto const& r : g.resources)
@@ -270,7 +275,7 @@ void Cluster::check_start(Machine& m, Running const& r) {
     // While the guard takes everything away, the worker can't know yet what is still there; the guard lets nothing start meanwhile.
     auto const taken_for_online = [&](std::string const& n) { return m.running.at(n).truth == Truth::on || m.running.at(n).died_unseen || it->second.holds.contains(n); };
     auto const there = [&](std::string const& n) { return taken_for_online(n) || (named && may_be_on_both(*r.spec) && !may_be_on_both(*m.running.at(n).spec)); };
-    if (!m.emergency && !met(r.spec->depends, there))
+    if (!m.emergency && !stands(group_of(m.config->spec, r.spec->name), *r.spec, there))
         throw Violation("order", what + " before what it depends on is online");
 }
 
@@ -278,11 +283,12 @@ void Cluster::check_stop(Machine& m, Running const& r) {
     if (DecisionPtr const d = r.spec->traits.replicated ? m.node->decision() : nullptr)
         for (auto const& [name, group] : d->groups)
             if (group.holds.contains(r.spec->name)) return;
-    for (auto const& dependent : group_of(m.config->spec, r.spec->name).resources) {
+    GroupSpec const& whole = group_of(m.config->spec, r.spec->name);
+    for (auto const& dependent : whole.resources) {
         auto const& x = m.running.at(dependent.name);
         if (may_be_on_both(dependent) && !may_be_on_both(*r.spec)) continue;
-        bool const needs = met(dependent.depends, [&](std::string const& n) { return m.running.at(n).truth != Truth::off; }) &&
-                           !met(dependent.depends, [&](std::string const& n) { return n != r.spec->name && m.running.at(n).truth != Truth::off; });
+        bool const needs = stands(whole, dependent, [&](std::string const& n) { return m.running.at(n).truth != Truth::off; }) &&
+                           !stands(whole, dependent, [&](std::string const& n) { return n != r.spec->name && m.running.at(n).truth != Truth::off; });
         if (needs && x.truth == Truth::on)
             throw Violation("order", std::string(name_of(m.self)) + " stops " + r.spec->name + " under " + dependent.name);
     }

@@ -42,7 +42,7 @@ State state(Reader& r) {
     if (r.left() == 0) return s;
     s.obstacle = r.string(max_text);
     bool const has_intervention = r.left() != 0;
-    if (has_intervention) s.intervention = r.enumeration(Intervention::broken);
+    if (has_intervention) s.intervention = r.enumeration(Intervention::unusable);
     if (has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
     return s;
 }

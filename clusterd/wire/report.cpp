@@ -16,12 +16,12 @@ constexpr std::uint8_t version = 1;
 // the flag ignores the entry.
 constexpr std::string_view blocked_key = "!blocked";
 constexpr std::string_view probation_key = "!new", failed_probation_key = "!new-failed";  // Likewise.
-constexpr std::string_view held_key = "!held", fault_follows_key = "!fault-follows", shutdown_key = "!shutdown", disabled_key = "!disabled";
+constexpr std::string_view held_key = "!held", fault_follows_key = "!fault-follows", shutdown_key = "!shutdown", disabled_key = "!disabled", shared_fault_key = "!shared-fault";
 constexpr std::size_t most_group_checks = 64, all_check_messages = 1u << 20;
 constexpr std::size_t all_messages = 4u << 20;  // bytes of them together: a report must fit into one frame, also when thousands have failed
 
 void write_resource(wire::Writer& w, ResourceReport const& r, std::size_t longest_message) {
-    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked, probation, held, fault_follows, disabled] = r;  // a new field doesn't compile
+    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked, probation, held, fault_follows, disabled, shared_fault] = r;  // a new field doesn't compile
     w.enumeration(state);
     w.boolean(stopped);
     w.enumeration(health);
@@ -99,6 +99,7 @@ std::string encode_report(Report const& report) {
         if (resource.blocked) flag(blocked_key, name);
         if (resource.held) flag(held_key, name);
         if (resource.disabled) flag(disabled_key, name);
+        if (resource.shared_fault) flag(shared_fault_key, name);
         if (resource.fault_follows) flag(fault_follows_key, name);
         if (resource.probation != Probation::none) flag(resource.probation == Probation::failed ? failed_probation_key : probation_key, name);
     }
@@ -133,12 +134,13 @@ Result<Report> decode_report(std::string_view bytes) {
         std::string group = r.string(wire::max_name);
         std::string resource = r.string(wire::max_name);
         auto const flagged = report.resources.find(resource);
-        bool const is_flag = group == blocked_key || group == probation_key || group == failed_probation_key || group == held_key || group == fault_follows_key || group == disabled_key;
+        bool const is_flag = group == blocked_key || group == probation_key || group == failed_probation_key || group == held_key || group == fault_follows_key || group == disabled_key || group == shared_fault_key;
         if (group == shutdown_key) report.shuts_down = true;
         else if (!is_flag) report.failed_groups[std::move(group)] = std::move(resource);
         else if (flagged == report.resources.end()) continue;
         else if (group == held_key) flagged->second.held = true;
         else if (group == disabled_key) flagged->second.disabled = true;
+        else if (group == shared_fault_key) flagged->second.shared_fault = true;
         else if (group == fault_follows_key) flagged->second.fault_follows = true;
         else if (group == blocked_key) flagged->second.blocked = true;
         else flagged->second.probation = group == probation_key ? Probation::begun : Probation::failed;

@@ -5,6 +5,8 @@
 #include "config/builder/depends.hpp"
 #include "config/advice/nearest.hpp"
 #include "config/resource_types/replication.hpp"
+#include "config/resource_types/shares.hpp"
+#include "config/safeguards.hpp"
 #include "config/secrets/secrets.hpp"
 #include "config/nfs_server.hpp"
 
@@ -81,6 +83,8 @@ Spec SpecBuilder::build(Element const& root) {
     check_fences();
     check_depends();
     expand_addresses();
+    bool const has_safeguards = spec_.defaults >= Defaults::v0_6;
+    if (has_safeguards && !problems_.any_error()) order_after_filesystems(spec_);
     for (TypeInfo const& type : resource_types())
         if (type.validate_file != nullptr && attributes_.contains(&type)) type.validate_file(spec_, validation_);
     check_warm();
@@ -91,6 +95,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_room();
     check_addresses();
     check_tiebreaker();
+    if (has_safeguards && !problems_.any_error()) add_safeguards(spec_);
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
         problems_.warning(
             root.GetLineNum(),
@@ -359,6 +364,10 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
                 {prefix->address, 0, given.what() + ": attribute 'address'", "address of " + given.what(), given.line("address")});
         }
     }
+    if (auto const options = made.type == "file-share" ? with_options_of_lines(e.Attribute("options")) : std::nullopt; options && given.text("server") != "kernel") {
+        if (spec_.defaults >= Defaults::v0_6) made.attributes["options"] = *options;
+        else problems_.warning(given.line("options"), given.what() + ": attribute 'options': a line break does not separate two settings, so the second one has no effect; add a semicolon");
+    }
     if (type->validate != nullptr) type->validate({given, made, given.what(), validation_});
     if (e.NoChildren()) return of.resources.push_back(std::move(made));
     int restart_line = 0;
@@ -398,6 +407,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& 
     made.start_period_adapts = !given.given("start-period");
     made.start_period = given.given("start-period") ? given.duration("start-period") : agent->checks_the_node ? Duration{0} : of.online_timeout;
     if (given.given("patience")) made.attributes["patience"] = given.text("patience");
+    else if (spec_.defaults >= Defaults::v0_6 && !of.type.empty() && !given.given("timeout") && is_patient_by_default(made.type)) made.attributes["patience"] = usual_patience;
     if (given.given("patience") && of.type.empty()) problems_.error(e.GetLineNum(), what + ": attribute 'patience' is only for a check of a resource; remove it");
     if (agent->validate != nullptr) agent->validate({given, of, what, validation_});
     if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");

@@ -65,7 +65,15 @@ std::optional<std::string> visible_share_name(std::string const& directory) {
     return directory;
 }
 
-std::vector<std::string> lines_of_check(ProfileCheck check, IpAddress const& address) {
+std::string check_line(Attributes attributes, Defaults defaults) {
+    bool const is_patient = defaults >= Defaults::v0_6 && value_in(attributes, "timeout").empty() &&
+                            is_patient_by_default(value_in(attributes, "type"));
+    if (!is_patient && value_in(attributes, "patience").empty()) attributes.emplace_back("patience", usual_patience);
+    return start_tag("health", attributes, true);
+}
+
+std::vector<std::string> lines_of_check(ProfileCheck check, ServiceElement const& service) {
+    IpAddress const& address = service.address;
     for (auto& [name, value] : check.attributes) {
         std::string const text = address.v6 && name == "url" ? "[" + format_address(address) + "]" : format_address(address);
         for (std::size_t place = 0; (place = value.find(address_placeholder, place)) != std::string::npos;)
@@ -73,22 +81,22 @@ std::vector<std::string> lines_of_check(ProfileCheck check, IpAddress const& add
     }
     if (value_in(check.attributes, "type") == "http" && value_in(check.attributes, "every").empty())
         check.attributes.emplace_back("every", page_check_interval);
-    if (value_in(check.attributes, "patience").empty()) check.attributes.emplace_back("patience", usual_patience);
-    std::vector<std::string> lines{start_tag("health", check.attributes, true)};
+    std::vector<std::string> lines{check_line(check.attributes, service.defaults)};
     if (!check.note.empty()) lines.insert(lines.begin(), "<!-- " + check.note + " -->");
     return lines;
 }
 
 std::vector<std::string> health_lines(ServiceElement const& service) {
-    if (!service.health_url.empty())
-        return {start_tag("health", {{"type", "http"}, {"url", service.health_url}, {"patience", usual_patience}}, true)};
+    if (!service.health_url.empty()) return {check_line({{"type", "http"}, {"url", service.health_url}}, service.defaults)};
     std::optional<ProfileCheck> const& check = service.profile.check;
-    if (check && check->port == service.port) return lines_of_check(*check, service.address);
+    if (check && check->port == service.port) return lines_of_check(*check, service);
     std::vector<std::string> lines;
-    if (check && check->port == 0) lines = lines_of_check(*check, service.address);
+    if (check && check->port == 0) lines = lines_of_check(*check, service);
     // systemd keeps the unit of an init script active after its daemon has died.
     if (service.port == 0 && service.has_processes) lines.push_back(start_tag("health", {{"type", "process"}}, true));
-    if (service.port != 0) lines.push_back(port_check_line(format_address(service.address), service.port));
+    if (service.port == 0) return lines;
+    lines.push_back(check_line(
+        {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}}, service.defaults));
     return lines;
 }
 
@@ -385,7 +393,8 @@ private:
                                address.value_or(*parse_address("127.0.0.1")),
                                wanted_.port.value_or(address ? default_port_at(*address) : 0),
                                wanted_.has_processes,
-                               wanted_.profile};
+                               wanted_.profile,
+                               spec_.defaults};
         std::optional<ProfileCheck>& check = service.profile.check;
         if (check && service.port == 0 && (wanted_.port || (!address && uses_address(*check)))) check.reset();
         std::ranges::copy(service_lines(service), std::back_inserter(lines_));
@@ -525,10 +534,11 @@ private:
 std::vector<std::string> service_lines(ServiceElement const& service) {
     Attributes attributes{{"name", service.name}, {"unit", service.unit}};
     Profile const& profile = service.profile;
+    bool const needs_habit = runs_a_server(service.unit) && service.defaults < Defaults::v0_6;
     for (auto const& [name, value] : Attributes{{"stop-signal", profile.stop_signal},
                                                 {"online-timeout", profile.start_timeout},
                                                 {"offline-timeout", profile.stop_timeout},
-                                                {"fault-follows", runs_a_server(service.unit) ? "restart" : ""}})
+                                                {"fault-follows", needs_habit ? "restart" : ""}})
         if (!value.empty() && std::ranges::count(service.attributes, name, &Attributes::value_type::first) == 0)
             attributes.emplace_back(name, value);
     std::ranges::copy(service.attributes, std::back_inserter(attributes));

@@ -53,7 +53,8 @@ struct ServiceElement {
     IpAddress address = {};  // Without a URL, the health check connects to this address, unless the port is 0.
     int port = 0;
     bool has_processes = false;
-    Profile profile = {};  // Its check replaces the plain check of the same port.
+    Profile profile = {};                // Its check replaces the plain check of the same port.
+    Defaults defaults = Defaults::v0_5;  // What they give is not written.
 };
 
 // The <service> element of `setup` and of `add`. A tab at the start of a line is one level of indentation.

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- OCF agents from the package resource-agents, with the same parameters as in Pacemaker. For addresses and filesystems, prefer clusterd's
      own types, which are also stopped when a node hangs and its permit expires. Processes that an agent starts are killed with its cgroup. -->
-<cluster name="shop" version="1">
+<cluster name="shop" version="1" defaults="0.6">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>
@@ -11,7 +11,7 @@
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
     <ocf name="web-server" agent="heartbeat:nginx" depends="web-ip">
       <param name="configfile" value="/etc/nginx/nginx.conf"/>
-      <health type="http" url="http://10.0.0.100/" every="1s" timeout="500ms" failures="2"/>
+      <health type="http" url="http://10.0.0.100/"/>
     </ocf>
   </group>
 
@@ -23,7 +23,7 @@
       <param name="psql" value="/usr/bin/psql"/>
       <param name="pgdata" value="/srv/pg/main"/>
       <param name="socketdir" value="/var/run/postgresql"/>
-      <health type="tcp" address="10.0.0.101" port="5432" every="1s" timeout="500ms" failures="2"/>
+      <health type="tcp" address="10.0.0.101" port="5432"/>
     </ocf>
   </group>
 </cluster>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- One OpenSearch node that moves between the machines, with its cluster name, node name, address and data.
      See docs/reference/recipes.md. -->
-<cluster name="shop" version="1">
+<cluster name="shop" version="1" defaults="0.6">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>
@@ -13,7 +13,7 @@
              command="/usr/share/opensearch/bin/opensearch -Ecluster.name=shop -Enode.name=search -Ediscovery.type=single-node
                       -Enetwork.host=10.0.0.100 -Epath.data=/srv/search/data"
              environment="OPENSEARCH_PATH_CONF=/etc/opensearch" stop-timeout="1min" online-timeout="5min">
-      <health type="http" url="http://10.0.0.100:9200/_cluster/health" every="5s" timeout="5s" failures="3"/>
+      <health type="http" url="http://10.0.0.100:9200/_cluster/health" every="5s" failures="3"/>
     </process>
   </group>
 </cluster>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A web server: Debian's nginx.service, with its pages on a shared disk and one virtual IP address. Do not enable nginx.service at boot
      on either node (systemctl disable nginx). Its configuration, in /etc/nginx on both nodes, must serve /srv/web. -->
-<cluster name="shop" version="1">
+<cluster name="shop" version="1" defaults="0.6">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>
@@ -14,7 +14,7 @@
     </filesystem>
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
     <service name="web-server" unit="nginx.service" stop-signal="TERM" depends="web-data web-ip">
-      <health type="http" url="http://10.0.0.100/" every="1s" timeout="500ms" failures="2"/>
+      <health type="http" url="http://10.0.0.100/"/>
       <restart limit="3" period="15min"/>
     </service>
   </group>

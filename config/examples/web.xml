@@ -2,7 +2,7 @@
 <!-- A web server behind a virtual IP address. nginx runs in the foreground, so clusterd detects its exit immediately.
      The health check fetches a page through the address, as clients do. nginx listens on all addresses (`listen 80`), so
      warm="yes" lets a move start it on the other node before the address moves. -->
-<cluster name="shop" version="1">
+<cluster name="shop" version="1" defaults="0.6">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>
@@ -13,7 +13,7 @@
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
     <process name="web-server" command="/usr/sbin/nginx -c /etc/nginx/nginx.conf -g 'daemon off;'"
              stop-timeout="5s" ready="http:80/healthz" warm="yes" depends="web-ip" online-timeout="10s" offline-timeout="15s">
-      <health type="http" url="http://10.0.0.100/healthz" every="1s" timeout="300ms" failures="2"/>
+      <health type="http" url="http://10.0.0.100/healthz"/>
       <health type="process" min="2" every="5s"/>
       <restart limit="3" period="15min"/>
     </process>

@@ -46,7 +46,7 @@ TypeInfo http_check() {
         .name = "http",
         .description = "requests a URL and checks the status, headers and body of the response",
         .attributes = std::move(attributes),
-        .example = R"(<health type="http" url="http://10.0.0.100/healthz" every="1s" timeout="300ms"/>)",
+        .example = R"(<health type="http" url="http://10.0.0.100/healthz" every="5s"/>)",
         .validate = validate_user_with_password,
     };
 }

@@ -90,6 +90,10 @@ std::vector<std::string> KeepalivedNode::script_command(Statement& statement) {
         draft_.remark(statement, Level::differs,
                       "the command stops or restarts keepalived, which moves no group under clusterd. Remove that part. To cause "
                       "a failover, let a check exit with a status other than 0");
+    } else if (tests_keepalived(statement.word())) {
+        draft_.remark(statement, Level::differs,
+                      "the command looks for keepalived, which no longer runs, so it will always fail. Remove it, or let it test "
+                      "the service itself");
     }
     std::vector<std::string> command = split_keepalived_command(statement.word());
     if (command.empty()) {

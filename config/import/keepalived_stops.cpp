@@ -116,6 +116,12 @@ bool stops_keepalived(std::string const& line) {
     return std::any_of(commands.begin(), commands.end(), is_stop_or_kill);
 }
 
+bool tests_keepalived(std::string const& line) {
+    return std::ranges::any_of(split_at(line, ";&\n"), [](std::string const& command) {
+        return has_word(command, keepalived_names) && has_word(command, "kill killall pkill pidof pgrep ps is-active status");
+    });
+}
+
 KeepalivedUse find_keepalived_use(std::string_view script) {
     KeepalivedUse use;
     int number = 0;

@@ -27,6 +27,8 @@ struct KeepalivedUse {
 
 // Whether a part of the command line looks like `systemctl stop keepalived` or `pkill keepalived`.
 bool stops_keepalived(std::string const& line);
+// Whether it asks if keepalived runs, or sends it a signal.
+bool tests_keepalived(std::string const& line);
 
 KeepalivedUse find_keepalived_use(std::string_view script);
 

@@ -257,8 +257,8 @@ TypeInfo data_type() {
                         "or defaults for none"},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
-         .description = "whether every access to the path fails where the data is not in use; the default is no, which shows "
-                        "that node's old directory"},
+         .description = "whether every access to the path fails where the data is not in use; no shows that node's old "
+                        "directory, and is the default without defaults=\"0.6\""},
     };
     return {
         .name = "data",

@@ -4,6 +4,7 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/shared_storage.hpp"
 #include "config/resource_types/storage_rules.hpp"
+#include "config/safeguards.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 
@@ -61,6 +62,8 @@ void validate_filesystem(ElementValidation const& element) {
         element.require_unique("device", "filesystem " + device, "attribute 'device': " + quoted(device));
     if (element.given.given("mount")) validate_mount_point(element);
     validate_mount_options(element, type);
+    if (element.given.given("uuid") && !type.empty() && !can_be_shut_down(type))
+        element.attribute_error("uuid", "only the UUID of ext3, ext4 and xfs is checked; remove the attribute");
     if (element.given.text("quota") == "yes" && type != "ext4" && type != "xfs")
         element.attribute_error("quota", "only ext4 and xfs have this setting; for ext3, use the mount option usrquota");
 }
@@ -107,6 +110,10 @@ void validate_filesystems(Spec& spec, Validation& file) {
     for (GroupSpec& group : spec.groups) {
         for (ResourceSpec& filesystem : group.resources) {
             if (filesystem.type != "filesystem") continue;
+            if (Attributes(filesystem.attributes).yes("seal", false) && !can_seal_mount_point(spec, filesystem))
+                file.error(filesystem,
+                           "attribute 'seal': a system directory, or a directory in another mount of the cluster, cannot be "
+                           "sealed; remove the attribute");
             if (!device_of(filesystem).empty()) refuse_quorum_disk(spec, filesystem, file);
             if (Attributes(filesystem.attributes).text("type") == "bind") {
                 filesystem.traits.on_shared_disk = false;  // It is only another name for a directory.
@@ -158,6 +165,14 @@ TypeInfo filesystem_type() {
                         "filesystem depends on a disk with protection=\"reservation\" or \"fence\"",
          .choices = {"permit", "fence"},
          .planned = {"watchdog"}},
+        {.name = "uuid",
+         .kind = AttributeKind::uuid,
+         .description = "the only ext3, ext4 or xfs filesystem that may be mounted; with defaults=\"0.6\", the default is the one "
+                        "that was mounted first"},
+        {.name = "seal",
+         .kind = AttributeKind::yes_no,
+         .description = "whether every access to the mount point fails where the filesystem is not mounted; the default is yes "
+                        "with defaults=\"0.6\", and otherwise no"},
     };
     return {
         .name = "filesystem",

@@ -22,8 +22,8 @@ inline Attribute fault_follows_attribute() {
     return {.name = "fault-follows",
             .kind = AttributeKind::choice,
             .description =
-                "what happens if the resource keeps failing after its failure has moved the group. move (the default): "
-                "the group fails over again; restart: the resource is restarted where it is",
+                "what happens if the resource keeps failing after its failure has moved the group. move: the group fails over "
+                "again; restart (the default with defaults=\"0.6\"): the resource is restarted where it is",
             .choices = {"move", "restart"}};
 }
 

@@ -1,5 +1,6 @@
 // The descriptor of the resource type <process>.
 #include "config/common_attributes.hpp"
+#include "config/resource_types/habits.hpp"
 #include "config/resource_types/trial_attribute.hpp"
 #include "config/resource_types/udp_ports.hpp"
 #include "config/types.hpp"
@@ -39,6 +40,7 @@ TypeInfo process_type() {
         runs_attribute(),
         trial_attribute(),
         udp_ports_attribute(),
+        fault_follows_attribute(),
     };
     return {
         .name = "process",

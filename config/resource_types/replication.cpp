@@ -58,8 +58,8 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                        "where other machines can connect; all (the default): at every address; nodes: nowhere; or a list of "
                        "the nodes' addresses and the word group, which stands for the group's addresses"});
     own.push_back(
-        manual_stop_attribute("what the server's packaged systemd unit does. undo (the default): nothing; hold: it starts, stops, "
-                              "reloads and shows this node's server"));
+        manual_stop_attribute("what the server's packaged systemd unit does. undo: nothing; hold (the default with "
+                              "defaults=\"0.6\"): it starts, stops, reloads and shows this node's server"));
     own.push_back(hold_warning_attribute());
     return own;
 }

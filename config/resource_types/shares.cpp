@@ -97,6 +97,20 @@ Result<ShareOptions> parse_ganesha_options(std::string_view text) {
     return parse_options(text, ganesha_taken, false);
 }
 
+std::optional<std::string> with_options_of_lines(char const* written) {
+    std::string text;
+    bool has_separated = false;
+    for (std::string_view rest = written == nullptr ? "" : written; !rest.empty();) {
+        std::string_view const line = trim(pop_line(rest));
+        bool const begins_setting = line.find('=') != 0 && line.find('=') < line.find(';');
+        bool const separates = begins_setting && text.find('=', text.rfind(';') + 1) != std::string::npos && !text.ends_with('=');
+        has_separated = has_separated || separates;
+        if (!line.empty()) text += (separates ? "; " : text.empty() ? "" : " ") + std::string(line);
+    }
+    std::ranges::replace(text, '\t', ' ');
+    return has_separated ? std::optional(text) : std::nullopt;
+}
+
 std::string smb_folded(std::string_view name) {
     std::string folded(name);
     std::transform(folded.begin(), folded.end(), folded.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });

@@ -28,6 +28,8 @@ Result<ShareOptions> parse_smb_options(std::string_view text);
 Result<ShareOptions> parse_ganesha_options(std::string_view text);
 
 // How Samba compares share names: without case.
+// The attribute as it is written, with a semicolon for each line break between two settings. Nothing if it has no such line break.
+std::optional<std::string> with_options_of_lines(char const* written);
 std::string smb_folded(std::string_view name);
 
 // What clients call it: attribute `share`, or the resource's name. NFS: as a path, /media.

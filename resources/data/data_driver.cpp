@@ -58,6 +58,14 @@ ResourceSpec as_bind_mount(ResourceSpec resource) {
     return resource;
 }
 
+// Until the data exists elsewhere, the node's own directory is the data.
+void close_data_seal(Seal const& seal, DataHome const& home, bool peer_has_data) {
+    if (!home.own_directory_is_old() && ((!peer_has_data && !seal.is_recorded()) || home.facts().prepared)) return;
+    OwnDisk(seal.path()).park();
+    seal.record();
+    seal.close_unless_in_use();
+}
+
 class DataDriver final : public Driver {
 public:
     DataDriver(ResourceSpec const& resource, DriverContext const& context)
@@ -68,7 +76,8 @@ public:
           guard_(context.guard),
           mount_(make_plain_mount_driver(as_bind_mount(resource), context)),
           renewals_(context.guard, context.events, context.changed),
-          seal_(place_, Attributes(resource.attributes).yes("seal", false), [this] { return peer_has_mounted_it(); }) {
+          seal_(place_, Attributes(resource.attributes).yes("seal", false), close_data_seal,
+                [this] { return peer_has_mounted_it(); }) {
         if (Attributes(resource.attributes).text("storage") == copy_storage) lease_.emplace(resource.name);
     }
 

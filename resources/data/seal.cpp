@@ -1,8 +1,13 @@
 #include "resources/data/seal.hpp"
 
+#include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/seal_mounts.hpp"
+#include "config/file_sets.hpp"
+#include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
+#include "resources/data/data_home.hpp"
 #include "resources/data/local_copy.hpp"
 
 #include <fmt/chrono.h>
@@ -31,6 +36,12 @@ void make_closed_directory(std::string const& path, mode_t mode) {
 bool has_only_note(std::string const& path) {
     return std::ranges::all_of(std::filesystem::directory_iterator(path),
                                [](auto const& each) { return each.path().filename() == Seal::note_name; });
+}
+
+void lift_with_lock(std::string const& path) {
+    DataHome home({path, data_home_on("", path)});
+    home.lock(boot_now() + std::chrono::seconds(10));
+    Seal(path).lift();
 }
 
 constexpr char rescue_note[] = R"(clusterd mounts the data of {0} here while this machine owns it.
@@ -72,6 +83,26 @@ void Seal::record() const {
     require_call(::symlink(path_.c_str(), (folder_ + "/path").c_str()) == 0, "create", folder_ + "/path");
     for (std::filesystem::path entry = folder_ + "/path"; entry != data_directory; entry = entry.parent_path())
         (void)os::sync_directory_of(entry);
+}
+
+void Seal::record_mount_point() const {
+    record();
+    if (!is_of_mount_point()) make_closed_directory(folder_ + "/mount-point", 0700);
+}
+
+bool Seal::is_of_mount_point() const {
+    return has_entry(folder_ + "/mount-point");
+}
+
+std::vector<std::string> Seal::kept_directories() const {
+    std::vector<std::string> kept;
+    std::error_code error;
+    for (auto const& each : std::filesystem::directory_iterator(folder_, error)) {
+        std::string const name = each.path().filename();
+        if ((name == "original" || name.starts_with("written-")) && !std::filesystem::is_empty(each, error) && !error)
+            kept.push_back(std::filesystem::canonical(each, error));
+    }
+    return kept;
 }
 
 bool Seal::is_placeholder() const {
@@ -126,7 +157,7 @@ void Seal::close() const {
     prepare();
     if (top() == Top::seal) return;
     open();
-    leave_note();
+    if (!is_of_mount_point()) leave_note();
     UniqueFd const point = open_real_directory(path_);
     int error = 0;
     std::thread([&] {
@@ -135,6 +166,10 @@ void Seal::close() const {
     }).join();
     errno = error;
     require_call(error == 0, "seal", path_);
+}
+
+void Seal::close_unless_in_use() const {
+    if (top() != Top::scratch || !machine::package_manager().is_at_work()) close();
 }
 
 void Seal::open() const {
@@ -153,9 +188,24 @@ void Seal::lift() const {
         require_call(::rename(kept.c_str(), path_.c_str()) == 0, "restore", path_);
         if (is_beside && ::unlink(original.c_str()) == 0) ::rmdir(kept.parent_path().c_str());
     }
-    for (char const* const name : {"/scratch", "/scratch-work", "/path"}) std::filesystem::remove_all(folder_ + name);
+    for (char const* const name : {"/scratch", "/scratch-work", "/path", "/mount-point"})
+        std::filesystem::remove_all(folder_ + name);
     (void)os::sync_directory_of(folder_ + "/path");
     ::rmdir(folder_.c_str());
+}
+
+void lift_seals_except(std::set<std::string> const& paths, LiftedSeals which) {
+    std::error_code error;
+    std::vector<std::string> obsolete;
+    for (auto const& folder : std::filesystem::directory_iterator(fmt::format("{}/sealed", data_directory), error))
+        if (std::string const path = std::filesystem::read_symlink(folder.path() / "path", error); !error && !paths.contains(path))
+            obsolete.push_back(path);
+    for (std::string const& path : obsolete)
+        if (which == LiftedSeals::all || Seal(path).is_of_mount_point()) lift_with_lock(path);
+}
+
+void lift_seal_of_mount_point(std::string const& path) {
+    if (Seal(plain_path(path)).is_of_mount_point()) lift_with_lock(plain_path(path));
 }
 
 }  // namespace clusterd

@@ -1,9 +1,7 @@
 #include "resources/data/seal_keeper.hpp"
 
-#include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/data/data_home.hpp"
-#include "resources/data/own_disk.hpp"
 #include "resources/data/seal.hpp"
 
 #include <utility>
@@ -16,8 +14,12 @@ constexpr Duration seal_lock_patience = std::chrono::seconds(1);
 
 }  // namespace
 
-SealKeeper::SealKeeper(procedures::DataPlace place, bool is_wanted, std::function<bool()> peer_has_data)
-    : place_(std::move(place)), peer_has_data_(std::move(peer_has_data)), is_wanted_(is_wanted), watcher_([this] { watch(); }) {}
+SealKeeper::SealKeeper(procedures::DataPlace place, bool is_wanted, Closer close, std::function<bool()> peer_has_data)
+    : place_(std::move(place)),
+      close_(std::move(close)),
+      peer_has_data_(std::move(peer_has_data)),
+      is_wanted_(is_wanted),
+      watcher_([this] { watch(); }) {}
 
 SealKeeper::~SealKeeper() {
     std::unique_lock lock(mutex_);
@@ -38,13 +40,10 @@ std::string SealKeeper::settle(bool peer_has_data) const try {
     if (!is_wanted_ && !seal.is_recorded()) return {};
     DataHome home(place_);
     home.lock(boot_now() + seal_lock_patience);
-    if (!is_wanted_) {
+    if (is_wanted_)
+        close_(seal, home, peer_has_data);
+    else
         seal.lift();
-    } else if (home.own_directory_is_old() || ((peer_has_data || seal.is_recorded()) && !home.facts().prepared)) {
-        OwnDisk(place_.path).park();
-        seal.record();
-        if (seal.top() != Seal::Top::scratch || !machine::package_manager().is_at_work()) seal.close();
-    }
     return {};
 } catch (std::runtime_error const& error) {
     return error.what();
@@ -62,7 +61,7 @@ void SealKeeper::watch() {
         if (is_ending_) return;
         lock.unlock();
         settle();
-        if (awaits_seal() && peer_has_data_()) settle(true);
+        if (peer_has_data_ && awaits_seal() && peer_has_data_()) settle(true);
         lock.lock();
     }
 }

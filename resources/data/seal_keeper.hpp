@@ -1,4 +1,4 @@
-// Keeps the path of a <data> sealed while the data is not mounted on this node, from a thread of its own.
+// Keeps a path sealed while its data is not mounted on this node, from a thread of its own.
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
@@ -12,10 +12,16 @@
 
 namespace clusterd {
 
+class DataHome;
+class Seal;
+
 class SealKeeper {
 public:
+    // Closes a seal that is wanted, if the time for that has come. It is called with the home's lock.
+    using Closer = std::function<void(Seal const& seal, DataHome const& home, bool peer_has_data)>;
+
     // `peer_has_data` may block. It tells a node that has never had the data that its own directory will not be adopted.
-    SealKeeper(procedures::DataPlace place, bool is_wanted, std::function<bool()> peer_has_data);
+    SealKeeper(procedures::DataPlace place, bool is_wanted, Closer close, std::function<bool()> peer_has_data = {});
     ~SealKeeper();
     SealKeeper(SealKeeper const&) = delete;
     SealKeeper& operator=(SealKeeper const&) = delete;
@@ -29,6 +35,7 @@ private:
     void watch();
 
     procedures::DataPlace const place_;
+    Closer const close_;
     std::function<bool()> const peer_has_data_;
     std::atomic<bool> is_wanted_;
     std::mutex mutex_;

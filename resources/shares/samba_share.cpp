@@ -29,6 +29,7 @@
 #include <filesystem>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -73,6 +74,7 @@ public:
     }
 
     DriverOutcome add(Instant deadline) override {
+        take_adjusted_section();
         OneShot shot(context_.guard, context_.events);
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         auto const smbd = ping(shot, "start", deadline);
@@ -133,8 +135,14 @@ public:
         poll(fds, pidfd_ >= 0 ? 2 : 1, glance_every_ms);
     }
 
+    void adjust(ResourceSpec const& resource) override {
+        std::lock_guard lock(mutex_);
+        adjusted_section_ = samba_section(resource.attributes, resource.name);
+    }
+
     DriverOutcome glance() override {
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
+        if (take_adjusted_section() && write(section_)) (void)reload(*shot_, "status", boot_now() + ask_within);
         if (included().find(section_) == std::string::npos) return failed("the share was removed from " + include_file() + "; that file was changed or deleted outside the cluster");
         pollfd died{pidfd_, POLLIN, 0};
         bool const alive = pidfd_ >= 0 && poll(&died, 1, 0) == 0;
@@ -166,6 +174,11 @@ private:
     std::string not_included() const {
         return fmt::format("{} doesn't include the cluster's shares; on both nodes add the line \"include = {}\" to the section [global], then run: systemctl reload smbd",
                            configuration(), include_file());
+    }
+
+    bool take_adjusted_section() {
+        std::lock_guard lock(mutex_);
+        return !adjusted_section_.empty() && std::exchange(section_, adjusted_section_) != adjusted_section_;
     }
 
     // ---- the files
@@ -325,7 +338,8 @@ private:
 
     std::string const name_;
     DriverContext const& context_;
-    std::string const path_, share_, section_;
+    std::string const path_, share_;
+    std::string section_, adjusted_section_;  // mutex_ guards the second
     std::string unknown_parameter_, not_installed_;
     int pidfd_ = -1;
     int responded_ = 0;  // smbd's main process at the last ping

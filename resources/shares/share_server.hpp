@@ -20,6 +20,7 @@ public:
     virtual DriverOutcome add(Instant deadline) = 0;                     // online, or failed
     virtual DriverOutcome remove(Instant deadline, bool by_force) = 0;  // offline, or failed/unknown
     virtual std::string obstacle(Instant deadline) = 0;                  // as Driver::obstacle(): the server is installed, but not running
+    virtual void adjust(ResourceSpec const& /*resource*/) {}             // as Driver::adjust()
 
     // On the watch's thread, while it is online. Waits until something may have changed (a few seconds at most) or `wake_fd` is readable.
     virtual void wait(int wake_fd) = 0;

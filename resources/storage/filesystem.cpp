@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
+#include "clusterd/platform/os/seal_mounts.hpp"
 #include "clusterd/platform/os/bound_sockets.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/storage_rules.hpp"
@@ -11,11 +12,14 @@
 #include "resources/common/status_watch.hpp"
 #include "resources/storage/block_reader.hpp"
 #include "resources/storage/damage.hpp"
+#include "resources/storage/expected_filesystem.hpp"
+#include "resources/storage/fullness.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
 #include "resources/storage/quota.hpp"
 #include "resources/storage/rescan.hpp"
+#include "resources/storage/sealed_mount.hpp"
 #include "resources/storage/stray_mount.hpp"
 #include "resources/volumes/plain_mount.hpp"
 
@@ -32,6 +36,7 @@
 #include <fstream>
 #include <optional>
 #include <thread>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -77,6 +82,7 @@ public:
         point_ = attributes_.text("mount");
         while (point_.size() > 1 && point_.ends_with('/')) point_.pop_back();
         read_only_ = has_option("ro");
+        on_group_storage_ = is_on_group_storage(resource);
     }
     ~Filesystem() override {  // Each of the two threads uses the other's object.
         stray_.unwatch();
@@ -95,9 +101,21 @@ public:
     DriverOutcome kill(Instant deadline) override {
         return unless_stray(deadline, false, [&] { return end(deadline, Duration{0}); });
     }
-    std::string obstacle(Instant) override { return online_ ? std::string() : missing_device_obstacle(path_); }
+    // The device is read only after a start has found the wrong filesystem, so that a standby leaves it alone.
+    std::string obstacle(Instant deadline) override {
+        if (online_) return {};
+        if (std::string missing = missing_device_obstacle(path_); !missing.empty() || !is_foreign_) return missing;
+        return objection(deadline);
+    }
+    void adjust(ResourceSpec const& resource) override { on_group_storage_ = is_on_group_storage(resource); }
 
 private:
+    std::string objection(Instant deadline) {
+        std::string text = objection_to_identity(resource_, MountPolicy::of(resource_.name), std::min(before_deadline(deadline), boot_now() + rescan_has));
+        is_foreign_ = !text.empty();
+        return text;
+    }
+
     // A mount that the cluster did not make is removed first. If it stays, no action touches it or takes it for the resource.
     DriverOutcome unless_stray(Instant deadline, bool starting, std::function<DriverOutcome()> const& action) {
         using Kind = StrayMount::Outcome::Kind;
@@ -142,8 +160,7 @@ private:
         }
         if (auto const known = own(*device, false); !known) return unknown(known.error());
         if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device));
-        watch(*device);
-        return {ResourceState::online, {}, true};
+        return online(*device);
     }
 
     DriverOutcome mount(Instant deadline) {
@@ -161,6 +178,7 @@ private:
         auto const given_up = is_free(true);
         if (!given_up) return failed(given_up.error());
         if (!*given_up) return failed(in_use());
+        if (auto const foreign = objection(deadline); !foreign.empty()) return failed(foreign);
         // The new size of an enlarged filesystem may be only in its journal, so the superblock cannot tell whether this is needed.
         rescan_disk_until(path_, std::min(until, boot_now() + rescan_has));
         if (auto const cut = truncated(until)) return *cut;
@@ -335,15 +353,22 @@ private:
     }
 
     DriverOutcome online(DeviceNumber device) {
-        watch(device);
-        return {ResourceState::online, {}, true};
+        watch_.reset();
+        Intervention const seen = measure_room();
+        watch(device, seen);
+        return {.state = ResourceState::online, .message = {}, .intervention = seen};
     }
-    void watch(DeviceNumber device) {
+    Intervention measure_room() { return on_group_storage_ && fullness_.measure(point_, boot_now()) ? Intervention::full : Intervention::none; }
+    void watch(DeviceNumber device, Intervention told = Intervention::none) {
         mounted_ = device;
         watch_.reset();
-        watch_ = std::make_unique<MountWatch>(device, point_, read_only_, [this](std::string const& what) {
+        auto const lost = [this](std::string const& what) {
             stray_.note_failure();
             context_.changed(failed(what));
+        };
+        watch_ = std::make_unique<MountWatch>(device, point_, read_only_, lost, [this, told]() mutable {
+            Intervention const seen = measure_room();
+            if (std::exchange(told, seen) != seen) context_.changed({.state = ResourceState::online, .message = {}, .intervention = seen});
         });
     }
 
@@ -422,7 +447,7 @@ private:
 
     bool mounted_here() const {
         auto const mounts = os::read_mount_table();
-        return mounts && std::ranges::any_of(*mounts, [this](os::MountEntry const& mount) { return mount.mount_point == point_; });
+        return mounts && std::ranges::any_of(*mounts, [this](os::MountEntry const& mount) { return mount.mount_point == point_ && !os::is_seal(mount) && !os::is_package_scratch(mount); });
     }
 
     // Unmounted to all that can be seen. The kernel says whether it really is.
@@ -466,6 +491,9 @@ private:
     bool read_only_ = false;
     bool is_missing_ = false;              // of find_device(): there is no such device
     std::optional<DeviceNumber> mounted_;  // as this host saw it last
+    bool is_foreign_ = false;              // of objection(): the device has the wrong filesystem
+    std::atomic<bool> on_group_storage_{false};
+    Fullness fullness_;
     std::unique_ptr<MountWatch> watch_;
     Patience<std::vector<int>> holders_{"holders"};
     std::atomic<bool> online_{false};
@@ -477,8 +505,8 @@ private:
 DriverPtr make_filesystem_driver(ResourceSpec const& resource, DriverContext context) {
     os::load_mount_library();
     if (!can_be_shut_down(Attributes(resource.attributes).text("type")))
-        return make_plain_mount_driver(resource, std::move(context));
-    return std::make_unique<Filesystem>(resource, std::move(context));
+        return with_sealed_mount_point(make_plain_mount_driver(resource, context), resource, context);
+    return with_sealed_mount_point(std::make_unique<Filesystem>(resource, context), resource, context);
 }
 
 }  // namespace clusterd

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -26,10 +27,17 @@ struct MountPolicy {
     static constexpr std::array<std::string_view, 5> words{"adopt", "ignore", "wait", "unmount", "shut-down"};
 
     Action action = Action::adopt;
-    std::string uuid;  // of the filesystem that the peer has had mounted; empty if unknown
+    std::string uuid;         // of the filesystem that an owner has had mounted; empty if unknown
+    bool is_binding = false;  // No other filesystem may be mounted.
     bool operator==(MountPolicy const&) const = default;
 
     static std::filesystem::path directory(std::string const& run_dir) { return std::filesystem::absolute(run_dir) / "mounts"; }
+
+    // For a driver.
+    static MountPolicy of(std::string const& resource) {
+        char const* const run_dir = std::getenv("CLUSTERD_RUN_DIR");
+        return read(run_dir != nullptr ? run_dir : "/run/clusterd", resource);
+    }
 
     static MountPolicy read(std::string const& run_dir, std::string const& resource) {
         MountPolicy policy;
@@ -38,7 +46,7 @@ struct MountPolicy {
         if (!(file >> word)) return policy;
         auto const* const found = std::find(words.begin(), words.end(), word);
         policy.action = found == words.end() ? Action::wait : static_cast<Action>(found - words.begin());
-        file >> policy.uuid;
+        file >> policy.uuid >> policy.is_binding;
         return policy;
     }
 
@@ -47,9 +55,9 @@ struct MountPolicy {
         std::filesystem::path const folder = directory(run_dir) / resource;
         std::error_code error;
         std::filesystem::create_directories(folder, error);
-        bool const written = static_cast<bool>(std::ofstream(folder / "policy.new")
-                                               << words.at(static_cast<std::size_t>(action)) << ' ' << uuid << '\n'
-                                               << std::flush);
+        bool const written =
+            static_cast<bool>(std::ofstream(folder / "policy.new") << words.at(static_cast<std::size_t>(action)) << ' ' << uuid
+                                                                   << (is_binding ? " 1\n" : "\n") << std::flush);
         if (written) std::filesystem::rename(folder / "policy.new", folder / "policy", error);
         if (!written || error) std::filesystem::remove(folder / "policy", error);
     }

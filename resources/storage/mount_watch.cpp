@@ -14,11 +14,12 @@ namespace {
 
 // A filesystem that turns itself read-only after an error is no change of the mount's own: nobody is woken for it.
 constexpr int look_every_ms = 2000;
+constexpr int glances_per_look = 10;
 
 }  // namespace
 
-MountWatch::MountWatch(guard::DeviceNumber device, std::string point, bool read_only, std::function<void(std::string)> lost)
-    : device_(device), point_(std::move(point)), read_only_(read_only), lost_(std::move(lost)) {
+MountWatch::MountWatch(guard::DeviceNumber device, std::string point, bool read_only, std::function<void(std::string)> lost, std::function<void()> glance)
+    : device_(device), point_(std::move(point)), read_only_(read_only), lost_(std::move(lost)), glance_(std::move(glance)) {
     wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     thread_ = std::thread([this] { run(); });
 }
@@ -54,7 +55,8 @@ void MountWatch::run() {
         }
         keep_freeze_order(point_, makedev(device_.major, device_.minor));
         pollfd fds[2] = {{wake_fd_, POLLIN, 0}, {mounts, POLLPRI, 0}};
-        poll(fds, 2, look_every_ms);
+        for (int n = 0; n < glances_per_look && poll(fds, 2, look_every_ms / glances_per_look) == 0; ++n)
+            if (glance_) glance_();
         if (fds[0].revents) break;
     }
     if (mounts >= 0) close(mounts);

@@ -12,8 +12,8 @@ namespace clusterd {
 
 class MountWatch {
 public:
-    // `lost`: called once, on the watch's thread, with what happened.
-    MountWatch(guard::DeviceNumber device, std::string point, bool read_only, std::function<void(std::string)> lost);
+    // `lost`: called once, on the watch's thread, with what happened. `glance`: called there five times a second.
+    MountWatch(guard::DeviceNumber device, std::string point, bool read_only, std::function<void(std::string)> lost, std::function<void()> glance = {});
     ~MountWatch();  // after it, `lost` isn't running and won't be called
 
 private:
@@ -24,6 +24,7 @@ private:
     std::string const point_;
     bool const read_only_;  // on purpose
     std::function<void(std::string)> const lost_;
+    std::function<void()> const glance_;
     int wake_fd_ = -1;
     std::thread thread_;
 };

@@ -4,6 +4,7 @@
 #include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
+#include "resources/data/seal.hpp"
 #include "resources/storage/block_reader.hpp"
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/fstab.hpp"
@@ -176,6 +177,12 @@ private:
         if (point_.find_first_of(" \t\\") != std::string::npos)
             return lack(fmt::format("the mount point \"{}\" contains a space or a backslash", point_), "choose another directory");
         if (comes_with_group(std::filesystem::path(point_).parent_path(), request_)) return;
+        if (Seal const seal(point_); seal.top() == Seal::Top::seal || seal.top() == Seal::Top::scratch) {
+            for (std::string const& kept : seal.kept_directories())
+                found_.remarks.push_back({.message = fmt::format("the files that lay below {} are kept in {}", point_, kept),
+                                          .next = "copy what you need to the filesystem, and delete the files there"});
+            return;
+        }
         struct stat point{};
         struct stat parent{};
         if (stat(point_.c_str(), &point) != 0)

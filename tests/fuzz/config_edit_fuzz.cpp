@@ -1,5 +1,6 @@
 // Any valid configuration as the text that `clusterctl add` and `clusterctl remove` edit. The result is well-formed XML, and an
 // addition adds exactly one resource.
+#include "config/edit/command_stamp.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
 #include "config/text/scan.hpp"
@@ -28,6 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const edit = editing::with_addition(xml, *parsed.spec, addition); edit && edit->xml != xml) {
         auto const after = parse_config(edit->xml, "").spec;
         if (scan_xml(edit->xml) || (after && resources_in(*after) != resources_in(*parsed.spec) + 1)) std::abort();
+        if (after && editing::undone_changes(xml, editing::with_stamp(edit->xml, xml), xml).empty()) std::abort();
     }
     for (ResourceSpec const& resource : group.resources)
         for (auto const dependents : {editing::Dependents::keep, editing::Dependents::remove})

@@ -61,6 +61,7 @@ enum class Cause : std::uint8_t {
     resource_unknown,
     resource_unhealthy,
     fault_follows,
+    shared_fault,
     data_version,
     group_check_failing,
     address_conflict,

@@ -156,6 +156,10 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::fault_follows, "fault-follows", Severity::warning, "a service fails on both nodes",
      "The service has failed again after a failover, so the fault is in the application. It is restarted where it is.",
      "Read the service's log."},
+    {Cause::shared_fault, "shared-fault", Severity::error, "a resource lacks something on its group's storage",
+     "A resource cannot serve, for example because its directory is missing. The other node would find the same, so the group "
+     "stays.",
+     "Restore what is missing. The resource then continues automatically."},
     {Cause::data_version, "data-version", Severity::warning, "a package's version has not migrated the data",
      "A package was upgraded while its group's data was on the other node, or the data belongs to a newer version.",
      "Install the same version on both nodes, and run 'clusterctl update --migrate GROUP' on the owner."},

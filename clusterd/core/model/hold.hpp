@@ -7,7 +7,7 @@
 
 namespace clusterd {
 
-// What an administrator, or systemd, is doing to a unit that the cluster has put online on this node.
+// Why a resource that the cluster has put online on this node does not work as usual, although that is no fault of the node.
 enum class Intervention : std::uint8_t {
     none,
     stopped,
@@ -15,6 +15,8 @@ enum class Intervention : std::uint8_t {
     disabled,  // It is stopped, and was also disabled or masked.
     crashed,   // systemd restarts it by its Restart=. This is reported once for each restart, and `restarting` follows.
     broken,    // It does not start after a change that would follow it to the other node.
+    full,      // A filesystem has no room, on whichever node it is mounted.
+    unusable,  // Something is missing from the group's storage, such as a share's directory. The driver waits for it.
 };
 
 struct Hold {
@@ -41,6 +43,11 @@ inline bool attribute_is(ResourceSpec const& resource, std::string const& name, 
 inline bool obeys_unit(Spec const& spec, ResourceSpec const& resource) {
     return spec.defaults >= Defaults::v0_6 && resource.attributes.contains("unit") &&
            !resource.attributes.at("unit").starts_with("clusterd-cron@");
+}
+
+// What it finds missing or full would be so on the other node too (config/safeguards.hpp).
+inline bool is_on_group_storage(ResourceSpec const& resource) {
+    return attribute_is(resource, "group-storage", "yes");
 }
 
 inline bool can_be_held(ResourceSpec const& resource) {

@@ -120,13 +120,24 @@ bool uses_network(ResourceSpec const& resource, NetworkSpec const& network) {
 
 std::set<std::string> with_dependencies(GroupSpec const& group, std::string const& resource) {
     std::set<std::string> all{resource};
+    // What a resource needs is mostly listed before it, so one pass from the end finds a whole chain.
     for (bool grew = true; grew;) {
         auto const before = all.size();
-        for (auto const& r : group.resources)
-            if (all.contains(r.name)) collect_names(r.depends, all);
+        for (auto r = group.resources.rbegin(); r != group.resources.rend(); ++r)
+            if (all.contains(r->name)) collect_names(r->depends, all);
         grew = all.size() > before;
     }
     return all;
+}
+
+bool can_stay(GroupSpec const& group, ResourceSpec const& resource, std::function<bool(std::string const&)> const& there) {
+    if (fulfilled(resource.depends, there)) return true;
+    if (!resource.traits.floating_address) return false;
+    std::set<std::string> named, optional;
+    collect_names(resource.depends, named);
+    for (auto const& r : group.resources)
+        if (r.traits.only_delays_address) optional.insert(r.name);
+    return std::ranges::any_of(named, there) && fulfilled(resource.depends, [&](std::string const& n) { return there(n) || optional.contains(n); });
 }
 
 std::set<std::string> with_dependents(GroupSpec const& group, std::string const& resource) { return with_dependents(group, std::set<std::string>{resource}); }
@@ -135,7 +146,7 @@ std::set<std::string> with_dependents(GroupSpec const& group, std::set<std::stri
     for (bool grew = !gone.empty(); grew;) {
         auto const before = gone.size();
         for (auto const& r : group.resources)
-            if (!gone.contains(r.name) && !fulfilled(r.depends, [&](std::string const& n) { return !gone.contains(n); })) gone.insert(r.name);
+            if (!gone.contains(r.name) && !can_stay(group, r, [&](std::string const& n) { return !gone.contains(n); })) gone.insert(r.name);
         grew = gone.size() > before;
     }
     return gone;

@@ -28,6 +28,8 @@ std::string const& name_of(Spec const& spec, NodeIndex node);
 
 // Is the dependency fulfilled, given which resources count as there?
 bool fulfilled(Dependency const& d, std::function<bool(std::string const&)> const& there);
+// The same for a resource that is online already, which may do without some of them (ResourceTraits::only_delays_address).
+bool can_stay(GroupSpec const& group, ResourceSpec const& resource, std::function<bool(std::string const&)> const& there);
 bool uses_network(ResourceSpec const& resource, NetworkSpec const& network);  // an address on its interface
 // Everything `resource` needs, itself included; everything that can't be without it, itself included.
 std::set<std::string> with_dependencies(GroupSpec const& group, std::string const& resource);

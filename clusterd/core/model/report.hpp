@@ -39,6 +39,7 @@ struct ResourceReport {
     bool held = false;           // Its unit was stopped with systemctl, and is to stay stopped.
     bool fault_follows = false;  // It has failed on both nodes, and is restarted in place.
     bool disabled = false;       // Its unit is held, and was disabled or masked on this node.
+    bool shared_fault = false;   // It counts as online but cannot serve, and could not on the other node. `message` says why.
     bool operator==(ResourceReport const&) const = default;
 };
 

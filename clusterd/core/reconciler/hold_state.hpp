@@ -19,8 +19,10 @@ struct HoldState {
     // A database has a hold. Its server is really stopped, but counts as online for what depends on it.
     bool is_vacant = false;
     bool server_stays_stopped = false;
+    bool rests_on_full_filesystem = false;
 
-    bool disturbs_group() const { return unit_stays_stopped || is_vacant || seen != Intervention::none; }
+    bool has_shared_fault() const { return seen == Intervention::full || seen == Intervention::unusable; }
+    bool disturbs_group() const { return unit_stays_stopped || is_vacant || (seen != Intervention::none && !has_shared_fault()); }
     bool start_is_due() const { return retry_is_due || (seen == Intervention::stopped && !unit_stays_stopped); }
 };
 

@@ -65,7 +65,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
     for (bool shrank = mine || soon || stays || any_clone; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            if (!l->wanted || l->warm.finishing() || fulfilled(l->needs, [l](Local const& n) { return n.wanted || n.hold.is_vacant || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
+            if (!l->wanted || l->warm.finishing() || can_stay(*l, [l](Local const& n) { return n.wanted || n.hold.is_vacant || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
             l->wanted = false;
             shrank = true;
         }
@@ -222,7 +222,8 @@ void Reconciler::look_only(Now now, Local& l, Effects& out) {
 }
 
 bool Reconciler::needs_met(Local const& l) const {
-    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || n.hold.is_vacant || (l.warm.ahead() && !n.warm.is_warm()); });
+    auto const is_not_awaited = [&l](Local const& n) { return l.spec->traits.floating_address && n.spec->traits.only_delays_address && (!n.wanted || n.waiting.holds_start); };
+    return l.founded && fulfilled(l.needs, [&](Local const& n) { return is_not_awaited(n) || (n.state == ResourceState::online && !n.repair.pending()) || n.hold.is_vacant || (l.warm.ahead() && !n.warm.is_warm()); });
 }
 
 // All that rests on what is gone, however far above it: the topmost goes first, so each must know, not only the next one.
@@ -235,7 +236,7 @@ void Reconciler::mark_founded(Group const& g) {
     for (bool shrank = !all_online; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm.is_warm() && !n.warm.is_warm()) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown || n.hold.is_vacant)); });
+            bool const stands = can_stay(*l, [l](Local const& n) { return (l->warm.is_warm() && !n.warm.is_warm()) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown || n.hold.is_vacant)); });
             if (!l->founded || stands) continue;
             l->founded = false;
             shrank = true;
@@ -243,12 +244,18 @@ void Reconciler::mark_founded(Group const& g) {
     }
 }
 
+// An address that is to go as well goes first, so that its clients wait instead of meeting an error.
+bool Reconciler::loses_ground(Local const& dependent, Local const& leaving) {
+    auto const still_there = [&leaving](Local const& n) { return &n != &leaving && n.state == ResourceState::online; };
+    if (dependent.warm.is_warm() && !leaving.warm.is_warm()) return false;
+    return !(dependent.wanted && dependent.founded ? can_stay(dependent, still_there) : fulfilled(dependent.needs, still_there));
+}
+
 // Nothing that can't be without this one is there any more.
 bool Reconciler::dependents_stopped(Local const& l) const {
     if (l.hold.is_vacant && l.founded) return true;
-    auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
     return std::none_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) {
-        return active(d->state) && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there);  // one that isn't found out yet may be there
+        return active(d->state) && loses_ground(*d, l);  // one that isn't found out yet may be there
     });
 }
 
@@ -256,9 +263,8 @@ bool Reconciler::dependents_stopped(Local const& l) const {
 // can't be killed, it never goes, and isn't waited for.
 bool Reconciler::bears_what_is_to_go(Local const& l) const {
     if (l.hold.is_vacant) return false;
-    auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
     return std::none_of(l.dependents.begin(), l.dependents.end(), [](Local const* d) { return d->attempts.unstoppable(); }) &&
-           std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there); });
+           std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && loses_ground(*d, l); });
 }
 
 // One resource, one step towards what is wanted.

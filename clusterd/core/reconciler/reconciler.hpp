@@ -254,6 +254,8 @@ private:
     // reconciler_holds.cpp
     void follow_hold(Local& local, GroupDecision const& decided, bool is_mine, bool is_outdated) const;
     void follow_holds(Now now, Group& group, GroupDecision const& decided, bool is_mine, bool is_outdated);
+    static void follow_full_filesystems(Now now, Group const& group);
+    static void give_fresh_start(Now now, Local& local);
     static void take_intervention(Now now, Local& local, Intervention seen);
     static bool has_served(Now now, Local const& local);
     void take_crash(Now now, Local& local, std::string const& why, Effects& out);
@@ -297,6 +299,11 @@ private:
     void take_health(Now now, Local& l, event::HealthResult const& e, Effects& out);
     template <class There>
     static bool fulfilled(Needs const& n, There const& there);
+    template <class There>
+    static bool names_any(Needs const& n, There const& there);
+    template <class There>
+    static bool can_stay(Local const& l, There const& there);
+    static bool loses_ground(Local const& dependent, Local const& leaving);
     bool owns(std::string const& group, GroupDecision const& d) const { return d.owner == self_ || (d.draining_to == self_ && let_go_.contains(group)); }
     bool group_is_mine(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
     void mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way);
@@ -348,6 +355,19 @@ bool Reconciler::fulfilled(Needs const& n, There const& there) {
     case Dependency::Kind::any: return std::any_of(n.children.begin(), n.children.end(), child);
     }
     return false;
+}
+
+template <class There>
+bool Reconciler::names_any(Needs const& n, There const& there) {
+    if (n.kind == Dependency::Kind::name) return there(*n.local);
+    return std::any_of(n.children.begin(), n.children.end(), [&](Needs const& c) { return names_any(c, there); });
+}
+
+// As names.hpp's.
+template <class There>
+bool Reconciler::can_stay(Local const& l, There const& there) {
+    auto const there_or_optional = [&](Local const& n) { return there(n) || n.spec->traits.only_delays_address; };
+    return fulfilled(l.needs, there) || (l.spec->traits.floating_address && names_any(l.needs, there) && fulfilled(l.needs, there_or_optional));
 }
 
 }  // namespace clusterd

@@ -83,7 +83,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
         if (e.intervention == Intervention::crashed) return take_crash(now, l, why, out);
         if (e.intervention == Intervention::broken && l.hold.seen != Intervention::broken)
             out.push_back(caused_by(why, record_of(Severity::error, EventKind::restarts_used_up, reasons::start_failed_after_change(why), subject(l))));
-        if (e.intervention == Intervention::broken || l.hold.seen == Intervention::broken) l.message.clear(), l.but = why;
+        if (e.intervention == Intervention::broken || l.hold.seen == Intervention::broken || l.hold.seen == Intervention::unusable) l.message.clear(), l.but = why;
         take_intervention(now, l, e.intervention);
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
         // A driver's remark replaces the one from the start or the probe.

@@ -1,4 +1,4 @@
-// Failures that are none: stops and restarts with systemctl (docs/internals/holds.md), and a fault that no failover cures.
+// Failures that are none: stops and restarts with systemctl (docs/internals/holds.md), and faults that no failover cures.
 // A part of the reconciler.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/caused_event.hpp"
@@ -55,12 +55,24 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
         member->fault.has_served = member->fault.has_served && came_for_it;
         if (decided.owner != self_ || now.mono >= member->fault.in_place_until) member->fault.in_place_until = long_ago;
     }
+    follow_full_filesystems(now, group);
     if (!std::exchange(group.is_disturbed, is_disturbed) || is_disturbed) return;
-    for (Local* member : group.members) {
-        if (member->state == ResourceState::online && !is_foundation(*member->spec))
-            member->health.begin_start_periods(now.mono, member->spec->health);
-        if (std::exchange(member->failed_during_hold, false)) member->restarts.delay_start(long_ago);
-    }
+    for (Local* member : group.members) give_fresh_start(now, *member);
+}
+
+void Reconciler::follow_full_filesystems(Now now, Group const& group) {
+    std::set<Local const*> users;
+    for (Local const* member : group.members)
+        if (member->hold.seen == Intervention::full) users.insert(member->dependents.begin(), member->dependents.end());
+    for (Local* member : group.members)
+        if (std::exchange(member->hold.rests_on_full_filesystem, users.contains(member)) && !users.contains(member))
+            give_fresh_start(now, *member);
+}
+
+void Reconciler::give_fresh_start(Now now, Local& local) {
+    if (local.state == ResourceState::online && !is_foundation(*local.spec))
+        local.health.begin_start_periods(now.mono, local.spec->health);
+    if (std::exchange(local.failed_during_hold, false)) local.restarts.delay_start(long_ago);
 }
 
 void Reconciler::take_intervention(Now now, Local& local, Intervention seen) {
@@ -128,14 +140,16 @@ bool Reconciler::is_excused(Local const& local) const {
     if (is_foundation(*local.spec)) return local.hold.is_vacant;
     Group const& group = groups_[local.place];
     auto const is_disturbed = [this](std::optional<std::size_t> place) { return place && groups_[*place].is_disturbed; };
-    return group.is_disturbed || is_disturbed(group.after) || is_disturbed(group.with);
+    return local.hold.rests_on_full_filesystem || group.is_disturbed || is_disturbed(group.after) || is_disturbed(group.with);
 }
 
 bool Reconciler::restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const {
     if (is_excused(local)) {
         local.restarts.delay_start(now.mono + restart_pace_during_hold);
+        auto const reason =
+            local.hold.rests_on_full_filesystem ? reasons::failure_on_full_filesystem : reasons::failure_during_hold;
         if (!std::exchange(local.failed_during_hold, true))
-            out.push_back(record_of(Severity::info, EventKind::note, reasons::failure_during_hold(why), subject(local)));
+            out.push_back(record_of(Severity::info, EventKind::note, reason(why), subject(local)));
         return true;
     }
     if (!local.fault.lasts()) return false;

@@ -48,6 +48,9 @@ void Reconciler::take_repair_result(Now now, Local& l, event::ResourceChanged co
     if (e.state == ResourceState::online) {
         out.push_back(record_of(Severity::warning, EventKind::repaired, reasons::resource_repaired(r.cause), subject(l)));
         r.cause.clear();
+        if (e.intervention == Intervention::unusable || l.hold.seen == Intervention::unusable) l.but = e.message;
+        take_intervention(now, l, e.intervention);
+        run_checks(l, is_to_be_checked(l), out);
     } else if (!e.obstacle.empty()) {
         r.due = now.mono + recheck_when_urgent;
     } else if (e.state == ResourceState::failed && e.restart_here && ++r.failed_attempts < repair_attempts) {

@@ -76,6 +76,7 @@ std::string Reconciler::unstoppable(GroupSpec const& g) const {
 // ---- the report -----------------------------------------------------------------------------------------------------------------
 
 Health Reconciler::health_of(Local const& l) {
+    if (l.hold.seen == Intervention::unusable) return Health::failed;
     if (l.state == ResourceState::online && (shown_obstacle(l) || l.repair.pending())) return Health::degraded;
     Health const checked = l.health.worst();
     return !l.but.empty() && (checked == Health::ok || checked == Health::none) ? Health::degraded : checked;
@@ -84,7 +85,7 @@ Health Reconciler::health_of(Local const& l) {
 // A resource whose restarts are used up is failed for everyone who looks, though it was cleaned up.
 ResourceState Reconciler::shown_state(Local const& l) {
     if (l.hold.seen == Intervention::broken) return ResourceState::failed;
-    if (l.hold.seen != Intervention::none) return l.hold.seen == Intervention::stopped ? ResourceState::offline : ResourceState::online_pending;
+    if (l.hold.seen != Intervention::none && !l.hold.has_shared_fault()) return l.hold.seen == Intervention::stopped ? ResourceState::offline : ResourceState::online_pending;
     return (l.restarts.gave_up() || l.warm.failed_ahead()) && l.state == ResourceState::offline ? ResourceState::failed : l.state;
 }
 
@@ -102,7 +103,8 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .probation = l.probation,
             .held = l.hold.unit_stays_stopped && l.hold.was_owner,
             .fault_follows = l.fault.lasts(),
-            .disabled = l.hold.is_disabled && l.hold.unit_stays_stopped};
+            .disabled = l.hold.is_disabled && l.hold.unit_stays_stopped,
+            .shared_fault = l.hold.seen == Intervention::unusable};
 }
 
 bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool giving_up) {

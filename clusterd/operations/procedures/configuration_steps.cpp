@@ -5,6 +5,7 @@
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/edit/command_stamp.hpp"
 #include "config/parse.hpp"
 
 #include <fmt/format.h>
@@ -35,7 +36,7 @@ MountProgress mount_progress(Status const& status, Texts const& resources) {
 }  // namespace
 
 std::string configuration_digest(std::string const& xml) {
-    return hex_text(hash_config(xml));
+    return hex_text(hash_config(editing::without_stamp(xml)));
 }
 
 bool is_configured(MachinePair& pair, std::string const& resource) {
@@ -50,7 +51,7 @@ NodeIndex index_in(Status const& status, std::string const& node) {
 
 void activate(MachinePair& pair, std::string const& xml, std::string const& over) {
     auto const failure = pair.attempt([&] { pair.apply(xml, over); });
-    if (failure && pair.nodes[0]->configuration() != xml) throw Stop{*failure};
+    if (failure && configuration_digest(pair.nodes[0]->configuration()) != configuration_digest(xml)) throw Stop{*failure};
 }
 
 // The leader refuses this command while another change is in progress. Without a time, it would confirm a configuration.

@@ -7,6 +7,7 @@
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/edit/command_stamp.hpp"
 
 namespace clusterd::procedures {
 
@@ -37,8 +38,11 @@ std::vector<Machine*> MachinePair::machines() const {
 }
 
 void MachinePair::apply(std::string const& xml, std::string const& over) {
-    if (hash_config(nodes[0]->configuration()) == hash_config(xml)) return;
-    give({.verb = Verb::apply, .config = unread_config(xml), .base = hash_config(over)});
+    std::string const active = nodes[0]->configuration();
+    if (editing::without_stamp(active) == editing::without_stamp(xml)) return;
+    // `over` may be what an earlier step has applied, which has got its stamp here.
+    std::string const& base = editing::without_stamp(active) == editing::without_stamp(over) ? active : over;
+    give({.verb = Verb::apply, .config = unread_config(editing::with_stamp(xml, base)), .base = hash_config(base)});
 }
 
 void MachinePair::await(Duration limit, std::function<std::string()> const& obstacle, int code) {

@@ -287,7 +287,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
             .refused = [this](event::ResourceChanged refusal) { queue_.dispatch(std::move(refusal)); },
             .status = [this] { return node_.status(loop_.now()); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
-    managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
+    managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, options_.state_dir, store_->loaded().decision);
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
     hosts_->on_old_host([this](int format) {
         if (format > 3) return versions_.found_fifth_format_hosts(self_);
@@ -374,7 +374,7 @@ void Worker::create_standby() {
             .decision = [this] { return node_.decision(); },
             .node = [this] { return report_->takeover_problems(); },
             .tell = [this](std::string const& line) { peer_.send_line(line); },
-            .peer_reported = [this](Readiness const& peer) { managed_mounts_->identify(peer); },
+            .reported = [this](Readiness const& report, Readiness const* own) { managed_mounts_->identify(report, own); },
             .test_vote = [this](std::function<void()> done) { quorum_->test_write(std::move(done)); },
             .still_serves = [this](GroupSpec const& group) { return finishing::has_warm_servers_here(node_, group); }},
         std::vector{options_.state_dir, options_.run_dir});

@@ -19,3 +19,9 @@ mutant("reboot-starts-a-disabled-unit", "A unit that was disabled on its owner s
        (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "std::optional<NodeIndex>()"))
 mutant("systemd-restarts-for-ever", "A service that systemd restarts without success never fails over.",
        ("reconciler_holds.cpp", "bool const is_free = «has_served(now, local)»", "true"))
+mutant("full-filesystem-moves-its-group", "The failures on a full filesystem cause failovers.",
+       ("reconciler_holds.cpp", "return «local.hold.rests_on_full_filesystem» ||", "false"))
+mutant("shared-fault-excuses-the-group", "While a share lacks its directory, a failing server never fails over.",
+       ("hold_state.hpp", "Intervention::none && «!has_shared_fault()»", "true"))
+mutant("address-outlasts-its-shares-in-a-move", "Clients meet the address after their share has gone.",
+       ("reconciler.cpp", "return !(«dependent.wanted && dependent.founded» ?", "true"))

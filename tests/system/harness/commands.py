@@ -18,14 +18,16 @@ class Commands:
             return self.run(["bash", "-ec", prepared], timeout=timeout).stdout
 
     def clusterctl(self, *arguments, code=0, **options):
-        """Shows the command and its screen, and returns the screen. A single argument is split as a shell would split it."""
+        """Shows the command and its screen, and returns the screen. A single argument is split as a shell would split it.
+
+        The `code` None accepts any exit status."""
         words = shlex.split(arguments[0]) if len(arguments) == 1 else list(map(str, arguments))
         command = shlex.join(["clusterctl", *words])
         typed(self.name, command)
         with spending("clusterctl " + next((word for word in words if not word.startswith("-")), "")):
             done = self.run(["clusterctl", *words], **{"check": False, "timeout": 1200, **options})
         show(done.stdout + done.stderr)
-        if done.returncode != code:
+        if code is not None and done.returncode != code:
             raise LabError(f"'{command}' exited with {done.returncode} instead of {code}: {(done.stderr or done.stdout)[-600:]}")
         return done.stdout if "--json" in words else done.stdout + done.stderr
 

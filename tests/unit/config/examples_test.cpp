@@ -54,6 +54,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     Spec wanted;
     wanted.cluster = "shop";
     wanted.version = 1;
+    wanted.defaults = Defaults::v0_6;
     wanted.nodes[0] = {"alpha", {{"192.168.50.1", 7780}, {"10.0.0.11", 7780}}};
     wanted.nodes[1] = {"beta", {{"192.168.50.2", 7780}, {"10.0.0.12", 7780}}};
     wanted.quorum_disk = "/dev/disk/by-id/scsi-36001405a";
@@ -70,14 +71,14 @@ TEST(Examples, WebIsReadIntoEveryField) {
                          {"stop-timeout", "5s"},
                          {"ready", "http:80/healthz"},
                          {"warm", "yes"},
+                         {"fault-follows", "restart"},
                          {"working-directory", "/"}};
     server.depends = {Dependency::Kind::name, "web-ip", {}};
     server.online_timeout = 10s;
     server.offline_timeout = 15s;
     HealthSpec http;
     http.type = "http";
-    http.attributes = {{"url", "http://10.0.0.100/healthz"}, {"status", "200-399"}, {"method", "GET"}, {"tls-verify", "yes"}};
-    http.timeout = 300ms;
+    http.attributes = {{"url", "http://10.0.0.100/healthz"}, {"status", "200-399"}, {"method", "GET"}, {"tls-verify", "yes"}, {"patience", "30s"}};
     HealthSpec processes;
     processes.type = "process";
     processes.attributes = {{"min", "2"}};

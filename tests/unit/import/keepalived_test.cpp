@@ -301,8 +301,10 @@ TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
          {"pidof exim || systemctl stop keepalived.service", "sh -c 'killall -0 exim || /usr/bin/killall keepalived'",
           "/etc/init.d/keepalived stop", "service keepalived restart", "kill $(cat /run/keepalived.pid)"})
         EXPECT_THAT(findings(command), HasSubstr("a.conf:2: differs: script: the command stops or restarts keepalived")) << command;
-    for (char const* const command : {"killall -0 keepalived", "/etc/keepalived/probe stop",
-                                      "sh -c 'pidof keepalived || systemctl stop exim'", "pkill -HUP keepalived"})
+    for (char const* const command :
+         {"killall -0 keepalived", "sh -c 'pidof keepalived || systemctl stop exim'", "pkill -HUP keepalived"})
+        EXPECT_THAT(findings(command), HasSubstr("differs: script: the command looks for keepalived")) << command;
+    for (char const* const command : {"/etc/keepalived/probe stop", "/etc/keepalived/probe status", "killall -0 exim"})
         EXPECT_EQ(findings(command), "") << command;
     EXPECT_THAT(findings_of(keepalived({instance("notify_fault \"pkill keepalived\"")})), HasSubstr("4: differs: notify_fault"));
 }

@@ -56,6 +56,11 @@ REASON(failure_during_hold, "cause",
        "A program may exit because a unit that it needs was stopped with systemctl. It is started again every few seconds.",
        "Start the stopped unit.")
 
+REASON(failure_on_full_filesystem, "cause",
+       "{cause}. Its filesystem is full, so this does not count as a failure",
+       "The filesystem would be just as full on the other node. The resource is started again every few seconds.",
+       "Delete some data, or enlarge the filesystem.")
+
 REASON(fault_followed_group, "cause",
        "{cause}. It has failed on both nodes, so it is restarted on this node from now on",
        "The resource has `fault-follows=\"restart\"`. Another failover would not help, and would interrupt the whole group.",

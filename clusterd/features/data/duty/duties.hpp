@@ -25,6 +25,9 @@ std::unique_ptr<Duty> make_files_duty(DutyContext const& context, DutyPost& post
 // lets root perform the steps of messages/mirror_step.hpp with the verb "step".
 std::unique_ptr<Duty> make_mirror_duty(DutyContext const& context, DutyPost& post);
 
+// The duty "seals". It lifts the seal from the mount point of a <filesystem> that has left the configuration.
+std::unique_ptr<Duty> make_seals_duty(DutyContext const& context, DutyPost& post);
+
 // The duty "storage". It watches the storage below this node's databases, mirrors and copied directories, names a fault in status,
 // and tells the core, which decides what follows (core/copies/storage_health.hpp).
 std::unique_ptr<Duty> make_storage_duty(DutyContext const& context, DutyPost& post);

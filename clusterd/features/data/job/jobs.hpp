@@ -15,6 +15,9 @@ void run_mirror_job(JobChannel& channel);
 // Measures the free space of filesystems (features/data/duty/space_duty.hpp).
 void run_space_job(JobChannel& channel);
 
+// The job of the duty "seals". Its order is the list of the cluster's mount points.
+void run_seals_job(JobChannel& channel);
+
 // The job "grow" (duty/volume_grower.hpp). Its order is a list of the daemon's socket, a <filesystem> and a percentage.
 void run_grow_job(JobChannel& channel);
 

@@ -4,6 +4,7 @@
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/edit/command_stamp.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -31,7 +32,7 @@ std::string mark_of_removal(MachinePair& pair, DatabaseHandBack const& plan) {
 
 void remove_handed_database(MachinePair& pair, DatabaseHandBack const& plan, HandBackMeans const& means) {
     pair.give({.verb = Verb::apply,
-               .config = unread_config(means.proposed),
+               .config = unread_config(editing::with_stamp(means.proposed, means.active)),
                .base = hash_config(means.active),
                .reason = mark_of_removal(pair, plan)});
 }

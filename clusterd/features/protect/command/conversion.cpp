@@ -23,6 +23,15 @@ editing::ElementText child_called(editing::ElementText const& parent, std::strin
     return child == parent.children.end() ? editing::ElementText() : *child;
 }
 
+// A command writes only patient checks of the service itself.
+bool may_be_guessed(editing::ElementText const& check, std::string const& host, editing::ElementText const& group) {
+    auto const has_host = [&host](editing::ElementText const& each) {
+        return each.tag == "ip-address" && each.value("address").starts_with(host + "/");
+    };
+    bool const is_own = host == "127.0.0.1" || host == "::1" || std::ranges::any_of(group.children, has_host);
+    return check.attribute("patience") != nullptr || (is_own && check.attribute("timeout") == nullptr);
+}
+
 }  // namespace
 
 std::string without_finishing(std::string const& xml, applications::Plan& plan) {
@@ -45,9 +54,8 @@ std::string with_present_ports(std::string const& xml, applications::Facts const
             auto const url = parse_url(check.value("url"));
             std::string const port = url ? std::to_string(url->port) : check.value("port");
             auto const is_checked = [&port](auto const& each) { return std::to_string(each.second) == port; };
-            if (port.empty() || check.attribute("patience") == nullptr || std::ranges::any_of(unit->listeners, is_checked))
-                continue;
             std::string const host = url ? url->host : check.value("address");
+            if (port.empty() || !may_be_guessed(check, host, group) || std::ranges::any_of(unit->listeners, is_checked)) continue;
             auto const is_elsewhere = [&host](auto const& each) {
                 return !each.first.empty() && each.first != "0.0.0.0" && each.first != host;
             };

@@ -183,14 +183,27 @@ void guard_cron_files(Texts const& paths, std::string const& group, bool starts_
     }
 }
 
-void release_cron_jobs(std::string const& unit) {
+namespace {
+
+void release_cron_jobs_if(std::function<bool(std::string const& unit)> const& is_released) {
     for (std::string const& pattern : Texts{"/etc/crontab", "/etc/cron.*/*", user_cron_table("*")})
         for (std::string const& path : machine::paths_matching(pattern)) {
             std::string const text = std::filesystem::is_symlink(path) ? "" : machine::text_of_file(path);
             CronFormat const format = machine::cron_format_of(path);
-            if (cron_unit_of(machine::group_of_cron_guard(text, format)) == unit)
+            std::string const group = machine::group_of_cron_guard(text, format);
+            if (!group.empty() && is_released(cron_unit_of(group)))
                 rewrite_cron_file(path, machine::without_cron_guard(text, format));
         }
+}
+
+}  // namespace
+
+void release_cron_jobs(std::string const& unit) {
+    release_cron_jobs_if([&unit](std::string const& each) { return each == unit; });
+}
+
+void release_cron_jobs_except(Names const& units) {
+    release_cron_jobs_if([&units](std::string const& each) { return !units.contains(each); });
 }
 
 }  // namespace clusterd::applications

@@ -32,6 +32,7 @@ inline bool is_cron_unit(std::string const& unit) {
 void guard_cron_files(Texts const& paths, std::string const& group, bool starts_unit);
 // Takes the guard out of this node's cron files that depend on the unit, if there are any. Throws Stop.
 void release_cron_jobs(std::string const& unit);
+void release_cron_jobs_except(Names const& units);
 
 // A unit's file and drop-ins that no package has, except those of clusterd and of generators.
 Texts own_unit_files(ServiceDescription const& service);

@@ -106,7 +106,8 @@ std::string group_xml(Plan const& plan) {
                                         .depends = stem + "-ip",
                                         .address = plan.address.address,
                                         .port = index == 0 ? plan.port : 0,
-                                        .profile = profile};
+                                        .profile = profile,
+                                        .defaults = newest_defaults};
         if (plan.further_ports.contains(unit)) service.port = plan.further_ports.at(unit);
         if (gets_trials(unit, profile)) service.attributes.emplace_back("trial", "yes");
         if (finishes) service.attributes.emplace_back("warm", "yes");

@@ -39,6 +39,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
     all.push_back({"space", run_space_job});
+    all.push_back({"seals", run_seals_job});
     all.push_back({"backups", backups::run_backups_job});
     all.push_back({"grow", run_grow_job});
     all.push_back({"storage", run_storage_job});

@@ -13,6 +13,7 @@
 #include "clusterd/programs/clusterctl/commands/own_addresses.hpp"
 #include "clusterd/programs/clusterctl/commands/renumber_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
+#include "clusterd/programs/clusterctl/commands/unseen_changes.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/text/questions.hpp"
@@ -20,6 +21,7 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "config/default_sets.hpp"
+#include "config/edit/command_stamp.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
 #include "config/text/standard_text.hpp"
@@ -62,6 +64,7 @@ struct How {
     std::string force = {};    // its path once more, if it may be overwritten
     std::optional<Hash> edited_from = {};  // The configuration that has to be active now.
     AroundApply around = {};
+    enum class Source : std::uint8_t { command, editor, file, revision } source = Source::command;
 };
 
 CheckedFile kept_revision(Options const& options, std::uint64_t number) {
@@ -105,16 +108,28 @@ bool warn_about_dropped_defaults(Spec const& active, CheckedFile const& file) {
     return true;
 }
 
+[[noreturn]] void refuse_to_undo(Options const& options, std::string const& undone) {
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error()};
+    throw Stop{exit_refused, fmt::format("refused: the file would undo the changes to {}. To apply it anyway, add --revision {}", undone, status->origin.revision)};
+}
+
 int apply_checked(Options const& options, CheckedFile file, std::string const& shown_as, How const& how) {
     if (how.only_over) expect_revision(options, *how.only_over);
     Counts const counts = what_counts(options);
     Hash const base = hash_config(counts.xml);
     if (how.edited_from && *how.edited_from != base) throw Stop{exit_refused, "refused: the configuration has just been changed by another command. Run your command again"};
+    bool const is_written_by_hand = how.source == How::Source::file || how.source == How::Source::editor;
+    std::string const written = is_written_by_hand ? file.xml : std::string();
+    if (how.source == How::Source::command || how.source == How::Source::editor) file.xml = editing::with_stamp(file.xml, counts.xml);
     if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     advise_renumbering(options, counts.spec, file.spec);
     bool const asks = !how.yes && user_can_answer();  // A script has agreed by calling the command.
+    // Whoever names the active revision has seen it.
+    std::string const undone = is_written_by_hand && !how.only_over ? warn_about_unseen_changes(options, counts.xml, written) : "";
+    if (!undone.empty() && !asks && file.spec.defaults >= Defaults::v0_6) refuse_to_undo(options, undone);
     auto const share_secrets = [&] { share_credentials(options, credential_files(file.spec, file.telling), credential_files(counts.spec, counts.telling)); };
     if (!asks) share_secrets();
     std::optional<NewQuorumDisk> disk;
@@ -127,8 +142,9 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     warn_about_own_addresses(options, file.spec);
     bool const keeps_former_address = warn_about_former_addresses(counts.spec, file.spec);
     bool const drops_defaults = warn_about_dropped_defaults(counts.spec, file);
-    bool const risky = show_preflight(options, preflight) || keeps_former_address || drops_defaults;
-    if (asks && !user_agrees(risky ? "Apply it anyway?" : "Apply it?")) throw Stop{exit_failed, "not applied; nothing was changed"};
+    bool const drops_jobs = how.source != How::Source::command && warn_about_dropped_jobs(counts.spec, file.spec);
+    bool const risky = show_preflight(options, preflight) || keeps_former_address || drops_defaults || drops_jobs;
+    if (asks && !user_agrees(!undone.empty() ? "This undoes the changes to " + undone + ". Apply it anyway?" : risky ? "Apply it anyway?" : "Apply it?")) throw Stop{exit_failed, "not applied; nothing was changed"};
     if (asks) share_secrets();
     if (disk) disk->prepare(file.xml.size());
     Command command;
@@ -136,10 +152,15 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     command.config = unread_config(std::move(file.xml));
     command.base = base;
     command.confirm_ms = to_ms(how.confirm);
-    if (how.around) return how.around([&] { return give_or_stop(options, command); });
-    if (!disk) return give_or_stop(options, std::move(command));
+    auto const give_it = [&] {
+        int const code = give_or_stop(options, command);
+        if (code != exit_refused && !undone.empty() && !asks) report_undone_changes(options, undone);
+        return code;
+    };
+    if (how.around) return how.around(give_it);
+    if (!disk) return give_it();
     try {
-        int const code = give_or_stop(options, std::move(command));
+        int const code = give_it();
         if (code == exit_refused) disk->undo();
         return code == exit_done ? disk->await_vote() : code;
     } catch (Stop const& stop) {
@@ -194,7 +215,8 @@ int adopt_defaults(Options const& options, How how) {
     return apply_checked(options, checked_text(adopted, "the configuration", MachineChecks::skipped), "this command", how);
 }
 
-int edit(Options const& options, How const& how) {
+int edit(Options const& options, How how) {
+    how.source = How::Source::editor;
     std::string const before = what_counts(options).xml;
     Draft draft(before);
     run_editor(draft.path());
@@ -226,6 +248,8 @@ int plan_apply(Options const& options, std::string const& path) {
     warn_about_own_addresses(options, file.spec);
     warn_about_former_addresses(counts.spec, file.spec);
     warn_about_dropped_defaults(counts.spec, file);
+    warn_about_dropped_jobs(counts.spec, file.spec);
+    warn_about_unseen_changes(options, counts.xml, file.xml);
     if (!options.json) show_preflight(options, preflight);
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
 }
@@ -268,7 +292,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     };
     auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only the parts that differ");
     apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
-    apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active").type_name("N");
+    apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active, even if it undoes changes of commands").type_name("N");
     apply.add_flag("--new-defaults", asked->new_defaults, "Without FILE: show what the defaults of this version would change, and adopt them");
     common(apply);
     apply.callback([&options, &chosen, asked] {
@@ -277,7 +301,8 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
             if (asked->new_defaults) return adopt_defaults(options, asked->how());
             if (asked->path.empty() && !asked->revision) throw Stop{exit_usage, "specify a FILE or --revision N"};
             std::string const shown_as = asked->path.empty() ? fmt::format("revision {}", *asked->revision) : asked->path;
-            How const how = asked->how();
+            How how = asked->how();
+            how.source = asked->path.empty() ? How::Source::revision : How::Source::file;
             return apply_checked(options, asked->path.empty() ? kept_revision(options, *asked->revision) : checked_file(asked->path), shown_as, how);
         };
     });

@@ -87,8 +87,9 @@ std::string escape_unit_path(std::string const& path) {
     return name;
 }
 
-ManagedMounts::ManagedMounts(Loop& loop, NodeIndex self, std::string run_dir, DecisionPtr const& stored)
-    : loop_(loop), self_(self), run_dir_(std::move(run_dir)), stored_(stored) {
+ManagedMounts::ManagedMounts(Loop& loop, NodeIndex self, std::string run_dir, std::string const& state_dir,
+                             DecisionPtr const& stored)
+    : loop_(loop), self_(self), run_dir_(std::move(run_dir)), stored_(stored), known_(loop, state_dir) {
     if (stored_) return;
     first_wait_ = loop_.at(loop_.now().mono + first_decision_timeout, [this] {
         first_wait_.reset();
@@ -103,6 +104,7 @@ void ManagedMounts::follow(ConfigPtr const& config, DecisionPtr const& decision,
     decision_ = decision;
     has_permit_ = has_permit;
     if (decision_) stored_.reset();
+    if (reconfigured) known_.follow(config_->spec);
     write_policies();
     if (reconfigured) update_drop_ins();
 }
@@ -121,14 +123,8 @@ void ManagedMounts::note_ended_maintenance(Decision const& next) {
     }
 }
 
-void ManagedMounts::identify(Readiness const& peer) {
-    bool changed = false;
-    for (auto const& [resource, setting] : peer.settings) {
-        bool const on_standby = std::find(peer.looked_at.begin(), peer.looked_at.end(), resource) != peer.looked_at.end();
-        if (setting.kind == Setting::filesystem && !on_standby)
-            changed = std::exchange(uuids_[setting.name], setting.value) != setting.value || changed;
-    }
-    if (changed && config_) write_policies();
+void ManagedMounts::identify(Readiness const& report, Readiness const* own) {
+    if (known_.learn(report, own) && config_) write_policies();
 }
 
 MountPolicy::Action ManagedMounts::action_for(GroupSpec const& group, ResourceSpec const& filesystem) const {
@@ -156,8 +152,8 @@ void ManagedMounts::write_policies() {
     for (GroupSpec const& group : config_->spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             if (!descriptor_of(resource).mounts) continue;
-            auto const uuid = uuids_.find(resource.attributes.at("device"));
-            wanted[resource.name] = {action_for(group, resource), uuid == uuids_.end() ? "" : uuid->second};
+            std::string const& device = resource.attributes.at("device");
+            wanted[resource.name] = {action_for(group, resource), known_.uuid_of(device), known_.is_binding(device)};
         }
     std::error_code error;
     for (auto const& [name, policy] : policies_)

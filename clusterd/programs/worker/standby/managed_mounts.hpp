@@ -4,6 +4,7 @@
 
 #include "clusterd/core/model/decision.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/programs/worker/standby/known_filesystems.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "resources/storage/mount_policy.hpp"
 
@@ -16,12 +17,12 @@ namespace clusterd {
 class ManagedMounts {
 public:
     // `stored` is the decision in the state directory, or null if this node has never been in a cluster.
-    ManagedMounts(Loop& loop, NodeIndex self, std::string run_dir, DecisionPtr const& stored);
+    ManagedMounts(Loop& loop, NodeIndex self, std::string run_dir, std::string const& state_dir, DecisionPtr const& stored);
 
     // Called after each step of the core, before its effects. Does nothing if its arguments are the same as before.
     void follow(ConfigPtr const& config, DecisionPtr const& decision, bool has_permit);
-    // Learns the UUIDs of the filesystems that the peer has mounted.
-    void identify(Readiness const& peer);
+    // Learns the UUIDs of the filesystems that are mounted, as KnownFilesystems::learn() does.
+    void identify(Readiness const& report, Readiness const* own);
 
 private:
     MountPolicy::Action action_for(GroupSpec const& group, ResourceSpec const& filesystem) const;
@@ -36,7 +37,7 @@ private:
     ConfigPtr config_;
     DecisionPtr decision_;
     bool has_permit_ = false;
-    std::map<std::string, std::string> uuids_;      // by device
+    KnownFilesystems known_;
     std::map<std::string, MountPolicy> policies_;   // by resource, as written
     Loop::HandlePtr first_wait_;                    // set while a new node waits for its first decision
     std::map<std::string, Loop::HandlePtr> grace_;  // by group; set for a short time after its maintenance has ended

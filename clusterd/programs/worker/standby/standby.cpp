@@ -149,6 +149,7 @@ void Standby::finish() {
     std::stable_sort(next_.remarks.begin(), next_.remarks.end(), by_resource);
     std::stable_sort(next_.settings.begin(), next_.settings.end(), by_resource);
     both_.own = next_;
+    callbacks_.reported(*both_.own, &*both_.own);
     tell_own();
     Instant const now = loop_.now().mono;
     // Inspections that take long are repeated less often.
@@ -201,7 +202,7 @@ void Standby::take_peer_report(std::string_view json) {
     clock_apart_ms_ = unconfirmed ? 0 : apart;
     if (unconfirmed) callbacks_.tell(peer_line(PeerMessage::readiness_request));
     both_.peer = std::move(*told);
-    callbacks_.peer_reported(*both_.peer);
+    callbacks_.reported(*both_.peer, both_.own ? &*both_.own : nullptr);
     look_soon_if_lacking();
 }
 

@@ -26,7 +26,7 @@ public:
         std::function<DecisionPtr()> decision;     // who has what; null: nothing is decided yet
         std::function<std::vector<Finding>()> node;   // what the node itself lacks
         std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
-        std::function<void(Readiness const&)> peer_reported;
+        std::function<void(Readiness const&, Readiness const* own)> reported;  // by either node
         std::function<void(std::function<void()> done)> test_vote;  // Makes a test write to the third vote.
         std::function<bool(GroupSpec const&)> still_serves;         // Its warm servers run here, which proves that they can.
     };

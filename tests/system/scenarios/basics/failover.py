@@ -13,7 +13,7 @@ def readme_configuration(permit):
     """The machines have one link."""
     xml = re.search(r"```xml\n(.*?)```", pathlib.Path(TOP, "README.md").read_text(), re.S)[1]
     timing = f'<timing heartbeat="{permit // 16}ms" suspect="{permit // 3}ms" permit="{permit}ms" kill="{permit // 8}ms"/>'
-    return re.sub(r'<link address="192[^>]*>', "", xml).replace("<group", timing + "<group").replace('"300ms"', '"1s"')
+    return re.sub(r'<link address="192[^>]*>', "", xml).replace("<group", timing + "<group")
 
 
 def page():

@@ -29,8 +29,7 @@ def adapted(text):
     text = text.replace('<timing profile="default"/>', "")
     if "<timing" not in text:
         text = text.replace("<quorum ", TIMING + "<quorum ", 1)
-    for there, here in (("192.168.50.", "10.0.0.1"), ("10.0.0.254", CLIENT), ("/dev/disk/by-id/scsi-36001405b", "/dev/data"),
-                        ('every="1s" timeout="500ms"', 'every="2s" timeout="2s"')):
+    for there, here in (("192.168.50.", "10.0.0.1"), ("10.0.0.254", CLIENT), ("/dev/disk/by-id/scsi-36001405b", "/dev/data")):
         text = text.replace(there, here)
     return text
 

@@ -8,8 +8,9 @@ import uuid
 
 from harness.exampleclients import http, postgres, redis
 from harness.network import SERVICE
+from harness.protect_steps import await_all_well
 from harness.votes import QUORUM
-from scenarios.containers.fileserver import GANESHA_CONF, INCLUDE
+from scenarios.containers.fileserver import INCLUDE
 from tools import run
 
 
@@ -114,13 +115,17 @@ class FileServer(Example):
     question = staticmethod(smb("pictures"))
 
     def fill(self, folder):
-        for name in ("docs", "pictures", "media", ".ganesha/v4recov/node0", ".ganesha/v4old/node0"):
+        for name in ("docs", "pictures"):
             os.makedirs(os.path.join(folder, name))
 
     def prepare(self, pair, node):
         start_samba_at_boot(node)
-        node.write("/etc/ganesha/ganesha.conf", GANESHA_CONF)
-        enable(node, "nfs-ganesha.service", "rpcbind.service", "rpcbind.socket")
+        with open(node.root + "/etc/samba/smb.conf", "a") as file:
+            file.write("[global]\nnetbios name = OFFICE\n")
+        run(["groupadd", "--root", node.root, "--gid", "2000", "office"])
+
+    def after(self, pair):
+        await_all_well(pair)
 
 
 class Mirror(Example):

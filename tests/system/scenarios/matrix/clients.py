@@ -6,8 +6,9 @@ import socket
 import threading
 import time
 
+from harness.classic_pair import smbclient
 from harness.network import SERVICE
-from tools import LabError, run
+from tools import LabError
 
 PORT = 8080
 # As with SQLite, a reader waits for a writer. The front page therefore hangs while the disk does.
@@ -121,13 +122,10 @@ class Client(threading.Thread):
 class ShareClient(Client):
     interval_s = 1
 
-    def smbclient(self, command, seconds):
-        return run(["timeout", seconds, "smbclient", "-N", "-p", "445", f"//{SERVICE}/{self.name}", "-c", command]).stdout
-
     def write(self, number):
         socket.create_connection((SERVICE, 445), timeout=0.5).close()
-        self.smbclient(f"put /etc/debian_version note-{number}", 10)
+        smbclient(self.name, f"put /etc/debian_version note-{number}", 10)
         return ""
 
     def read(self):
-        return set(map(int, re.findall(r"note-(\d+) +\w+ +[1-9]", self.smbclient("ls", 30))))
+        return set(map(int, re.findall(r"note-(\d+) +\w+ +[1-9]", smbclient(self.name, "ls"))))

@@ -1,13 +1,9 @@
 """The three reference pairs. Each has the group "notes", and clients that write to it."""
-import contextlib
-
-from harness.fault_disk import FaultDisk
-from harness.machine import Loop
-from harness.network import SERVICE, ip
+from harness import classic_pair
+from harness.network import SERVICE
 from harness.protect_steps import patiently
-from harness.votes import QUORUM
-from scenarios.matrix.clients import PORT, Client, ShareClient, install_application, request
-from tools import LabError, run
+from scenarios.matrix.clients import Client, ShareClient, install_application, request
+from tools import LabError
 
 GROUP = "notes"
 ACCOUNT = "User=notes\nStateDirectory=notes"
@@ -89,49 +85,22 @@ class Containers(Site):
 
 
 class Classic(Site):
-    """A node's disk faults strike its path to the shared disk. lab-faultdisk keeps that disk's reservations."""
+    """The pair of the manual's page, with the matrix's program. A node's disk faults strike its path to the shared disk."""
     options, permit_s = {}, 3
-    XML = f"""<cluster name="office">
-  <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
-  <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
-  <quorum disk="{QUORUM}"/>
-  <timing heartbeat="150ms" suspect="900ms" permit="3s" kill="750ms"/>
-  <group name="{GROUP}">
-    <disk name="disk" device="/dev/cabinet" protection="reservation"/>
-    <filesystem name="data" device="/dev/cabinet1" mount="/srv/notes" type="ext4" depends="disk"/>
-    <service name="server" unit="notes.service" depends="data">
-      <health type="http" url="http://127.0.0.1:{PORT}/" every="2s" timeout="2s"/>
-    </service>
-    <file-share name="share" protocol="smb" path="/srv/notes/share" guest="yes" options="sync always = yes" depends="data"/>
-    <ip-address name="address" address="{SERVICE}/24" interface="eth0" depends="server and share"/>
-  </group>
-</cluster>
-"""
 
     def build(self):
-        pair, image = self.pair, f"{self.pair.base}/cabinet.img"
-        run(["install", "-d", "-m", "777", f"{pair.base}/cabinet/share"])
-        run(["mkfs.ext4", "-q", "-m", "0", "-d", f"{pair.base}/cabinet", image, "256M"])
-        self.cabinet = FaultDisk(pair.bin_dir, image, *pair.nodes, is_shared=True)
-        self.quorum = FaultDisk(pair.bin_dir, pair.disks[QUORUM], *pair.nodes)
-        ip("link add direct type bridge", "link set direct up")
-        for node in pair.both:
-            node.switches.append("direct")
-            node.write("/etc/systemd/network/11-eth1.network",
-                       f"[Match]\nName=eth1\n[Network]\nAddress=192.168.50.{node.number}/24\nLinkLocalAddressing=no\n")
-            node.write("/etc/samba/smb.conf",
-                       "[global]\nmap to guest = bad user\nload printers = no\ninclude = /run/samba/clusterd.conf\n")
-            install_application(node, "Environment=STATE_DIRECTORY=/srv/notes")
-            node.devices["/dev/cabinet"] = self.cabinet.view(node.name)
-            for path, disk in (("/dev/cabinet1", self.cabinet), (QUORUM, self.quorum)):
-                node.devices[path] = pair.loops.enter_context(contextlib.closing(Loop(disk.view(node.name)))).device
+        pair = self.pair
+        self.cabinet, self.quorum = classic_pair.wire_up(pair)
         pair.install_and_boot()
+        classic_pair.prepare(pair)
         for node in pair.both:
-            node.sh("mkdir /srv/notes; systemctl enable --now smbd")
-        pair.start(self.XML, "office")
-        patiently("Samba's warning", lambda: pair.alpha.sh("clusterctl status | grep state:smbd"))  # Guests have no passwords.
-        pair.alpha.clusterctl("compare --acknowledge state:smbd.service")
-        return [Client("files"), ShareClient("share")]
+            install_application(node, "Environment=STATE_DIRECTORY=/srv/office/notes")
+            node.systemctl("daemon-reload")
+        pair.configure(classic_pair.quick_xml())
+        pair.flush()
+        for node in pair.both:
+            node.sh("mkdir /srv/office; systemctl enable --now clusterd")
+        return [Client("files"), ShareClient("docs")]
 
     def set_disk(self, machine, mode):
         self.cabinet.set_mode(mode, machine.name) if machine else self.quorum.set_mode(mode)
@@ -140,7 +109,7 @@ class Classic(Site):
         """Nothing but clusterd uses these disks."""
 
     def ballast(self):
-        return "/srv/notes/ballast"
+        return "/srv/office/ballast"
 
     def check_storage(self):
         holder = None

@@ -7,6 +7,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/data/seal.hpp"
 #include "resources/storage/fstab.hpp"
 #include "resources/storage/quota.hpp"
 #include "resources/storage/reservation_device.hpp"
@@ -66,6 +67,7 @@ bool becomes_unused(std::string const& device) {
 
 void mount_again(procedures::DiskMount const& filesystem) {
     if (is_mounted_as(filesystem)) return;
+    lift_seal_of_mount_point(filesystem.mount);
     run_tool({"mount", "-t", filesystem.type, "-o", filesystem.options.empty() ? "defaults" : filesystem.options, "--",
               filesystem.device, filesystem.mount});
     if (filesystem.options.find("quota") != std::string::npos) (void)mirrors::try_tool({"quotaon", filesystem.mount});

@@ -16,7 +16,9 @@
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/containers.hpp"
 #include "config/attributes.hpp"
+#include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -181,6 +183,21 @@ int depart(LoneNode node) {
     return exit_done;
 }
 
+// The instructions cover only the groups that still exist.
+void remove_leftovers(Spec const& spec) {
+    std::set<std::string> points, cron_units;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (resource.attributes.contains("mount")) points.insert(plain_path(resource.attributes.at("mount")));
+            std::string const unit = Attributes(resource.attributes).text("unit");
+            if (applications::is_cron_unit(unit) && cron_units.insert(unit).second && !group_has_state(group))
+                fmt::print("clusterd: The cron jobs of {} stay off until you delete clusterd's lines from their files.\n",
+                           group.name);
+        }
+    attempt("a removed group's directory stays sealed", [&] { lift_seals_except(points, LiftedSeals::all); });
+    attempt("some cron jobs stay off", [&] { applications::release_cron_jobs_except(cron_units); });
+}
+
 int perform_departure_step(std::string_view step) {
     std::optional<LoneNode> node = read_lone_node();
     if (!node && step == "farewell") return exit_done;
@@ -190,6 +207,7 @@ int perform_departure_step(std::string_view step) {
     if (step == "depart") return depart(*node);
     if (step == "farewell") {
         settle_copies();
+        remove_leftovers(node->spec);
         if (leave_instructions(*node))
             fmt::print("clusterd: The data of this node's groups is kept, and their units stay blocked. See {}.\n",
                        instructions_file);

@@ -1,20 +1,27 @@
 #include "clusterd/features/protect/job/standalone/instructions.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
+#include "clusterd/features/protect/job/standalone/local_storage.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/attributes.hpp"
+#include "config/edit/dependencies.hpp"
+#include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/words.hpp"
 #include "resources/data/seal.hpp"
+#include "resources/shares/nfs_words.hpp"
+#include "resources/shares/samba_words.hpp"
 
 #include <fmt/format.h>
 
 #include <unistd.h>
 #include <algorithm>
+#include <set>
 
 namespace clusterd::standalone {
 namespace {
@@ -29,10 +36,31 @@ std::string for_shell(std::string const& text) {
     return join_words({text});
 }
 
+std::string unseal_command(std::string const& path) {
+    if (!Seal(path).is_recorded()) return {};
+    return fmt::format("    rm {} && while umount --lazy {} 2>/dev/null; do :; done\n", for_shell(Seal(path).folder() + "/path"),
+                       for_shell(path));
+}
+
+// The disk may come over the network, and the group's units must not start without it.
+std::string options_at_boot(GroupSpec const& group, ResourceSpec const& filesystem) {
+    std::string options = Attributes(filesystem.attributes).text("options", "defaults") + ",nofail,_netdev";
+    std::set<std::string> units;
+    for (ResourceSpec const& user : group.resources) {
+        std::string const unit = Attributes(user.attributes).text("unit");
+        if (user.type == "service" && unit.ends_with(".service") && !applications::is_cron_unit(unit)) units.insert(unit);
+        if (user.type == "file-share") units.insert(editing::server_units_of(user).front());
+    }
+    for (std::string const& unit : units) options += fmt::format(",x-systemd.required-by={0},x-systemd.before={0}", unit);
+    return units.empty() ? options : options + ",x-systemd.wanted-by=multi-user.target";
+}
+
+// The contents of a filesystem that holds only <data> are copied, so it is not mounted again.
 std::string mount_commands(GroupSpec const& group, ResourceSpec const& filesystem) {
     Attributes const given(filesystem.attributes);
-    std::string device = given.text("device");
-    std::string text;
+    std::string const point = plain_path(given.text("mount"));
+    std::string const type = given.text("type") == "bind" ? "none" : given.text("type");
+    std::string device = given.text("device"), text;
     for (ResourceSpec const& mirror : group.resources) {
         auto const record = mirror.traits.mirrored ? record_of_mirror(mirror) : std::nullopt;
         if (!record || device != fmt::format("/dev/drbd{}", record->number)) continue;
@@ -40,17 +68,36 @@ std::string mount_commands(GroupSpec const& group, ResourceSpec const& filesyste
         text = fmt::format("    drbdsetup down {} || true\n", for_shell(record->name));
     }
     if (text.empty()) text = "  If the other node can reach this filesystem too, mounting it on both destroys it.\n";
-    return text + fmt::format("    mkdir -p {0} && mount -t {1} {2} {0}\n", for_shell(given.text("mount")),
-                              given.text("type").empty() ? "auto" : for_shell(given.text("type")), for_shell(device));
+    if (lies_within(point, data_directory))
+        return text + fmt::format("    mkdir -p {0} && mount -t {1} {2} {0}\n", for_shell(point), type, for_shell(device));
+    std::string options = options_at_boot(group, filesystem);
+    if (type == "none") options += ",bind";
+    if (!given.text("credentials-file").empty()) options += ",credentials=" + given.text("credentials-file");
+    if (given.text("quota") == "yes") options += ",usrquota,grpquota";
+    return text + unseal_command(point) +
+           fmt::format(
+               "    rm -f /etc/systemd/system/\"$(systemd-escape --path {0})\".mount.d/zzz-clusterd*\n"
+               "    printf '%s\\n' {1} >>/etc/fstab\n    mkdir -p {0} && mount {0}\n",
+               for_shell(point), for_shell(fstab_line(device, point, type, options)));
+}
+
+std::string share_commands(ResourceSpec const& share) {
+    Attributes const given(share.attributes);
+    bool const is_smb = given.text("protocol") == "smb", is_kernel = given.text("server") == "kernel";
+    std::string const settings = is_smb      ? samba_section(share.attributes, share.name)
+                                 : is_kernel ? exports_lines(share.attributes, share.name)
+                                             : ganesha_export_block(share.attributes, share.name);
+    std::string text = "    printf '%s\\n'";
+    for (std::string_view const line : split_lines(settings))
+        if (!line.starts_with('#')) text += " " + for_shell(std::string(trim(line)));
+    return text + " >>" + (is_smb ? "/etc/samba/smb.conf" : is_kernel ? "/etc/exports" : "/etc/ganesha/ganesha.conf") + "\n";
 }
 
 std::string directory_commands(ResourceSpec const& data) {
     std::string const& path = data_path_of(data);
     std::string const name = data_home_name(path);
     std::string text = fmt::format("  The data of {} is in {}/{}.\n", path, data_home_of(data), data_files_folder);
-    if (Seal(path).is_recorded())
-        text += fmt::format("    rm {} && while umount --lazy {} 2>/dev/null; do :; done\n",
-                            for_shell(Seal(path).folder() + "/path"), for_shell(path));
+    text += unseal_command(path);
     return text + fmt::format("    rm -f {0}/covered/{1} && mv -T {2} {2}.before-clusterd && {3} -T {4} {2}\n", data_directory,
                               for_shell(name), for_shell(path), data.traits.copied ? "mv" : "cp -a",
                               for_shell(fmt::format("{}/{}", data_home_of(data), data_files_folder)));
@@ -103,13 +150,17 @@ std::string group_instructions(LoneNode const& node, GroupSpec const& group) {
     for (ResourceSpec const& resource : group.resources)
         if (resource.type == "filesystem") text += mount_commands(group, resource);
     std::string databases, services;
+    std::set<std::string> servers;
     for (ResourceSpec const& resource : group.resources) {
         if (is_data(resource)) text += directory_commands(resource);
+        if (resource.type == "file-share") text += share_commands(resource);
+        if (resource.type == "file-share") servers.insert(editing::server_units_of(resource).front());
         if (resource.type == "postgres") text += postgres_commands(resource);
     }
     for (ResourceSpec const& resource : group.resources)
         text += block_units(resource, resource.traits.replicated ? databases : services);
     text += "    systemctl daemon-reload\n";
+    for (std::string const& server : servers) text += "    systemctl try-restart " + server + "\n";
     for (std::string const& units : {databases, services})
         if (!units.empty()) text += "    systemctl enable --now" + units + "\n";
     if (std::ranges::any_of(group.resources, [](ResourceSpec const& each) {

@@ -7,6 +7,7 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
 #include "resources/data/data_home.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/format.h>
 
@@ -28,6 +29,9 @@ void mount_without_mirror(ResourceSpec const& mirror, ResourceSpec const& filesy
     (void)mirrors::try_tool({"drbdsetup", "down", record.name});
     if (std::filesystem::exists(mirror_file(mirror, ".res")))
         std::filesystem::rename(mirror_file(mirror, ".res"), mirror_file(mirror, ".standalone"));
+    lift_seal_of_mount_point(point);
+    (void)mirrors::try_tool(
+        {"sh", "-c", R"sh(rm -f /etc/systemd/system/"$(systemd-escape --path "$0")".mount.d/zzz-clusterd*)sh", point});
     if (mirrors::try_tool({"mountpoint", "-q", point})) return;
     std::string const disk = record.file_bytes ? record.disk : mirrors::find_disk(record);
     std::string const type = given.text("type").empty() ? "auto" : given.text("type");
@@ -36,7 +40,7 @@ void mount_without_mirror(ResourceSpec const& mirror, ResourceSpec const& filesy
     std::filesystem::create_directories(point);
     mirrors::run_tool({"mount", "-t", type, "-o", options, disk, point});
     std::string const table = unit_files::read_text("/etc/fstab");
-    std::string const line = fmt::format("{} {} {} {} 0 0\n", fstab_word(disk), fstab_word(point), type, options);
+    std::string const line = fstab_line(disk, point, type, options) + "\n";
     if (table.find(line) == std::string::npos)
         mirrors::value_or_throw(
             os::replace_file("/etc/fstab", table + (table.empty() || table.ends_with('\n') ? "" : "\n") + line, {.mode = 0644}));
@@ -56,6 +60,10 @@ void release_directory(ResourceSpec const& data) {
 }
 
 }  // namespace
+
+std::string fstab_line(std::string const& device, std::string const& point, std::string const& type, std::string const& options) {
+    return fmt::format("{} {} {} {} 0 0", fstab_word(device), fstab_word(point), type, fstab_word(options));
+}
 
 void release_local_storage(GroupSpec const& group) {
     for (ResourceSpec const& mirror : group.resources)

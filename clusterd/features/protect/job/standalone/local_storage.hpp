@@ -8,4 +8,6 @@ namespace clusterd::standalone {
 // It can be repeated after a failure, deletes no data, and throws runtime_error.
 void release_local_storage(GroupSpec const& group);
 
+std::string fstab_line(std::string const& device, std::string const& point, std::string const& type, std::string const& options);
+
 }  // namespace clusterd::standalone

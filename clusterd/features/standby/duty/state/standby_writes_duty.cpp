@@ -4,6 +4,8 @@
 #include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/safeguards.hpp"
+#include "config/types.hpp"
 
 #include <fmt/format.h>
 
@@ -28,8 +30,9 @@ public:
             auto const placed = decision->groups.find(group.name);
             bool const stands_by = placed != decision->groups.end() && placed->second.owner == other(context_.self);
             for (ResourceSpec const& each : group.resources) {
-                if (!is_data(each) || attribute_is(each, "seal", "yes")) continue;
-                std::string const& path = each.attributes.at("path");
+                if (!descriptor_of(each).mounts || attribute_is(each, "seal", "yes") || !each.possible[at(context_.self)]) continue;
+                if (!is_data(each) && !can_seal_mount_point(context_.node.spec(), each)) continue;
+                std::string const& path = each.attributes.at("mount");
                 Watched& before = known[path];
                 if (before.stands_by && !stands_by) end_search();  // The job must not meet the mount.
                 if (stands_by && before.directory.path.empty()) before.directory = {path, context_.loop.now().wall_ms};

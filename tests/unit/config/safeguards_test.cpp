@@ -1,0 +1,120 @@
+#include "clusterd/core/model/hold.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "config/attributes.hpp"
+#include "config/default_sets.hpp"
+#include "config/parse.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace clusterd::safeguard_tests {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+std::string pair_with(std::string const& resources, char const* defaults = "0.6") {
+    return std::string(R"(<cluster name="c" defaults=")") + defaults +
+           R"("><node name="a"><link address="10.0.0.1"/></node><node name="b"><link address="10.0.0.2"/></node>
+              <quorum disk="/dev/q"/><group name="g"><ip-address name="ip" address="10.0.0.9/24"/>)" +
+           resources + "</group></cluster>";
+}
+
+std::string filesystem_at(std::string const& name, std::string const& mount, std::string const& more = "") {
+    return R"(<filesystem type="ext4" protection="permit" name=")" + name + R"(" device="/dev/)" + name + R"(" mount=")" + mount +
+           "\" " + more + "/>";
+}
+
+struct Parsed {
+    explicit Parsed(std::string const& resources, char const* defaults = "0.6")
+        : result(parse_config(pair_with(resources, defaults), "f")), spec(result.spec.value()) {}
+
+    ResourceSpec const& operator[](std::string const& name) const { return *find_by_name(spec, name).resource; }
+    std::string value(std::string const& name, std::string const& attribute) const {
+        return Attributes((*this)[name].attributes).text(attribute);
+    }
+    std::set<std::string> needs(std::string const& name) const {
+        std::set<std::string> names = with_dependencies(spec.groups[0], name);
+        names.erase(name);
+        return names;
+    }
+
+    ParseResult result;
+    Spec spec;
+};
+
+std::string short_resources() {
+    return filesystem_at("fs", "/srv/x") + R"(<data name="d" path="/var/lib/d" storage="fs"/>
+        <service name="s" unit="s.service"><health type="tcp" address="127.0.0.1" port="1"/></service>
+        <file-share name="share" protocol="smb" path="/srv/x/share" depends="fs"/>)";
+}
+
+TEST(Safeguards, ShortXmlGetsThemAll) {
+    Parsed const parsed(short_resources());
+    EXPECT_TRUE(can_be_held(parsed["s"]));
+    EXPECT_TRUE(stays_with_its_fault(parsed["s"]));
+    EXPECT_EQ(parsed["s"].health[0].attributes.at("patience"), "30s");
+    EXPECT_EQ(parsed.value("d", "seal"), "yes");
+    EXPECT_EQ(parsed.value("fs", "seal"), "yes");
+    EXPECT_TRUE(is_on_group_storage(parsed["share"]));
+    EXPECT_TRUE(parsed["share"].traits.only_delays_address);
+}
+
+TEST(Safeguards, OlderDefaultsGetNoneAndAreToldSo) {
+    Parsed const parsed(short_resources(), "0.5");
+    EXPECT_FALSE(can_be_held(parsed["s"]) || stays_with_its_fault(parsed["s"]) || is_on_group_storage(parsed["share"]));
+    EXPECT_FALSE(parsed["s"].health[0].attributes.contains("patience") || parsed["fs"].attributes.contains("seal"));
+    auto const missing = missing_safeguards(pair_with(short_resources(), "0.5"), parsed.spec);
+    EXPECT_EQ(missing.size(), 6U);
+    EXPECT_THAT(missing, Contains(testing::Field(&MissingSafeguard::resources, ElementsAre("fs", "d"))));
+}
+
+TEST(Safeguards, WrittenValuesWin) {
+    Parsed const parsed(filesystem_at("fs", "/srv/x", R"(seal="no")") + R"(
+        <service name="s" unit="s.service" manual-stop="undo" fault-follows="move">
+          <health type="tcp" address="127.0.0.1" port="1" timeout="300ms"/></service>)");
+    EXPECT_FALSE(can_be_held(parsed["s"]) || stays_with_its_fault(parsed["s"]));
+    EXPECT_FALSE(parsed["s"].health[0].attributes.contains("patience"));
+    EXPECT_EQ(parsed.value("fs", "seal"), "no");
+}
+
+TEST(Safeguards, UsersStartAfterTheirFilesystem) {
+    Parsed const parsed(filesystem_at("inner", "/srv/x/inner") + filesystem_at("x", "/srv/x") + filesystem_at("xy", "/srv/xy") + R"(
+        <service name="silent" unit="silent.service"/><service name="chosen" unit="chosen.service" depends="xy"/>
+        <service name="samba" unit="smbd.service"/><process name="named" command="/bin/p --dir=/srv/x/p"/>
+        <file-share name="share" protocol="smb" path="/srv/xy/share"/>)");
+    EXPECT_THAT(parsed.needs("inner"), ElementsAre("x"));
+    EXPECT_THAT(parsed.needs("silent"), ElementsAre("inner", "x", "xy"));
+    EXPECT_THAT(parsed.needs("chosen"), ElementsAre("xy"));
+    EXPECT_THAT(parsed.needs("named"), ElementsAre("x"));
+    EXPECT_THAT(parsed.needs("share"), ElementsAre("xy"));
+    EXPECT_THAT(parsed.needs("samba"), ElementsAre());
+}
+
+TEST(Safeguards, WhatProvidesAFilesystemDoesNotWaitForOne) {
+    Parsed const parsed(R"(<service name="iscsi" unit="login.service"/>)" + filesystem_at("x", "/srv/x", R"(depends="iscsi")") +
+                        filesystem_at("y", "/srv/y"));
+    EXPECT_THAT(parsed.needs("iscsi"), ElementsAre());
+}
+
+TEST(Safeguards, OnlyAnApplicationsOwnOutermostMountPointIsSealed) {
+    Parsed const parsed(filesystem_at("x", "/srv/x") + filesystem_at("inner", "/srv/x/inner") + filesystem_at("homes", "/home") +
+                        filesystem_at("volume", "/var/lib/clusterd-data/volumes/g"));
+    EXPECT_EQ(parsed.value("x", "seal"), "yes");
+    for (char const* const name : {"inner", "homes", "volume"}) EXPECT_EQ(parsed.value(name, "seal"), "") << name;
+    EXPECT_FALSE(parse_config(pair_with(filesystem_at("homes", "/home", R"(seal="yes")")), "f").spec);
+}
+
+TEST(Safeguards, ALineBreakSeparatesTheSettingsOfAShare) {
+    std::string const share = filesystem_at("fs", "/srv/x") +
+                              R"(<file-share name="share" protocol="smb" path="/srv/x" depends="fs" options="create mask = 0660
+                                 veto files = /a/
+                                   /b/;
+                                 hide dot files = no"/>)";
+    EXPECT_EQ(Parsed(share).value("share", "options"), "create mask = 0660; veto files = /a/ /b/; hide dot files = no");
+    EXPECT_THAT(Parsed(share, "0.5").result.problems.at(0).message, HasSubstr("a line break does not separate"));
+}
+
+}  // namespace
+}  // namespace clusterd::safeguard_tests
