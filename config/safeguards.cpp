@@ -89,7 +89,12 @@ void order_after_filesystem(GroupSpec& group, ResourceSpec const& filesystem, Re
     std::string const point = mount_point_of(filesystem);
     if (point.empty() || point == "/") return;
     ResourceNameSet const earlier = with_all_below(group, {filesystem.name}), later = with_all_above(group, {filesystem.name});
+    // All but the other filesystems wait for each <data>, and so for its storage.
+    bool const holds_data = std::ranges::any_of(group.resources, [&filesystem](ResourceSpec const& each) {
+        return is_data(each) && Attributes(each.attributes).text("storage") == filesystem.name;
+    });
     for (ResourceSpec& user : group.resources) {
+        if (holds_data && user.type != "filesystem") continue;
         if (!descriptor_of(user).may_use_storage || user.traits.replicated || is_warm(user)) continue;
         if (earlier.contains(user.name) || later.contains(user.name)) continue;
         bool const is_possible = (filesystem.possible[0] || !user.possible[0]) && (filesystem.possible[1] || !user.possible[1]);

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A web server: Debian's nginx.service, with its pages on a shared disk and one virtual IP address. Do not enable nginx.service at boot
-     on either node (systemctl disable nginx). Its configuration, in /etc/nginx on both nodes, must serve /srv/web. -->
+<!-- A web server: Debian's nginx.service, with its pages on a shared disk and one virtual IP address. Its configuration,
+     in /etc/nginx on both nodes, must serve /srv/web. -->
 <cluster name="shop" version="1" defaults="0.6">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>

@@ -32,11 +32,11 @@ constexpr char staging_folder[] = "adopting";
 constexpr char accounts_file[] = "accounts.json";              // The ids that the files on a filesystem have.
 constexpr char other_accounts_file[] = "other-accounts.json";  // The ids that later files get.
 
-// Only a missing entry counts as absent. An I/O error must not look like a home without files.
+// Only a missing entry counts as absent, or one below a seal (ESRCH). An I/O error must not look like a home without files.
 bool entry_exists(std::string const& path) {
     struct stat status{};
     if (::lstat(path.c_str(), &status) == 0) return true;
-    require_call(errno == ENOENT || errno == ENOTDIR, "examine", path);
+    require_call(errno == ENOENT || errno == ENOTDIR || errno == ESRCH, "examine", path);
     return false;
 }
 

@@ -10,7 +10,9 @@
 #include "clusterd/wire/json_builder.hpp"
 #include "config/advice/advice.hpp"
 #include "config/resource_types/ocf_metadata.hpp"
+#include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
 #include "config/default_sets.hpp"
 #include "config/parse.hpp"
 #include "config/types.hpp"
@@ -38,7 +40,7 @@ void check_units(Spec const& spec, std::vector<Problem>& problems) {
     for (auto const& g : spec.groups)
         for (auto const& r : g.resources) {
             auto const unit = r.attributes.find("unit");
-            if (r.type != "service" || unit == r.attributes.end()) continue;
+            if (r.type != "service" || unit == r.attributes.end() || (obeys_unit(spec, r) && !is_clone(r))) continue;  // its condition holds it back
             for (auto const& entry : std::filesystem::directory_iterator(system, none)) {
                 auto const kind = entry.path().extension();
                 if ((kind != ".wants" && kind != ".requires") || !std::filesystem::is_symlink(entry.path() / unit->second, none)) continue;

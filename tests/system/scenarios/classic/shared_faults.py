@@ -104,11 +104,11 @@ def full_disk(pair, owner):
 
 
 def slow_answers_and_a_stop(pair, owner):
-    owner.sh("sed -i '2i sleep 1.5' /usr/local/bin/check-notes")
+    owner.sh("sed -i '2i sleep 1.5' /usr/local/bin/check_notes")
     for _ in range(3):
         wait_for("a slow answer", lambda: "slow: the answer took" in resource(owner, "server")["message"], 30, 0.1)
         wait_for("the next run", lambda: "no answer within" in resource(owner, "server")["message"], 30, 0.1)
-    owner.sh("sed -i 2d /usr/local/bin/check-notes; systemctl stop notes")
+    owner.sh("sed -i 2d /usr/local/bin/check_notes; systemctl stop notes")
     wait_for("the hold", lambda: findings(owner, "unit-held"), 30, 0.5)
     assert "saved.txt" in smbclient("docs", "ls")
     owner.systemctl("start", "notes")
