@@ -44,7 +44,9 @@ void validate_share(ElementValidation const& element) {
 
 // An OCF agent or a script may mount anything, so it gets the benefit of the doubt.
 bool share_depends_on_its_storage(GroupSpec const& group, ResourceSpec const& share) {
-    auto const needed = with_dependencies(group, share.name);
+    auto needed = with_dependencies(group, share.name);
+    for (ResourceSpec const& data : group.resources)
+        if (data.type == "data" && data.attributes.contains("storage")) needed.insert(data.attributes.at("storage"));
     return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
         // The dependency on a <data> is added later.
         if (other.type == "data" && other.attributes.contains("path") &&

@@ -47,11 +47,12 @@ struct Parsed {
 std::string short_resources() {
     return filesystem_at("fs", "/srv/x") + R"(<data name="d" path="/var/lib/d" storage="fs"/>
         <service name="s" unit="s.service"><health type="tcp" address="127.0.0.1" port="1"/></service>
-        <file-share name="share" protocol="smb" path="/srv/x/share" depends="fs"/>)";
+        <file-share name="share" protocol="smb" path="/srv/x/share"/>)";
 }
 
 TEST(Safeguards, ShortXmlGetsThemAll) {
     Parsed const parsed(short_resources());
+    EXPECT_TRUE(parsed.result.problems.empty());
     EXPECT_TRUE(can_be_held(parsed["s"]));
     EXPECT_TRUE(stays_with_its_fault(parsed["s"]));
     EXPECT_EQ(parsed["s"].health[0].attributes.at("patience"), "30s");

@@ -129,6 +129,7 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
             std::string what = differences(*old.resource, *now.resource, is);
             if (loses_its_link(*old.resource, was, is)) what += std::string(what.empty() ? "" : "; ") + "the addresses of its replication link change";
             if (old.group->name != now.group->name) what = fmt::format("group {} -> {}{}{}", old.group->name, now.group->name, what.empty() ? "" : "; ", what);
+            if (what.empty() && names == &change.adjusted && was.defaults != is.defaults) continue;  // the rows of the defaults say it
             rows.push_back({names == &change.replaced ? '*' : '~', name, std::move(what)});
         }
     if (change.other_networks) rows.push_back({'~', "network", "the public networks change"});

@@ -118,7 +118,7 @@ def bare_mount_point(pair, owner):
     standby = pair.other(owner)
     standby.sh("mkdir -p backup; touch backup/kept")
     for command in ("rsync -a --delete /srv/office/ backup/", "touch /srv/office/stray"):
-        assert standby.run(["sh", "-c", f"cd; {command}"], check=False).returncode != 0
+        assert standby.run(["sh", "-c", f"cd /root; {command}"], check=False).returncode != 0
     standby.sh("test -e backup/kept")
 
 
@@ -170,7 +170,7 @@ def test_another_disk_of_the_same_name(pair):
 
 
 def is_refused(node, command):
-    done = node.run(["sh", "-c", f"cd; {command}"], check=False)
+    done = node.run(["sh", "-c", f"cd /root; {command}"], check=False)
     print(done.stderr)
     if done.returncode not in (0, 5):
         raise LabError(done.stderr)
@@ -209,6 +209,8 @@ def test_git_and_the_way_out(pair):
     text = owner.sh("cat /var/lib/clusterd-data/README.txt")
     print(text)
     owner.sh("\n".join(line for line in text.splitlines() if line.startswith("    ")))
+    # In a container, systemd ignores the lines that name a device below /dev.
+    owner.sh("ln -s $(cut -d ' ' -f 1 /etc/fstab) /disk; sed -i 's|^/dev/[^ ]*|/disk|' /etc/fstab")
     owner.power_off()
     owner.boot()
     patiently("the service", http(owner.address, 8080, "/", "Hello"))
