@@ -50,7 +50,6 @@ def prepare(pair):
 
 def start(pair, xml):
     pair.alpha.write("/etc/clusterd/cluster.xml", xml)
-    pair.flush()
     play_section(pair, "Start the cluster", PAGE)
 
 
