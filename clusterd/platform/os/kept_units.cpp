@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <algorithm>
 #include <map>
+#include <sstream>
 #include <thread>
 
 namespace clusterd::os {
@@ -43,6 +44,37 @@ void flush_boot_links() {
     for (auto const& folder : folders) (void)sync_directory_of(folder / "link");
 }
 
+// The words of a setting in the unit's section [Install].
+std::vector<std::string> install_setting(std::string_view unit_text, std::string_view name) {
+    std::vector<std::string> words;
+    for (std::string_view const line : split_lines(unit_text)) {
+        std::size_t const equals = line.find('=');
+        if (equals == std::string_view::npos || trim(line.substr(0, equals)) != name) continue;
+        if (trim(line.substr(equals + 1)).empty()) words.clear();
+        std::istringstream values{std::string(line.substr(equals + 1))};
+        for (std::string word; values >> word;) words.push_back(word);
+    }
+    return words;
+}
+
+// A new alias of a running unit can make systemd 257 and older forget at its next reload that the unit runs, and then crash
+// (https://github.com/systemd/systemd/issues/14141). Such a unit therefore gets only the links that start it.
+Result<Done> enable_without_new_alias(std::string const& unit) {
+    std::string const text = systemctl::run({"cat", "--", unit}).out;
+    auto const is_known = [](std::string const& alias) {
+        auto const id = systemctl::property(alias, "Id");
+        return id && *id != alias;
+    };
+    if (std::ranges::all_of(install_setting(text, "Alias"), is_known))
+        return systemctl::order({"enable", "--no-reload", "--", unit});
+    if (install_setting(text, "WantedBy").empty() && install_setting(text, "RequiredBy").empty())
+        return Error{"only its alias would enable the unit"};
+    for (auto const& [setting, verb] : {std::pair("WantedBy", "add-wants"), std::pair("RequiredBy", "add-requires")})
+        for (std::string const& target : install_setting(text, setting))
+            if (auto added = systemctl::order({verb, "--no-reload", "--", target, unit}); !added) return added;
+    return Done{};
+}
+
 Result<Done> change_boot_links(std::vector<std::string> const& names, bool enables) {
     if (has_units_of_a_test()) return Done{};
     BootLinks const others = boot_links_except(names);
@@ -54,8 +86,8 @@ Result<Done> change_boot_links(std::vector<std::string> const& names, bool enabl
         if (asked.code < 0 && needs_systemctl) result = Error{"systemctl is-enabled: " + asked.failure};
         if (enables ? trim(asked.out) != "disabled" && trim(asked.out) != "linked" : trim(asked.out) != "enabled") continue;
         if (!enables) unit_files::keep_aliases(name);
-        if (auto done = systemctl::order({enables ? "enable" : "disable", "--no-reload", "--", name}); !done && needs_systemctl)
-            result = done;
+        auto const done = enables ? enable_without_new_alias(name) : systemctl::order({"disable", "--no-reload", "--", name});
+        if (!done && needs_systemctl) result = done;
     }
     std::error_code error;
     for (auto const& [link, target] : boot_links_except(enables ? names : std::vector<std::string>()))

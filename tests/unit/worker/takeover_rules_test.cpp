@@ -109,7 +109,8 @@ protected:
 
     Action action_on(NodeIndex node, bool has_permit = true) {
         auto const decided = std::make_shared<Decision const>(decision);
-        ManagedMounts(loop, node, dir / "run", decided).follow(std::make_shared<Config const>(config), decided, has_permit);
+        ManagedMounts(loop, node, dir / "run", dir / "", decided)
+            .follow(std::make_shared<Config const>(config), decided, has_permit);
         return written().action;
     }
     MountPolicy written() const { return MountPolicy::read(dir / "run", "data"); }
@@ -139,7 +140,7 @@ TEST_F(StrayMountPolicy, MaintenanceExemptsOnlyTheOwner) {
 }
 
 TEST_F(StrayMountPolicy, OwnerAdoptsForAShortTimeAfterMaintenance) {
-    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", std::make_shared<Decision const>(decision));
+    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", dir / "", std::make_shared<Decision const>(decision));
     auto const follow = [&](bool has_permit) {
         mounts.follow(std::make_shared<Config const>(config), std::make_shared<Decision const>(decision), has_permit);
         return written().action;
@@ -154,15 +155,31 @@ TEST_F(StrayMountPolicy, OwnerAdoptsForAShortTimeAfterMaintenance) {
 }
 
 TEST_F(StrayMountPolicy, NewNodeWaitsAndTakesTheUuidOnlyFromTheOwner) {
-    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", nullptr);
+    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", dir / "", nullptr);
     mounts.follow(std::make_shared<Config const>(config), nullptr, false);
     both.peer->settings = {{"data", {Setting::filesystem, "/dev/sdb1", "aa"}}};
     both.peer->looked_at = {"data"};
-    mounts.identify(*both.peer);
+    mounts.identify(*both.peer, nullptr);
     EXPECT_EQ(written(), (MountPolicy{Action::wait, ""}));
     both.peer->looked_at.clear();
-    mounts.identify(*both.peer);
+    mounts.identify(*both.peer, nullptr);
     EXPECT_EQ(written().uuid, "aa");
+}
+
+TEST_F(StrayMountPolicy, AKnownFilesystemYieldsOnlyToOneThatBothNodesFind) {
+    filesystem().attributes["group-storage"] = "yes";
+    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", dir / "", nullptr);
+    mounts.follow(std::make_shared<Config const>(config), nullptr, false);
+    auto const peer_mounts = [&](char const* uuid, char const* seen_here) {
+        both.peer->looked_at.clear();
+        both.peer->settings = {{"data", {Setting::filesystem, "/dev/sdb1", uuid}}};
+        both.own->settings = {{"data", {Setting::filesystem, "/dev/sdb1", seen_here}}};
+        mounts.identify(*both.peer, &*both.own);
+        return written();
+    };
+    EXPECT_EQ(peer_mounts("aa", "bb"), (MountPolicy{Action::wait, "aa", true}));
+    EXPECT_EQ(peer_mounts("bb", "aa").uuid, "aa");
+    EXPECT_EQ(peer_mounts("cc", "cc").uuid, "cc");
 }
 
 TEST_F(StrayMountPolicy, DropInComesAndGoesWithTheResource) {
@@ -174,7 +191,7 @@ TEST_F(StrayMountPolicy, DropInComesAndGoesWithTheResource) {
         return std::filesystem::exists(directory) == present;
     };
     {
-        ManagedMounts mounts(loop, NodeIndex::a, dir / "run", nullptr);
+        ManagedMounts mounts(loop, NodeIndex::a, dir / "run", dir / "", nullptr);
         mounts.follow(std::make_shared<Config const>(config), nullptr, false);
         EXPECT_TRUE(becomes(true));
         set_type(filesystem(), "dummy");
