@@ -5,9 +5,12 @@
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/edit/command_stamp.hpp"
 #include "tests/unit/procedures/model.hpp"
 
 #include <gtest/gtest.h>
+
+#include <map>
 
 namespace clusterd::procedures::model {
 
@@ -21,8 +24,8 @@ class ConfiguredWorld : public World {
 public:
     void equip(Box& /*box*/, Performer& performer) override {
         performer.offer<QueryDaemon>([this](QueryDaemon const& query) {
-            return query.path == "/v1/config" ? revisions.back()
-                                              : revisions.at(std::stoul(query.path.substr(query.path.rfind('/') + 1)));
+            return as_applied(query.path == "/v1/config" ? revisions.size() - 1
+                                                         : std::stoul(query.path.substr(query.path.rfind('/') + 1)));
         });
         performer.offer<PushFiles>([this](auto const&) { has_pushed = true; });
     }
@@ -41,17 +44,28 @@ public:
     bool is_managed() const { return revisions.back() == with; }
 
     std::string const without = pair_with_group(""), with = pair_with_group("new");
-    Texts revisions{without};
+    Texts revisions{without};  // Without the stamps that commands add.
     bool has_pushed = false;
     std::string reason;
 
 protected:
     void obey(Command const& order) override {
-        if (order.base != hash_config(revisions.back())) throw Stop{exit_refused, "the configuration has changed"};
-        if (order.config->xml == revisions.back()) return;
-        revisions.push_back(order.config->xml);
+        std::string const active = as_applied(revisions.size() - 1);
+        if (order.base != hash_config(active)) throw Stop{exit_refused, "the configuration has changed"};
+        if (order.config->xml == active) return;
+        stamped_[revisions.size()] = order.config->xml;
+        revisions.push_back(text_of(order));
         reason = order.reason;
     }
+
+    static std::string text_of(Command const& order) { return editing::without_stamp(order.config->xml); }
+
+private:
+    std::string as_applied(std::size_t revision) const {
+        return stamped_.contains(revision) ? stamped_.at(revision) : revisions.at(revision);
+    }
+
+    std::map<std::size_t, std::string> stamped_;
 };
 
 }  // namespace clusterd::procedures::model

@@ -95,7 +95,7 @@ protected:
         if (order.verb == Verb::move) owner = order.to == "alpha" ? 0 : 1;
         if (order.verb == Verb::offline || order.verb == Verb::move) is_mounted = false;
         if (order.verb != Verb::apply) return;
-        bool const removes = has_data() && order.config->xml == plain;
+        bool const removes = has_data() && text_of(order) == plain;
         if (removes && (!box(1).on || own_directories_are_old(facts_of(disks[0]), facts_of(disks[1]))))
             throw Stop{exit_refused, "the directory is old"};
         ConfiguredWorld::obey(order);
@@ -206,7 +206,7 @@ private:
     void obey(Command const& order) override {
         if (order.verb == Verb::offline || order.verb == Verb::online) is_held_ = order.verb == Verb::offline;
         if (order.verb != Verb::apply) return;
-        if (order.config->xml != revisions.back() && !(box(1).on && is_transferred_[0] && is_transferred_[1]))
+        if (text_of(order) != revisions.back() && !(box(1).on && is_transferred_[0] && is_transferred_[1]))
             throw Stop{exit_refused, "the directory is old"};
         ConfiguredWorld::obey(order);
     }
