@@ -2,6 +2,7 @@
 #include "tool_process.hpp"
 
 #include "clusterd/wire/config_hash.hpp"
+#include "config/edit/command_stamp.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -122,7 +123,7 @@ TEST_F(Apply, PlanOnlyShowsIt) {
 TEST_F(Apply, EditTakesWhatTheEditorLeaves) {
     Ran r = run({"edit", "--yes", "--socket", daemon.socket()}, "", {"EDITOR=sed -i s/10.0.0.100/10.0.0.102/"});
     EXPECT_EQ(r.code, 0) << r.err;
-    EXPECT_EQ(last_given(daemon).config->xml, shop("10.0.0.102"));
+    EXPECT_EQ(editing::without_stamp(last_given(daemon).config->xml), shop("10.0.0.102"));
     r = run({"edit", "--yes", "--socket", daemon.socket()}, "", {"EDITOR=sed -i s/ip-address/ip-adress/"});
     EXPECT_EQ(r.code, 1);
     EXPECT_THAT(r.err, HasSubstr("Your edits were saved. To apply the edits, run: clusterctl apply /tmp/cluster-"));
