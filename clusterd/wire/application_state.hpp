@@ -36,9 +36,11 @@ struct UnprotectedState {
     std::string group = {}, resource = {};
     std::string name = {};     // A path, or the unit of a database.
     std::string reason = {};   // A clause.
-    std::string command = {};  // It protects the state. If it is empty, the service needs a fixed name.
+    std::string command = {};  // It protects the state.
     bool is_advice = false;    // It is a setting that the pair can do without.
     bool is_part = false;      // It is a package, a file or a unit that the other node would lack. The reason names it.
+    std::string remedy = {};   // What to do if no command helps.
+    bool is_definite = false;  // The service would start without its data, or not at all.
 };
 
 // It becomes a finding unless the other node describes the part as expected.
@@ -78,5 +80,11 @@ struct StandbyDirectory {
     std::int64_t written_ms = 0;
 };
 using StandbyDirectories = std::vector<StandbyDirectory>;
+
+// A unit that has failed because a path was sealed. Without a unit, the node's `sendmail` needs that path.
+struct SealVictim {
+    std::string path = {}, unit = {};
+    std::string remedy = {};  // Only for the mail.
+};
 
 }  // namespace clusterd::procedures

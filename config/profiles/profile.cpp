@@ -12,7 +12,7 @@ void merge_profile(Profile& all, Profile const& later) {
                             &Profile::logs, &Profile::sources, &Profile::preparers})
         for (std::string const& entry : later.*list)
             if (std::ranges::count(all.*list, entry) == 0) (all.*list).push_back(entry);
-    for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal})
+    for (auto const text : {&Profile::start_timeout, &Profile::stop_timeout, &Profile::stop_signal, &Profile::pam_listing})
         if (!(later.*text).empty()) all.*text = later.*text;
     all.tests.insert(all.tests.begin(), later.tests.begin(), later.tests.end());
     all.questions.insert(all.questions.begin(), later.questions.begin(), later.questions.end());

@@ -86,6 +86,7 @@ struct Profile {
     std::optional<ProfileSite> site = {};
     std::optional<ProfileReload> reload = {};
     std::optional<ProfileAccounts> accounts = {};
+    std::string pam_listing = {};  // This command prints the effective settings. They name PAM if the server uses it.
     std::optional<bool> may_run_warm = {}, safe_for_trial = {};
     std::string start_timeout = {}, stop_timeout = {}, stop_signal = {};
     bool starts_instances = false;  // A generator attaches all instances of NAME@.service to NAME.service.

@@ -109,7 +109,7 @@ private:
             {"start", &ProfileReader::read_start},       {"stop", &ProfileReader::read_stop},
             {"test", &ProfileReader::read_test},         {"prepare", &ProfileReader::read_prepare},
             {"names", &ProfileReader::read_words},       {"back-end", &ProfileReader::read_words},
-            {"question", &ProfileReader::read_question}};
+            {"question", &ProfileReader::read_question}, {"pam", &ProfileReader::read_pam}};
         std::string_view const name = element.Name();
         if (paths.contains(name)) {
             (profile_.*paths.at(name)).push_back(attributes_of(element, {profile_row("path", Kind::path, true)}).text("path"));
@@ -144,6 +144,13 @@ private:
 
     void read_client(Element& element) {
         profile_.clients.push_back(attributes_of(element, {profile_row("library", Kind::text, true)}).text("library"));
+    }
+
+    void read_pam(Element& element) {
+        allow_once(element);
+        profile_.pam_listing = attributes_of(element, {profile_row("listing", Kind::command, true)}).text("listing");
+        if (!profile_.pam_listing.empty() && !profile_.pam_listing.starts_with('/'))
+            refuse(element, "the command must begin with the absolute path of its program");
     }
 
     void read_prepare(Element& element) {

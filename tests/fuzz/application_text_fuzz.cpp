@@ -1,7 +1,8 @@
-// Any bytes as a profile, a preparation, a cron file, a backup script, apt's sources and a server's configuration.
+// Any bytes as a profile, a preparation, a cron file, a backup script, apt's sources, a trust store and a server's configuration.
 // A guard keeps the jobs, and is added only once.
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/preparation_text.hpp"
+#include "clusterd/features/protect/machine/trust_stores.hpp"
 #include "clusterd/platform/machine/backup_tools.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/packages/vendors.hpp"
@@ -65,6 +66,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (has_unguarded_cron_job(*guarded, format) || group_of_cron_guard(*guarded, format) != "shop") std::abort();
         if (with_cron_guard(*guarded, format, "shop") != guarded) std::abort();
     }
+    for (std::string const& certificate : certificates_in(text))
+        if (certificate.size() > text.size() || common_name_of(certificate).find('\n') != std::string::npos) std::abort();
     check_backups(text);
     check_mentions(text);
     check_preparation(text);

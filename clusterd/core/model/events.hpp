@@ -244,7 +244,7 @@ struct Checks { std::string resource; bool run = false; };            // start o
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };
 struct EmergencyStop { std::string reason; };                         // end everything of every resource, now
-struct CommandUpdate { std::string id; Outcome outcome = Outcome::running; std::string message; ReasonCode code = {}; };
+struct CommandUpdate { std::string id; Outcome outcome = Outcome::running; std::string message; ReasonCode code = {}; std::vector<std::string> fields = {}; };
 // evidence: what was known when it was decided, for who asks why; may be empty.
 struct RecordEvent {
     Severity severity = Severity::info;
@@ -279,7 +279,7 @@ inline effect::RecordEvent record_of(Severity severity, EventKind kind, Reason c
     return {severity, std::move(about.group), std::move(about.resource), text_of(reason), kind, std::move(about.evidence), reason.code};
 }
 inline effect::CommandUpdate update_of(std::string id, Outcome outcome, Reason const& reason) {
-    return {std::move(id), outcome, text_of(reason), reason.code};
+    return {std::move(id), outcome, text_of(reason), reason.code, reason.fields};
 }
 
 }  // namespace clusterd

@@ -106,11 +106,20 @@ private:
         found_.stamps[path] = stamp_of(path);
         found_.files[path] = {origin, is_root, is_directory};
         fs::path const target = fs::read_symlink(path, error);
-        if (!error) references_.push_back({fs::path(path).parent_path() / target, origin != Origin::mentioned});
+        if (!error && !is_dormant(path)) follow_link(path, origin != Origin::mentioned);
         if (!is_directory && origin != Origin::mentioned && !is_dormant(path)) read(path);
         if (!is_directory || !target.empty()) return;
         for (fs::path const& entry : unit_files::entries_of_directory(path))
             if (!is_backup(entry) || path.ends_with("-enabled")) visit(entry, origin, false);
+    }
+
+    // A link in conf-available leads to another application's settings, which count only if a link enables it.
+    void follow_link(fs::path const& link, bool is_essential, int links = 0) {
+        std::error_code error;
+        std::string const target = plain_path(link.parent_path() / fs::read_symlink(link, error));
+        if (error) return;
+        references_.push_back({target, is_essential});
+        if (is_dormant(target) && links < 8) follow_link(target, is_essential, links + 1);
     }
 
     void read(std::string const& path) {

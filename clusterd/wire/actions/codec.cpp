@@ -106,7 +106,7 @@ CLUSTERD_MESSAGE(SeenWrite, (group, path));
 CLUSTERD_PACKABLE(std::vector<SeenWrite>);
 CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes));
 BOOST_DESCRIBE_STRUCT(WatchedGroup, (), (name, units, users, candidates, settled))
-BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command, is_advice, is_part))
+BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command, is_advice, is_part, remedy, is_definite))
 BOOST_DESCRIBE_STRUCT(ExpectedPart, (), (name, state, finding))
 CLUSTERD_MESSAGE(WatchOrder, (groups, mounts));
 CLUSTERD_MESSAGE(StateReport, (error, states, watch, parts, question, watched, stamp, left_out));
@@ -114,6 +114,8 @@ BOOST_DESCRIBE_STRUCT(LeftOutOfGroup, (), (group, names))
 CLUSTERD_PACKABLE(std::vector<LeftOutOfGroup>);
 BOOST_DESCRIBE_STRUCT(StandbyDirectory, (), (path, since_ms, file, written_ms))
 CLUSTERD_PACKABLE(StandbyDirectories);
+BOOST_DESCRIBE_STRUCT(SealVictim, (), (path, unit, remedy))
+CLUSTERD_PACKABLE(std::vector<SealVictim>);
 
 BOOST_DESCRIBE_STRUCT(NeededAccount, (), (is_group, name, id, home, shell, groups))
 BOOST_DESCRIBE_STRUCT(NeededPackage, (), (name, version, record))

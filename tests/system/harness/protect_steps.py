@@ -1,6 +1,7 @@
 """Steps that the scenarios on bare machines share: they install, protect, move and audit an application."""
 import http.client
 import imaplib
+import re
 
 from harness.output import announce
 from harness.probe import expect
@@ -64,6 +65,27 @@ def await_all_well(pair):
 
 def findings(node, code):
     return [each for each in node.status()["diagnosis"]["findings"] if each["code"] == code]
+
+
+def await_finding(node, pattern):
+    def found():
+        return [each for each in node.status()["diagnosis"]["findings"] if re.search(pattern, each["message"])]
+    finding = wait_for(f"a finding with '{pattern}'", found, limit=150, every=1)[0]
+    announce(f"{finding['message']} {finding['next']}")
+    return finding
+
+
+def run_daily_jobs(pair):
+    """Afterwards, neither node may have a failed unit."""
+    announce("The daily jobs")
+    for node in pair.both:
+        node.sh("""timers=$(systemctl list-units --type=timer --state=active --plain --no-legend | cut -d ' ' -f 1 | grep -v '^apt-')
+            systemctl start $(systemctl show -P Unit $timers) || :
+            systemctl list-units --failed --plain --no-legend; run-parts /etc/cron.daily""")
+    settle(pair.alpha)
+    for node in pair.both:
+        failed = node.sh("systemctl list-units --failed --plain --no-legend")
+        expect(not failed.strip(), f"no failed unit on {node.name}", failed)
 
 
 def install(app):

@@ -106,6 +106,12 @@ TEST_F(TwoMachines, TheStandbyMayHaveMoreAndNewerThingsThanTheOwner) {
     EXPECT_EQ(reported(more, less), (Texts{"db", "www"}));
 }
 
+TEST_F(TwoMachines, AServiceNeedsNoAdministratorsGroup) {
+    Survey const owner{.facts = {{FactKind::user, "ann", "1", Need::all_words, "ann sudo", true, "web"}}};
+    Survey const standby{.facts = {{FactKind::user, "ann", "2", Need::all_words, "ann", true, "web"}}};
+    EXPECT_EQ(reported(owner, standby), Texts{});
+}
+
 TEST(MachineTexts, FindsCertificatesButNoContent) {
     EXPECT_EQ(references_in({"crt-base /srv/tls", "bind :443 ssl crt a.pem", "root /var/www; # ssl_key /a/b",
                              "alias_maps = hash:/etc/aliases"}),

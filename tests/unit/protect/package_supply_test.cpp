@@ -1,5 +1,6 @@
 // Which packages and repositories the other node gets from the owner, and which image store a new Docker would use.
 #include "clusterd/features/protect/command/package_supply.hpp"
+#include "clusterd/features/protect/command/package_choices.hpp"
 #include "clusterd/platform/machine/container_engine.hpp"
 
 #include <gtest/gtest.h>
@@ -52,6 +53,18 @@ TEST(PackageSupply, ARepositoryWithALoginOrWithoutAKeyStays) {
     EXPECT_NE(repository_in(plain, "machine v.example/apt login ann password secret").obstacle, "");
     EXPECT_NE(repository_in(start + "file:/srv/packages ./").obstacle, "");
     EXPECT_NE(repository_in("deb [trusted=yes] https://v.example/apt ./").obstacle, "");
+}
+
+TEST(PackageSupply, TheOwnersAlternativeReplacesOnlyWhatAptWouldAdd) {
+    std::map<std::string, machine::PackageVersion> const installed{
+        {"mail", {.relations = {{"core"}, {"gawk", "mawk"}, {"mail-transport-agent"}}}},
+        {"core", {.relations = {{"mail-mysql", "mail-sqlite"}}}},
+        {"mail-sqlite", {}},
+        {"mawk", {}},
+        {"postfix", {.provides = {"mail-transport-agent"}}}};
+    EXPECT_EQ(chosen_alternatives({"mail"}, installed, {"mail-mysql", "exim4"}, false), Names{"mail-sqlite"});
+    EXPECT_EQ(chosen_alternatives({"mail", "mail-sqlite"}, installed, {"exim4"}, false), Names{});
+    EXPECT_EQ(chosen_alternatives({"mail", "mail-sqlite"}, installed, {"exim4"}, true), Names{"postfix"});
 }
 
 TEST(PackageSupply, ANewDocker29UsesContainerdUnlessASettingChooses) {

@@ -58,6 +58,16 @@ protected:
                           {"/usr/bin/python3", {.clue = Clue::used, .is_directory = false, .has_local_files = false}}}};
 };
 
+TEST_F(ProtectPlan, ANeighbourIsARiskOnlyIfItWouldMove) {
+    facts.paths["/var/www"] = {.clue = Clue::written};
+    facts.paths["/data/books"] = {.clue = Clue::written};
+    facts.siblings = {{"/var/www/archive", "/var/www", "the account archive", false},
+                      {"/data/photos", "/data", "the account ann", true},
+                      {"/mnt/old/logs", "/mnt/old", "the account ann", false}};
+    EXPECT_THAT(at_risk(), ElementsAre("/var/www/archive"));
+    EXPECT_THAT(plan().notes, testing::Contains("/data/photos stays here, because it belongs to the account ann."));
+}
+
 TEST_F(ProtectPlan, RenamesAndHardLinksNeedOneMount) {
     facts.paths["/srv/a"] = facts.paths["/srv/b"] = {.clue = Clue::written, .linked_files = {{1, 7}}};
     facts.renames = {{"/srv/a", "/srv/a/.recycle"}, {"/srv/a", "/srv/bin"}};

@@ -47,3 +47,8 @@ REASON(awaiting_first_health_check, "resource node",
        "waiting until {resource} passes its health checks on {node}",
        "The resource has started, but does not serve yet. The attribute `start-period` of its checks limits the wait.",
        "Wait for the service to finish starting.")
+
+REASON(awaiting_usual_answer, "group node",
+       "waiting until {group} gives its usual answer on {node}",
+       "The group is online, but a web page is slow or shows an error. An application may load only at its first request.",
+       "Wait for the application. The command gives up after 90 s.")

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/protect/command/container_stages.hpp"
+#include "clusterd/features/protect/command/package_choices.hpp"
 #include "clusterd/features/protect/machine/named_accounts.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -48,7 +49,7 @@ void add_owners_of_packages(Names const& packages, std::vector<procedures::Neede
                 if (status.st_uid != 0) owners.users.insert(status.st_uid);
                 if (status.st_gid != 0) owners.groups.insert(status.st_gid);
             }
-    for (procedures::NeededAccount const& account : accounts_of_application(owners, {}, {}))
+    for (procedures::NeededAccount const& account : accounts_of_application(owners, {}, {}, false))
         if (std::ranges::none_of(accounts,
                                  [&](auto const& each) { return each.is_group == account.is_group && each.name == account.name; }))
             accounts.insert(account.is_group ? accounts.begin() : accounts.end(), account);
@@ -172,10 +173,14 @@ void preview_installation(procedures::MachinePair& pair, Protection& protection,
     procedures::PreviewRequirements::Reply& preview = protection.surroundings.equipment;
     auto const ask = [&] { preview = pair.nodes[1]->perform(procedures::PreviewRequirements{protection.equipment}); };
     auto failure = pair.attempt(ask);
+    bool const is_debian = machine::distribution_family() == layouts::Family::debian;
+    if (is_debian && !failure) follow_own_choices(pair, protection);
     bool const lacks_versions =
         failure || std::ranges::find_first_of(preview.other_versions, preview.installed) != preview.other_versions.end();
-    if (machine::distribution_family() == layouts::Family::debian && plan_supply(pair, protection, without, lacks_versions))
+    if (is_debian && plan_supply(pair, protection, without, lacks_versions)) {
         failure = pair.attempt(ask);
+        if (!failure) follow_own_choices(pair, protection);
+    }
     if (failure) throw data_refusal(failure->message);
 }
 

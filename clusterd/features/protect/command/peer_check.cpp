@@ -98,21 +98,27 @@ struct PartDifference {
     LeftBehind risk;
 };
 
-std::vector<PartDifference> differences_on_peer(procedures::MachinePair& pair, std::vector<Part> const& parts,
+std::vector<PartDifference> differences_on_peer(procedures::MachinePair& pair, Protection const& protection,
                                                 PartStates const& states) {
+    std::vector<Part> const& parts = protection.parts;
     std::vector<PartDifference> found;
     std::string const& peer = pair.nodes[1]->name;
     for (std::size_t index = 0; index < parts.size(); ++index) {
         Part const& part = parts[index];
         std::string const difference = difference_of(part, states, peer);
         // A temporary file may have gone here too.
-        if (difference.empty() || (part.kind != "package" && state_of_path(part.name, false).empty())) continue;
-        found.push_back({index, doubt_about(part.name, difference + ". " + remedy_for_part(part, peer))});
+        if (difference.empty() || (part.name.starts_with('/') && state_of_path(part.name, false).empty())) continue;
+        AddedCertificate const* const added = certificate_of(part, protection.facts);
+        std::string const cause = added != nullptr ? fmt::format("{0} lacks {1}. Once {0} has the packages, {2} there", peer,
+                                                                 added->description, added->remedy)
+                                                   : difference + ". " + remedy_for_part(part, peer);
+        found.push_back({index, doubt_about(part.name, cause)});
     }
     return found;
 }
 
 bool will_be_supplied(Part const& part, Protection const& protection) {
+    if (certificate_of(part, protection.facts) != nullptr) return false;
     return part.fate == Fate::follows || (protection.installs() && !part.facts.is_of_server) ||
            protection.facts.places.contains(part.name) ||
            std::ranges::count(protection.plan.links, part.name, &procedures::NeededLink::path) > 0;
@@ -147,7 +153,7 @@ void list_differences(procedures::MachinePair& pair, Protection& protection, boo
     auto const states = states_on_peer(pair, question_about(protection.parts));
     if (!states) return;
     std::size_t named = 0;
-    for (auto const& [index, risk] : differences_on_peer(pair, protection.parts, *states)) {
+    for (auto const& [index, risk] : differences_on_peer(pair, protection, *states)) {
         Part& part = protection.parts[index];
         if (!is_equipped && will_be_supplied(part, protection)) continue;
         part = {part.name, part.kind, Fate::at_risk, risk.reason};
@@ -160,7 +166,7 @@ void verify_peer(procedures::MachinePair& pair, Protection const& protection) {
     if (!states) return;
     std::string lines;
     std::size_t named = 0;
-    for (auto const& [index, risk] : differences_on_peer(pair, protection.parts, *states))
+    for (auto const& [index, risk] : differences_on_peer(pair, protection, *states))
         if (Part const& part = protection.parts[index]; part.facts.is_used && ++named <= most_named_differences) {
             report_avoidable(part.name);
             lines += fmt::format("\n  {}: {}.", part.name, risk.reason);

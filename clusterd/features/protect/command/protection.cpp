@@ -90,6 +90,21 @@ void tell_status_of_risks(DaemonPair& pair, Plan const& plan, Texts names = {}) 
     if (!plan.databases.empty()) try_duty(daemon, "audit/now");
 }
 
+// The group may keep its address without the application.
+void run_stages_or_tell_status(std::optional<DaemonPair>& pair, Protection const& protection, std::string const& active) {
+    auto const failure = procedures::failure_from([&] { run_stages(pair, protection, active); });
+    if (!failure) return;
+    Plan const& plan = protection.plan;
+    std::string const missing = !plan.services.empty()     ? plan.services.back().name
+                                : !plan.containers.empty() ? plan.containers.back().definition.container.name
+                                : !plan.databases.empty()  ? plan.databases.front()
+                                                           : "";
+    if (pair && !missing.empty())
+        tell_status_of_risks(*pair, plan,
+                             {fmt::format("{}{} clusterctl {}", unfinished_prefix, missing, command_of(protection.request))});
+    throw Stop{*failure};
+}
+
 }  // namespace
 
 Outcome dry_run_of(Protection const& protection) {
@@ -123,7 +138,7 @@ Outcome protect_application(Options const& options, Request const& request, Prot
         outcome.message = "Nothing new can be added. " + outcome.message;
         return outcome_of(protection, outcome);
     }
-    run_stages(pair, protection, site.active.xml);
+    run_stages_or_tell_status(pair, protection, site.active.xml);
     pair->unlock();
     add_late_risks(*pair, protection);
     tell_status_of_risks(*pair, protection.plan);

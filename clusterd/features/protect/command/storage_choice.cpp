@@ -25,6 +25,7 @@ namespace {
 
 constexpr char promise_of_copies[] =
     "Copied, normally within 5 s. A move loses nothing.\n"
+    "Only saved files are copied. A failover also loses what a program has not saved yet, as a power cut does.\n"
     "Each copy pauses the programs briefly, which can disturb docker exec or a timed wait. A mirror needs no pause.";
 
 // The request, or the storage that the group has for it.

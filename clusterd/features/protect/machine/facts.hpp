@@ -24,8 +24,13 @@ inline bool holds_for_group(std::string const& values, std::string const& group)
 }
 // A package has this name in options, findings and DescribeParts.
 inline constexpr std::string_view package_prefix = "setting:package:";
+// So has a certificate in a trust store. The store's name and a digest follow.
+inline constexpr std::string_view certificate_prefix = "setting:trust:";
+// A `protect` that has failed leaves this risk. A unit, a blank and the command follow.
+inline constexpr std::string_view unfinished_prefix = "setting:unfinished:";
 // The states of DescribeParts. A link's target follows, and a file's digest may.
-inline constexpr char link_state[] = "link to ", directory_state[] = "directory", file_state[] = "file";
+inline constexpr char link_state[] = "link to ", directory_state[] = "directory", file_state[] = "file",
+                      trusted_state[] = "trusted";
 
 struct ProtectOptions {
     Texts units = {};
@@ -147,6 +152,19 @@ struct Followers {
     Texts left = {};  // Administrators, and the members of system groups that own some of the files.
 };
 
+// One that this machine trusts, and its distribution does not.
+struct AddedCertificate {
+    std::string name = {};
+    std::string description = {}, remedy = {};  // Clauses.
+};
+
+// A directory of somebody else in one of the application's trees.
+struct SiblingFacts {
+    std::string path = {}, tree = {};
+    std::string owner = {};  // Such as "the package roundcube".
+    bool stays = false;      // The tree has been divided.
+};
+
 struct Facts {
     std::vector<UnitFacts> units = {};
     Texts wrappers = {};  // Units that only start one of the above.
@@ -175,6 +193,8 @@ struct Facts {
     std::vector<ClientFacts> clients = {};
     std::map<std::string, std::string> ssh_homes = {};  // Its accounts' homes that have ssh keys, with the accounts' names.
     Names settings_files = {};                          // What they name is in `named`.
+    std::vector<AddedCertificate> certificates = {};
+    std::vector<SiblingFacts> siblings = {};
 };
 
 }  // namespace clusterd::applications

@@ -231,6 +231,10 @@ void FoundPaths::add_link(std::string const& link) {
     if (way.end.empty()) return;
     if (zone == Zone::state || zone == Zone::log || zone == Zone::cache)
         add(link, way.is_trusted ? Clue::mentioned : Clue::suspected);
+    // Debian serves a web application from /var/lib/NAME, with links to its code.
+    if (std::string const code = application_root(way.end);
+        way.makers.empty() && code.starts_with("/usr/share/") && lies_within(link, "/var/lib/" + file_name_of(code)))
+        add(link, Clue::used);
     if (zone != Zone::settings || !way.makers.empty()) return;
     std::string const root = application_root(way.end);
     bool const is_whole = !root.empty() && !is_mixed_place(root) && !objection_to_path(root) &&
@@ -280,6 +284,19 @@ void FoundPaths::examine_one(std::string const& path, PathFacts& found, Ownershi
     if (zone == Zone::state && (has_code || is_site)) read_texts(local, ownership);
     for (std::string const& link : contents.links)
         if (!machine::is_dormant(link)) add_link(link);
+}
+
+void FoundPaths::divide(std::string const& tree, std::map<std::string, Clue> const& parts, Ownership const& ownership) {
+    PathFacts const whole = paths_.at(tree);
+    for (auto const& [part, clue] : parts) {
+        protected_.push_back(part);
+        PathFacts* const found = add_exactly(part, clue);
+        if (found == nullptr) continue;
+        found->is_mentioned = found->is_mentioned || whole.is_mentioned;
+        if (lies_within(whole.written_file, part)) found->written_file = whole.written_file;
+    }
+    examine(ownership);
+    paths_.erase(tree);
 }
 
 void FoundPaths::examine(Ownership const& ownership) {

@@ -45,7 +45,10 @@ public:
     void add_commands(std::string_view script) { commands_.merge(commands_in(script)); }
     // Examines the trees that are new or have a stronger clue, and those that their files lead to.
     void examine(Ownership const& ownership);
+    // Puts the parts in the place of their tree, and examines them.
+    void divide(std::string const& tree, std::map<std::string, Clue> const& parts, Ownership const& ownership);
 
+    Names const& settings_files() const { return settings_files_; }
     Names const& mentioned() const { return mentioned_; }
     std::set<int> const& mentioned_ports() const { return ports_; }
     // The packages of the directories in /usr/share that were added. A web application is such a package.

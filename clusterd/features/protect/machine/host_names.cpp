@@ -1,7 +1,10 @@
 #include "clusterd/features/protect/machine/host_names.hpp"
 
 #include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
 #include "config/profiles/profile.hpp"
 
 #include <unistd.h>
@@ -29,6 +32,22 @@ bool fixes_host_name(std::string_view text, std::string const& host) {
            std::ranges::any_of(machine::effective_lines("", text), [&host](std::string const& line) {
                return std::ranges::count(machine::words_between(line, " \t\"'=:,;@./()<>"), host) > 0;
            });
+}
+
+bool has_host_name_in_settings(std::string const& path) {
+    auto const has_name = [host = own_host_name()](std::string const& file, struct stat const&) {
+        return fixes_host_name(machine::text_of_file(file), host);
+    };
+    return zone_of(path) == Zone::settings && !files_in_tree(path, {}, has_name).empty();
+}
+
+bool is_only_one_of_its_kind(std::string const& directory) {
+    std::size_t const mark = directory.rfind('@');
+    if (mark == std::string::npos || mark < directory.rfind('/')) return false;
+    std::string const own = directory.substr(0, mark + 1) + own_host_name();
+    return std::ranges::none_of(
+        unit_files::entries_of_directory(directory.substr(0, directory.rfind('/'))),
+        [&](std::string const& entry) { return entry.starts_with(directory.substr(0, mark + 1)) && !entry.starts_with(own); });
 }
 
 std::string directory_named_after_host(std::string const& tree) {

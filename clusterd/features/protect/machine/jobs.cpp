@@ -13,6 +13,8 @@
 #include "clusterd/platform/os/systemctl.hpp"
 #include "config/file_sets.hpp"
 
+#include <fmt/format.h>
+
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
@@ -90,12 +92,23 @@ bool is_marked_whole(JobMarks const& marks, JobFacts const& job) {
            (job.package.empty() && std::ranges::any_of(marks.stems, is_stem));
 }
 
+bool has_marked_user(JobMarks const& marks, JobFacts const& job, std::string const& user) {
+    return marks.users.contains(user) && (job.package.empty() || user != marks.web_user);
+}
+
 void find_timer(JobMarks const& marks, std::string const& unit, std::vector<JobFacts>& jobs, NamedPaths& named) {
     ServiceDescription const timer = described_unit(unit);
     ServiceDescription const service = described_unit(timer.property("Unit"));
     JobFacts job{.name = unit, .service = timer.property("Unit"), .package = package_of(timer.property("FragmentPath"))};
+    if (Texts const words = machine::words_between(unit, "."); unit.starts_with("snap.") && marks.packages.contains(words[1])) {
+        job.obstacle = fmt::format(
+            "this job of a snap runs only on this node, and its changes are not copied while the node is the standby. Remove the "
+            "snap, install the package {}, and repeat the command",
+            words[1]);
+        return jobs.push_back(std::move(job));
+    }
     NamedPaths paths = with_paths_of_scripts(paths_of_commands(service), "");
-    if (!is_marked_whole(marks, job) && !marks.users.contains(service.property("User")) &&
+    if (!is_marked_whole(marks, job) && !has_marked_user(marks, job, service.property("User")) &&
         !(job.package.empty() && names_marked_path(marks, paths) && !is_unwanted_backup(marks, script_of_unit(service))))
         return;
     if (timer.property("Transient") == "yes") job.obstacle = "this timer has no file, so it runs only on this node";
@@ -125,7 +138,7 @@ void find_cron_file(JobMarks const& marks, std::string const& path, std::vector<
         NamedPaths its = with_paths_of_scripts(paths_in(each.command), path);
         bool const is_named = job.package.empty() && (names_marked_path(marks, its) || runs_marked_package(marks, each.command)) &&
                               !is_unwanted_backup(marks, each.command);
-        if (!is_whole && !marks.users.contains(each.user) && !is_named) continue;
+        if (!is_whole && !has_marked_user(marks, job, each.user) && !is_named) continue;
         ++own;
         paths.merge(its);
     }

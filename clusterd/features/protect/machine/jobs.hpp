@@ -11,6 +11,7 @@ struct JobMarks {
     Names paths;  // The job or its script names something there.
     Names stems;  // The units' names without their suffix. The job's name begins with one.
     Names wanted;
+    std::string web_user = {};   // This one of the users says nothing about another package's job.
     bool omits_backups = false;  // Also those of only `paths`, which the duty "backups" judges.
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/features/protect/machine/facts.hpp"
+#include "clusterd/features/protect/machine/inventory.hpp"
 
 namespace clusterd::applications {
 
@@ -16,5 +17,12 @@ std::vector<Person> people_with_passwords();
 // The file in /etc/pam.d that one of the packages has, or that is named after one of the units. Otherwise the text is empty.
 // The files with the names in `unused` do not count.
 std::string login_rules_of(Names const& packages, Names const& units, Names const& unused);
+
+// Whether the output of a profile's <pam listing> shows that the server checks no Unix password.
+bool has_pam_switched_off(std::string const& listing);
+
+// Whether a service has loaded PAM although no packaged program needs it, as a Python server does. It then has no file of its own
+// in /etc/pam.d, and borrows that of `login`.
+bool borrows_login_rules(Names const& programs, MachineInventory const& inventory);
 
 }  // namespace clusterd::applications

@@ -59,9 +59,15 @@ void for_each_account_name(std::string_view text, Visitor const& visit) {
     }
 }
 
+std::string without_xml_comments(std::string text) {
+    for (std::size_t begin = text.find("<!--"); begin != std::string::npos; begin = text.find("<!--", begin))
+        text.erase(begin, std::min(text.find("-->", begin), text.size()) - begin);
+    return text;
+}
+
 class AccountSearch {
 public:
-    explicit AccountSearch(PathFacts& found) : found_(found) {}
+    AccountSearch(PathFacts& found, bool serves_people) : found_(found), serves_people_(serves_people) {}
 
     void search(std::string const& path) {
         // A mail server delivers to every person, also before the first message.
@@ -71,10 +77,15 @@ public:
         std::size_t searched = 0;
         for (std::string const& file : examine_tree(path, {}, unused).files) {
             std::string const text = machine::text_of_file(file);
-            if (zone_of(file) == Zone::settings && text.find('\0') == std::string::npos)
-                for (std::string_view const line : split_lines(text)) search_setting(trim(line));
-            else
+            bool const has_commands =
+                file.starts_with("/etc/cron") || (text.starts_with("#!") && text.substr(0, text.find('\n')).ends_with("sh"));
+            if (zone_of(file) == Zone::settings && text.find('\0') == std::string::npos) {
+                std::string const settings = without_xml_comments(text);
+                for (std::string_view const line : split_lines(settings))
+                    search_setting(trim(line), serves_people_ || has_commands);
+            } else if (serves_people_ || has_commands) {
                 for_each_account_name(text, [this](std::string const& name) { add_person(name); });
+            }
             if ((searched += text.size()) > most_searched_bytes) return;
         }
     }
@@ -93,9 +104,9 @@ private:
     }
 
     // System accounts and groups have everyday names, so they count only in the value of a setting that is about accounts.
-    void search_setting(std::string_view line) {
-        if (line.starts_with('#') || line.starts_with(';')) return;
-        for_each_account_name(line, [this](std::string const& name) { add_person(name); });
+    void search_setting(std::string_view line, bool may_name_people) {
+        if (matches_any({"#*", ";*", "//*", "/\\**", "\\* *"}, std::string(line))) return;
+        if (may_name_people) for_each_account_name(line, [this](std::string const& name) { add_person(name); });
         std::size_t const end = line.find('=') != std::string_view::npos ? line.find('=') : line.find_first_of(" \t:");
         bool const is_about_accounts =
             matches_any({"*[Uu]ser*", "*[Gg]roup*", "*[ug]id", "*[ug]id *", "*[Oo]wner*"}, std::string(line.substr(0, end)));
@@ -108,6 +119,7 @@ private:
     }
 
     PathFacts& found_;
+    bool const serves_people_;
     std::map<std::string, LocalAccount> const users_ = accounts_in_file("/etc/passwd", false);
     std::map<std::string, LocalAccount> const groups_ = accounts_in_file("/etc/group", true);
 };
@@ -115,8 +127,8 @@ private:
 }  // namespace
 
 std::vector<procedures::NeededAccount> accounts_of_application(PathFacts owners, Texts const& paths,
-                                                               std::set<std::uint32_t> const& process_users) {
-    AccountSearch search(owners);
+                                                               std::set<std::uint32_t> const& process_users, bool serves_people) {
+    AccountSearch search(owners, serves_people);
     for (std::string const& path : paths) search.search(path);
     std::vector<procedures::NeededAccount> accounts = accounts_with_ids(owners.users, owners.groups);
     std::erase_if(accounts, [](procedures::NeededAccount const& account) { return account.shell == os::shell_after_removal; });

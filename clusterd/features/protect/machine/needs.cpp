@@ -66,7 +66,7 @@ procedures::PeerRequirements requirements_for(Facts const& facts, Names const& p
         equipment.places.push_back({path, user != nullptr ? user->pw_name : "", named != nullptr ? named->gr_name : "",
                                     status.st_mode & 07777U, S_ISREG(status.st_mode)});
     }
-    equipment.accounts = accounts_of_application(owners, paths, facts.users);
+    equipment.accounts = accounts_of_application(owners, paths, facts.users, facts.followers.has_value());
     if (facts.followers) add_followers(equipment.accounts, *facts.followers);
     return equipment;
 }

@@ -1,5 +1,6 @@
 #include "clusterd/features/protect/machine/neighbours.hpp"
 
+#include "clusterd/features/protect/machine/database_choice.hpp"
 #include "clusterd/features/protect/machine/homes.hpp"
 #include "clusterd/features/protect/machine/mentions.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
@@ -89,7 +90,11 @@ Neighbours::Neighbours(MachineInventory const& inventory, Spec const& spec, Name
       own_(own),
       paths_(paths),
       sockets_(without_virtual_connections(inventory.sockets, spec)),
-      used_(sockets_.servers_of(inventory.services, own, paths.mentioned(), paths.mentioned_ports())) {}
+      used_(sockets_.servers_of(inventory.services, own, paths.mentioned(), paths.mentioned_ports())) {
+    std::erase_if(used_, [this](std::string const& server) {
+        return is_passed_over(server) && !sockets_.servers_of(inventory_.services, own_, {}, {}).contains(server);
+    });
+}
 
 bool Neighbours::is_other(std::string const& unit) const {
     return unit.ends_with(".service") && !units_.contains(unit) && !is_shared_server(unit) &&
@@ -102,6 +107,15 @@ bool Neighbours::has_client_of(std::string const& server, ServiceDescription con
                    return matches_any(profile.clients, file_name_of(path));
                });
     });
+}
+
+// PHP loads all its drivers, and an application's defaults may name a server that its own settings replace.
+bool Neighbours::is_passed_over(std::string const& server) const {
+    return database_type_of(server) == "mariadb" && has_chosen_sqlite(paths_);
+}
+
+bool Neighbours::has_library_for(std::string const& server) const {
+    return has_client_of(server, own_) && !is_passed_over(server);
 }
 
 bool Neighbours::has_other_client(std::string const& server) const {
@@ -117,7 +131,7 @@ std::map<std::string, std::string> Neighbours::moving_servers(Names const& named
     for (std::string const& unit : units_) servers[unit] = unit;
     for (auto const& [unit, service] : inventory_.services)
         if (is_other(unit) && !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr &&
-            std::ranges::count(requested.without, unit) == 0 && (named.contains(unit) || uses(unit) || has_client_of(unit, own_)))
+            std::ranges::count(requested.without, unit) == 0 && (named.contains(unit) || uses(unit) || has_library_for(unit)))
             servers[unit] = unit;
     for (GroupSpec const& group : spec_.groups)
         for (ResourceSpec const& each : group.resources)
@@ -150,8 +164,9 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
     for (auto const& [unit, service] : inventory_.services) {
         if (!is_other(unit)) continue;
         ServerFacts server{.unit = unit, .database = database_type_of(unit)};
-        server.is_used = named.contains(unit) || uses(unit) || has_client_of(unit, own_);
-        server.is_unrelated = !server.is_used && !units_.empty() && !paths_.mentions_database(server.database);
+        server.is_used = named.contains(unit) || uses(unit) || has_library_for(unit);
+        server.is_unrelated =
+            !server.is_used && !units_.empty() && (!paths_.mentions_database(server.database) || is_passed_over(unit));
         if (server.database.empty() && (!server.is_used || serves_the_machine(unit))) continue;
         if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
         Names files = service.programs;
@@ -164,8 +179,8 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
         for (ResourceSpec const& each : group.resources)
             if (each.traits.replicated)
                 servers.push_back({each.type + ".service", each.type,
-                                   uses(machine::process_unit(each.name)) || has_client_of(each.type + ".service", own_),
-                                   group.name, packages_of_replicated(inventory_, each)});
+                                   uses(machine::process_unit(each.name)) || has_library_for(each.type + ".service"), group.name,
+                                   packages_of_replicated(inventory_, each)});
     return servers;
 }
 

@@ -29,6 +29,8 @@ public:
 private:
     bool is_other(std::string const& unit) const;
     bool has_client_of(std::string const& server, ServiceDescription const& client) const;
+    bool is_passed_over(std::string const& server) const;
+    bool has_library_for(std::string const& server) const;
     std::map<std::string, std::string> moving_servers(Names const& named, ProtectOptions const& requested) const;
     bool has_other_client(std::string const& server) const;
     std::string kinship_of(std::string const& unit, Facts const& facts, Names const& packages) const;

@@ -14,7 +14,9 @@
 #include "clusterd/features/protect/machine/remainder.hpp"
 #include "clusterd/features/protect/machine/sandboxed_start.hpp"
 #include "clusterd/features/protect/machine/seen_writes.hpp"
+#include "clusterd/features/protect/machine/siblings.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
+#include "clusterd/features/protect/machine/trust_stores.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
@@ -105,6 +107,8 @@ public:
     }
 
     Facts finish() {
+        spare_siblings(facts_, paths_, ownership_, {inventory_, packages_.own(), units_, requested_.without});
+        facts_.certificates = added_certificates(own_.programs);
         Neighbours const around = neighbours();
         facts_.servers = around.servers(named_databases_);
         facts_.clients = around.clients(named_databases_, requested_);
@@ -173,6 +177,7 @@ private:
             if (!facts_.followers || profile.accounts->ids == "equal") facts_.followers = Followers{.ids = profile.accounts->ids};
             unused_pam_.insert(profile.accounts->unused_pam);
         }
+        if (!profile.pam_listing.empty()) pam_listings_[stem_of_unit(unit.name)] = profile.pam_listing;
         for (std::string const& text : profile.advice)
             if (std::ranges::count(facts_.advice, text) == 0) facts_.advice.push_back(text);
         if (profile.port != 0) unit.port = profile.port;
@@ -313,6 +318,13 @@ private:
         facts_.units.push_back(std::move(unit));
     }
 
+    // The packages of all web applications use the web server's account, whether that server runs them or not.
+    std::set<std::uint32_t> sole_users() const {
+        std::set<std::uint32_t> users = own_users_;
+        users.erase(machine::system_names().web_server_id);
+        return users;
+    }
+
     // What an account owns is only suspected if another service runs under it too, or if it is a person's.
     void observe_accounts() {
         Neighbours const around = neighbours();
@@ -324,7 +336,10 @@ private:
         }
         shared.erase(65534);  // Nobody's directories are anybody's.
         for (std::string const& path : directories_of_users(shared)) paths_.add(path, Clue::suspected);
-        for (std::string const& path : directories_of_users(own_users_)) paths_.add(path, Clue::used);
+        if (std::uint32_t const web = machine::system_names().web_server_id; own_users_.contains(web))
+            for (std::string const& path : directories_of_users({web}))
+                if (lies_within(path, "/var/www") || package_of(application_root(path)).empty()) paths_.add(path, Clue::used);
+        for (std::string const& path : directories_of_users(sole_users())) paths_.add(path, Clue::used);
         for (std::uint32_t const user : facts_.users) {
             passwd const* const entry = ::getpwuid(user);
             if (entry == nullptr) continue;
@@ -336,10 +351,22 @@ private:
         }
     }
 
+    std::string find_login_rules() {
+        for (auto const& [name, listing] : pam_listings_)
+            if (has_pam_switched_off(listing)) unused_pam_.insert(name);
+        if (std::string own = login_rules_of(packages_.own(), units_, unused_pam_); !own.empty()) return own;
+        bool const borrows = std::ranges::any_of(units_, [this](std::string const& unit) {
+            auto const service = inventory_.services.find(unit);
+            return service != inventory_.services.end() && service->second.users.contains(0) &&
+                   borrows_login_rules(service->second.programs, inventory_);
+        });
+        return borrows ? "/etc/pam.d/login" : "";
+    }
+
     // Only root can check a password. No session need be open, so nothing else shows the homes.
     void observe_logins() {
         std::vector<Person> const people = ownership_.users.contains(0) ? people_with_passwords() : std::vector<Person>();
-        if (!people.empty()) facts_.login_rules = login_rules_of(packages_.own(), units_, unused_pam_);
+        if (!people.empty()) facts_.login_rules = find_login_rules();
         if (facts_.login_rules.empty()) return;
         if (!facts_.followers) facts_.followers.emplace();
         for (Person const& person : people) {
@@ -382,7 +409,10 @@ private:
 
     void observe_late_settings() {
         Names files = late_settings(paths_.mentioned(), own_.programs, own_users_);
-        std::erase_if(files, [this](std::string const& file) {
+        Names const certain = sole_users() == own_users_ ? files : late_settings(paths_.mentioned(), own_.programs, sole_users());
+        std::erase_if(files, [&](std::string const& file) {
+            if (std::string const package = certain.contains(file) ? "" : package_of(application_root(file)); !package.empty())
+                if (!packages_.all().contains(package)) return true;
             return std::ranges::any_of(facts_.paths, [&file](auto const& known) {
                 return lies_within(file, known.first) && treatment_of(known.first, known.second) != Treatment::none;
             });
@@ -395,10 +425,14 @@ private:
         JobMarks marks{{}, packages_.own(), {}, {}, {requested_.with.begin(), requested_.with.end()}};
         for (std::string const& unit : units_) marks.stems.insert(stem_of_unit(unit));
         for (std::uint32_t const user : own_users_)
-            if (passwd const* const entry = ::getpwuid(user)) marks.users.insert(entry->pw_name);
+            if (passwd const* const entry = ::getpwuid(user)) {
+                marks.users.insert(entry->pw_name);
+                if (!sole_users().contains(user)) marks.web_user = entry->pw_name;
+            }
         for (auto const& [path, found] : facts_.paths) {
             Zone const zone = zone_of(path);
             if (found.is_directory && zone != Zone::log && found.clue != Clue::suspected) marks.paths.insert(path);
+            if (path == "/etc/letsencrypt") marks.packages.insert("certbot");  // It may be a snap, or come from pip.
             // A package that renews the copied certificates has a job for that.
             if (zone != Zone::settings || found.clue != Clue::configured || path != application_root(path)) continue;
             if (std::string const package = package_of(path); !package.empty() && found.is_directory)
@@ -470,6 +504,10 @@ private:
         for (std::string const& tree : trees)
             if (lies_within(tree, "/var/lib")) facts_.named_after_host.insert(directory_named_after_host(tree));
         facts_.named_after_host.erase("");
+        // Only a start may have shown that these are its settings.
+        if (GroupSpec const* const group = find_group(spec_, requested_.group);
+            group != nullptr && !facts_.named_after_host.empty())
+            if (std::ranges::any_of(group->files, has_host_name_in_settings, &FilesSpec::path)) facts_.named_after_host.clear();
     }
 
     // Many programs read what another package generates in /var/lib.
@@ -502,7 +540,8 @@ private:
     std::set<std::uint32_t> own_users_;
     Names units_, named_databases_, unused_pam_;
     Names preparers_, in_kernel_;
-    Properties named_units_;  // The units that a preparation names, each with the unit of its profile.
+    Properties pam_listings_;  // By the name of the server's file in /etc/pam.d.
+    Properties named_units_;   // The units that a preparation names, each with the unit of its profile.
 };
 
 // Each further unit changes what the accounts and directories mean, so the observation begins again.

@@ -39,6 +39,11 @@ public:
         }
         for (Names const* const packages : {&facts_.packages, &plan_.packages})
             for (std::string const& package : *packages) add_package(package);
+        for (AddedCertificate const& each : facts_.certificates)
+            if (is_left_out(each.name))
+                add(each.name, "certificate", Fate::stays, left_out_reason);
+            else
+                parts_[each.name] = {each.name, "certificate", Fate::equal, "both nodes trust " + each.description, trusted_state};
         for (LeftBehind const& each : plan_.left) {
             Part& part = parts_.try_emplace(each.name, Part{each.name, each.name.starts_with('/') ? directory_state : "service"})
                              .first->second;
@@ -150,6 +155,11 @@ private:
 
 std::vector<Part> parts_of(Facts const& facts, Plan const& plan, ProtectOptions const& requested, Spec const& spec) {
     return Accountant(facts, plan, requested, spec).run();
+}
+
+AddedCertificate const* certificate_of(Part const& part, Facts const& facts) {
+    auto const found = std::ranges::find(facts.certificates, part.name, &AddedCertificate::name);
+    return found == facts.certificates.end() ? nullptr : &*found;
 }
 
 procedures::DescribeParts question_about(std::vector<Part> const& parts) {

@@ -237,6 +237,10 @@ bool is_scratch(std::string const& path) {
                                [&name](char const* pattern) { return ::fnmatch(pattern, name.c_str(), FNM_CASEFOLD) == 0; });
 }
 
+bool is_mail_queue(std::string const& path) {
+    return path == "/var/spool/postfix" || path == "/var/spool/exim4" || path == "/var/spool/exim";
+}
+
 bool is_mixed_place(std::string const& path) {
     return lies_in_any(path, mixed_places);
 }

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/protect/machine/database_paths.hpp"
+#include "clusterd/features/protect/machine/host_names.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "config/attributes.hpp"
@@ -56,10 +57,13 @@ public:
             if (!container.is_managed) plan_.containers.push_back(container);
         for (auto const& [name, reason] : facts_.doubts) doubt(name, reason);
         plan_paths();
+        for (SiblingFacts const& sibling : facts_.siblings) plan_sibling(sibling);
         for (std::string const& path : facts_.named_after_host)
-            doubt(path,
-                  "it has this node's name, so the application may start empty on the other node. Rename it as its manual "
-                  "describes, to a name that suits both nodes");
+            doubt(path, fmt::format("it has this node's name, so the application may start empty on the other node. {}",
+                                    host_name_remedy));
+        if (std::ranges::any_of(plan_.data, is_mail_queue))
+            plan_.notes.push_back(
+                fmt::format("Only the group's owner can send its own mail, such as cron's. {}", standby_mail_remedy));
         plan_logins();
         if (!plan_.services.empty() && plan_.data.empty() && plan_.databases.empty() && plan_.left.empty() && !has_data_ &&
             !facts_.is_stateless)
@@ -258,6 +262,21 @@ private:
     void plan_paths() {
         for (auto const& [path, found] : facts_.paths) plan_path(path, found);
         for (UnitFacts const& unit : facts_.units) plan_unit_copy(unit);
+    }
+
+    void plan_sibling(SiblingFacts const& sibling) {
+        auto const& [path, tree, owner, stays] = sibling;
+        if (stays) is_left_out(path);
+        if (std::ranges::none_of(plan_.data, [&sibling](std::string const& data) { return lies_within(data, sibling.tree); }))
+            return;
+        if (stays) return plan_.notes.push_back(fmt::format("{} stays here, because it belongs to {}.", path, owner));
+        std::string const cause = fmt::format("it belongs to {}, but would move with {}", owner, tree);
+        plan_.left.push_back({.name = path,
+                              .reason = fmt::format("{}. To accept that, add '--with {}'. To keep it here, add '--without {}'. The "
+                                                    "application's directories beside it then become separate mounts",
+                                                    cause, tree, path),
+                              .cause = cause,
+                              .can_dismiss = true});
     }
 
     void plan_job(JobFacts const& job) {

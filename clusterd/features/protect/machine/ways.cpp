@@ -1,6 +1,7 @@
 #include "clusterd/features/protect/machine/ways.hpp"
 
 #include "clusterd/features/protect/machine/homes.hpp"
+#include "clusterd/features/protect/machine/trust_stores.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
@@ -84,6 +85,11 @@ procedures::DescribeParts::Reply describe_parts(procedures::DescribeParts const&
     Names watched{machine::package_manager().traits.database};
     for (std::string const& name : action.names)
         if (name.starts_with('/')) watched.insert(std::filesystem::path(name).parent_path());
+    Names trusted;
+    if (std::ranges::any_of(action.names, [](std::string const& name) { return name.starts_with(certificate_prefix); })) {
+        trusted = trusted_certificates();
+        watched.insert(trust_store_paths.begin(), trust_store_paths.end());
+    }
     for (std::string const& path : watched) reply.stamp += machine::stamp_of(path);
     reply.watched.assign(watched.begin(), watched.end());
     auto const is_package = [](std::string const& name) { return name.starts_with(package_prefix); };
@@ -97,6 +103,8 @@ procedures::DescribeParts::Reply describe_parts(procedures::DescribeParts const&
         auto const package = is_package(name) ? installed.find(name.substr(package_prefix.size())) : installed.end();
         if (name.starts_with('/'))
             reply.states.push_back(state_of_path(name, hashed.contains(name)));
+        else if (trusted.contains(name))
+            reply.states.emplace_back(trusted_state);
         else
             reply.states.push_back(package == installed.end() ? "" : package->second.version);
     }

@@ -21,6 +21,9 @@ std::unique_ptr<Duty> make_self_check_duty(DutyContext const& context, DutyPost&
 // That is only a note, because the scripts of packages write there too.
 std::unique_ptr<Duty> make_standby_writes_duty(DutyContext const& context, DutyPost& post);
 
+// The duty "seal-victims" names the units of this node that have failed on a sealed path.
+std::unique_ptr<Duty> make_seal_victims_duty(DutyContext const& context, DutyPost& post);
+
 // The duty "state". It reports the state of this node's services that would not follow their group.
 // The job "state" surveys the services, and ends. The small job "writes" stays, and says when another survey is needed.
 std::unique_ptr<Duty> make_state_duty(DutyContext const& context, DutyPost& post);

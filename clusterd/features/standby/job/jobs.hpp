@@ -19,6 +19,8 @@ void run_state_job(JobChannel& channel);
 void run_writes_job(JobChannel& channel);
 // Returns the StandbyDirectories that it gets, with their newest writes.
 void run_standby_writes_job(JobChannel& channel);
+// Gets the paths that have seals, and returns their SealVictims. It clears the failures of the distribution's housekeeping.
+void run_seal_victims_job(JobChannel& channel);
 
 // The job `trial`: reads one TrialTask and answers with a TrialResult. Its shared descriptor is the worker's inotify instance.
 void run_trial_job(JobChannel& channel);

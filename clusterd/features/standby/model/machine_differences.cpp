@@ -21,6 +21,8 @@ bool has_all_words(std::string const& text, std::string const& wanted) {
 
 bool affects_takeover(Fact const& owner, Fact const& standby) {
     if (owner.value.empty()) return !standby.paired && standby.need == Need::equal && !standby.essence.empty();
+    // `protect` makes nobody an administrator of the other node.
+    if (owner.kind == FactKind::user) return !has_all_words(standby.essence + " sudo wheel admin", owner.essence);
     if (owner.need == Need::all_words) return !has_all_words(standby.essence, owner.essence);
     if (owner.need == Need::not_older) return ::strverscmp(standby.essence.c_str(), owner.essence.c_str()) < 0;
     return owner.need == Need::equal && owner.essence != standby.essence;

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/standby/model/messages/start_checks.hpp"
+#include "clusterd/features/update/duty/answer_wait.hpp"
 #include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/duty/evidence_checks.hpp"
 #include "clusterd/features/update/model/proof.hpp"
@@ -25,10 +26,11 @@ struct CheckedCommand {
     std::set<std::string> earlier_moves = {};
     effect::CommandUpdate success = {};
     std::optional<Proof> proof = {};  // It exists once the core has reported success.
+    std::shared_ptr<AnswerWait> answers = {};
     std::string stop_warnings = {};
     Instant online_at = forever;
     Duration unhealthy_for{};
-    bool is_asking = false;
+    bool is_asking = false, has_announced_wait = false;
     bool is_withheld = false;  // The core does not have the command yet.
 };
 
@@ -112,6 +114,11 @@ private:
         if (command.verb != Verb::move) forget_what_is_down(checked.arrival, status);
         for (FailoverRecord const& move : view.failovers()) checked.earlier_moves.insert(move.id);
         checked.is_withheld = true;
+        if (auto const owner = find_node(view.spec, view.owner_of(command.target));
+            owner && command.verb == Verb::move && view.spec.defaults >= Defaults::v0_6) {
+            checked.answers = std::make_shared<AnswerWait>(context_.loop, post_);
+            checked.answers->learn_pages(*owner, command.target);
+        }
         checks_.run(view, {arrival}, command.force, [this, command](Evidence const& evidence) {
             if (!open_.contains(command.id)) return;  // It was abandoned or overtaken.
             open_.at(command.id).is_withheld = false;
@@ -141,6 +148,9 @@ private:
         checked.success = success;
         checked.online_at = view.now.mono;
         checked.proof.emplace(view, arrival.node, arrival.resources);
+        if (auto const owner = find_node(view.spec, arrival.node);
+            owner && checked.answers && success.code == ReasonCode::move_done)
+            checked.answers->begin(*owner);
         timer_ = context_.loop.at(view.now.mono, [this] { judge_proofs(); });
     }
 
@@ -177,12 +187,20 @@ private:
                                  reasons::awaiting_first_health_check(verdict.unhealthy, checked.arrival.node));
         }
         if (!verdict.is_final) return std::nullopt;
+        if (checked.answers && checked.answers->is_waiting()) return announce_wait(checked, view.now.mono);
+        if (checked.answers) checked.answers->amend(checked.success);
         std::string remarks = remarks_on_connections(view, checked.arrival.groups, checked.earlier_moves) + checked.stop_warnings;
         if (checked.unhealthy_for >= notable_health_wait)
             remarks.insert(0, fmt::format(". Its health checks passed only {} s later", to_ms(checked.unhealthy_for) / 1000));
         if (!remarks.empty() && checked.success.message.ends_with('.')) checked.success.message.pop_back();
         checked.success.message += remarks;
         return checked.success;
+    }
+
+    static std::optional<effect::CommandUpdate> announce_wait(CheckedCommand& checked, Instant now) {
+        if (now - checked.online_at < notable_health_wait || std::exchange(checked.has_announced_wait, true)) return std::nullopt;
+        return update_of(checked.command.id, Outcome::running,
+                         reasons::awaiting_usual_answer(checked.command.target, checked.arrival.node));
     }
 
     // Version 0.3.0 cannot tell.

@@ -20,16 +20,23 @@ Result<std::string> ask_apt(Words action, Words const& operands, Duration timeou
     return std::move(result.out);
 }
 
-// A line has the name, the version, the maintainer and perhaps the dependencies, between tabs.
+Words names_in_relations(std::string_view text) {
+    Words names;
+    for (std::string const& relation : words_between(text, ",|"))
+        if (Words const words = words_between(relation, " :("); !words.empty()) names.push_back(words.front());
+    return names;
+}
+
+// A line has the name, the version, the maintainer, and perhaps the dependencies and the provided names, between tabs.
 std::vector<PackageVersion> versions_in(std::string_view listing) {
     std::vector<PackageVersion> versions;
     for (std::string_view const line : split_lines(listing)) {
         Words fields = words_between(line, "\t");
         if (fields.size() < 2) continue;
-        fields.resize(4);
-        PackageVersion package{fields[0], fields[1], std::string(trim(fields[2]))};
-        for (std::string const& relation : words_between(fields[3], ",|"))
-            if (Words const words = words_between(relation, " :("); !words.empty()) package.depends.push_back(words.front());
+        fields.resize(5);
+        PackageVersion package{fields[0], fields[1], std::string(trim(fields[2])), names_in_relations(fields[3])};
+        for (std::string const& relation : words_between(fields[3], ",")) package.relations.push_back(names_in_relations(relation));
+        package.provides = names_in_relations(fields[4]);
         versions.push_back(std::move(package));
     }
     return versions;
@@ -73,7 +80,8 @@ Result<std::string> PackageFolder::path() const {
 
 Result<std::map<std::string, PackageVersion>> installed_versions() {
     auto const listing = os::output_of(
-        {"dpkg-query", "-W", "-f", "${Package}\t${Version}\t ${Maintainer}\t${Pre-Depends},${Depends}\n"}, os::system_query);
+        {"dpkg-query", "-W", "-f", "${Package}\t${Version}\t ${Maintainer}\t${Pre-Depends},${Depends}\t${Provides}\n"},
+        os::system_query);
     if (!listing) return listing.failure();
     auto const present = dpkg_and_apt().installed();
     std::map<std::string, PackageVersion> packages;

@@ -27,7 +27,9 @@ private:
 
 struct PackageVersion {
     std::string name = {}, version = {}, maintainer = {};
-    std::vector<std::string> depends = {};  // With all alternatives. Only an installed package has them.
+    std::vector<std::string> depends = {};                 // With all alternatives. Only an installed package has them.
+    std::vector<std::vector<std::string>> relations = {};  // The same, as lists of alternatives.
+    std::vector<std::string> provides = {};
 };
 
 Result<std::map<std::string, PackageVersion>> installed_versions();

@@ -45,6 +45,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"storage", run_storage_job});
     all.push_back({"state", run_state_job});
     all.push_back({"standby-writes", run_standby_writes_job});
+    all.push_back({"seal-victims", run_seal_victims_job});
     all.push_back({"writes", run_writes_job});
     all.push_back({"trial", run_trial_job});
     return all;

@@ -44,6 +44,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"storage", make_storage_duty});
     all.push_back({"state", make_state_duty});
     all.push_back({"standby-writes", make_standby_writes_duty});
+    all.push_back({"seal-victims", make_seal_victims_duty});
     all.push_back({"holds", make_holds_duty});
     all.push_back({"trials", make_trials});
     return all;

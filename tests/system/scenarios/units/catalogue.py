@@ -1,6 +1,8 @@
 """A protected server lives through an administrator's routine as on a plain machine. No step knows a particular server."""
 import pytest
 
+from harness.protect_steps import run_daily_jobs
+
 from .comparison import Comparison, exit_code, side_by_side
 from .servers import NGINX, POSTFIX, SETS
 
@@ -53,6 +55,8 @@ def routine(both):
             exit_code(both.pair.beta, f"systemctl restart {server.units}")
     with both.act("logrotate"):
         both.run(both.servers, "logrotate --force /etc/logrotate.conf")
+    with both.act("the daily jobs"):
+        run_daily_jobs(both.pair)
 
 
 def typo(both):

@@ -109,6 +109,9 @@ public:
         if (request.verb == "own-step") return job_.perform(request.body, reply);
         if (request.verb == "visit") return begin_visit(request.body, reply);
         if (request.verb == "count") return end_visit(request.body, reply);
+        if (request.verb == "pages")
+            return reply(survey_json({.step = Step::await, .inquiry = Inquiry{.questions = inquirer_.good_pages(request.body)}}));
+        if (request.verb == "await") return await_pages(request.body, reply);
         Duty::answer(request, reply);
     }
 
@@ -280,6 +283,15 @@ private:
         });
     }
 
+    // It has its own process, because it may take much longer than a round.
+    void await_pages(std::string const& survey, DutyReply const& reply) {
+        auto const done = [this, id = ++last_wait_, reply](Result<std::string> result) {
+            reply(std::move(result));
+            auto const finished = waits_.extract(id);
+        };
+        waits_[last_wait_] = context_.jobs.run("clients", survey, seconds(seconds_for_usual_answers) + step_patience, done);
+    }
+
     void forget_visit() {
         visit_.reset();
         end_idle_job();
@@ -357,6 +369,9 @@ private:
     std::vector<Note> shared_;
     std::optional<std::vector<Note>> stored_;  // It is absent until the file has been read.
     std::unique_ptr<Job> storing_;
+
+    std::map<std::uint64_t, std::unique_ptr<Job>> waits_;
+    std::uint64_t last_wait_ = 0;
 };
 
 }  // namespace

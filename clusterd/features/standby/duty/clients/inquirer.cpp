@@ -297,6 +297,18 @@ void Inquirer::hurry() {
             if (asked.is_worse || asked.pace.poor_answers == 0) asked.pace.asked = asked.pace.due = long_ago;
 }
 
+std::vector<Question> Inquirer::good_pages(std::string const& group) const {
+    constexpr std::size_t most_pages = 8;
+    std::vector<Question> pages;
+    for (auto const& [resource, known] : known_)
+        for (auto const& [key, asked] : known.asked)
+            if (Question const& last = asked.last; known.service.group == group && last.asker == Asker::owner &&
+                                                   last.answer.grade == Grade::good && last.dialect.ends_with("http") &&
+                                                   last.name != sign_of_life && pages.size() < most_pages)
+                pages.push_back({last.resource, last.address, last.port, last.udp, last.dialect, last.name});
+    return pages;
+}
+
 void Inquirer::withhold_refused_checks(std::vector<Port>& ports, Instant now) {
     for (Port& port : ports) {
         if (port.check != "http") continue;

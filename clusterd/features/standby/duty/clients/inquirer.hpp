@@ -15,6 +15,8 @@ public:
     void judge(Verdicts& verdicts, Inquiry const& inquiry, Instant now, std::int64_t unix_time);
     // Repeats the questions whose answers have become worse, as far as no ban threatens.
     void hurry();
+    // Up to eight of the group's web pages that were good when the owner last asked for them.
+    std::vector<Question> good_pages(std::string const& group) const;
     // Whether there are ports or questions that have had no turn yet.
     bool is_learning() const { return is_learning_; }
 

@@ -159,7 +159,7 @@ private:
     }
 
     void survey() {
-        if (groups_.empty() && away_.empty()) return end_survey();
+        if (!context_.node.config() || context_.node.spec().groups.empty()) return end_survey();
         surveyed_ = now();
         has_seen_change_ = false;
         changes_.expect({}, 0);
@@ -226,8 +226,10 @@ private:
             return {.cause = Cause::state_unprotected,
                     .message = fmt::format("On {}, the group {} would lack {}.",
                                            name_of(context_.node.spec(), other(context_.self)), state.group, state.reason),
-                    .next = fmt::format("Run '{}' on {}. To do without it, run: {}", state.command, node,
-                                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                    .next = fmt::format(
+                        "{}. To do without it, run: {}",
+                        state.remedy.empty() ? fmt::format("Run '{}' on {}", state.command, node) : "On that node, " + state.remedy,
+                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
                     .group = state.group,
                     .resource = state.resource,
                     .hinders = other(context_.self)};
@@ -246,9 +248,7 @@ private:
                     state.resource,
                     other(context_.self)};
         if (state.name.starts_with("setting:")) return describe_setting(state, node);
-        std::string const remedy = state.command.empty()
-                                       ? "Rename the service as its manual describes, to a name that suits both nodes"
-                                       : fmt::format("Run '{}' on {}", state.command, node);
+        std::string const remedy = state.command.empty() ? state.remedy : fmt::format("Run '{}' on {}", state.command, node);
         return {.cause = Cause::state_unprotected,
                 .message = fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
                                        state.name, node, state.reason),
@@ -257,7 +257,21 @@ private:
                 .group = state.group,
                 .resource = state.resource,
                 .hinders = other(context_.self),
-                .definite = is_upgraded_database(state)};
+                .definite = is_upgraded_database(state) || (state.is_definite && has_new_defaults())};
+    }
+
+    bool has_new_defaults() const { return context_.node.spec().defaults >= Defaults::v0_6; }
+
+    Finding describe_unfinished(procedures::UnprotectedState const& state, std::string const& node) const {
+        return {.cause = Cause::state_unprotected,
+                .message =
+                    fmt::format("The group {} is unfinished, because 'protect' has failed. {} is not in it, and runs only on {}.",
+                                state.group, state.reason, node),
+                .next = fmt::format("Remove the cause, and run on {}: {}. To keep the group as it is, run: {}", node, state.command,
+                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
+                .group = state.group,
+                .hinders = other(context_.self),
+                .definite = has_new_defaults()};
     }
 
     // A move would start the old version on its old data.
@@ -285,7 +299,9 @@ private:
         for (procedures::UnprotectedState const& state : states_) {
             if (findings.size() == most_state_findings) break;
             // Left state has no reason until its group has returned and is surveyed again.
-            if (std::ranges::count(away_, state.group) > 0)
+            if (state.name.starts_with("setting:unfinished:"))
+                findings.push_back(describe_unfinished(state, node));
+            else if (std::ranges::count(away_, state.group) > 0)
                 findings.push_back(describe_left(state, node));
             else if (std::ranges::count(groups_, state.group) > 0 && !state.reason.empty())
                 findings.push_back(describe(state, node));

@@ -14,6 +14,7 @@
 #include <cstdlib>
 #include <set>
 #include <stdexcept>
+#include <thread>
 
 namespace clusterd::clients {
 namespace {
@@ -186,6 +187,20 @@ void store_notes(Survey& survey) {
         survey.notes_file.clear();
 }
 
+// A slow answer is the application's, so the next request follows at once. A quick error gets a pause.
+void await_good_answers(std::vector<Question>& questions) {
+    Instant const began = boot_now(), deadline = began + std::chrono::seconds(seconds_for_usual_answers);
+    while (!questions.empty() && boot_now() < deadline) {
+        Question& question = questions.back();
+        Instant const next = boot_now() + std::max<Duration>(std::chrono::milliseconds(50), (boot_now() - began) / 20);
+        ask(question);
+        if (question.answer.grade == Grade::good || question.answer.grade == Grade::not_asked)
+            questions.pop_back();
+        else
+            std::this_thread::sleep_for(next - boot_now());
+    }
+}
+
 }  // namespace
 
 void run_clients_job(JobChannel& channel) {
@@ -212,6 +227,9 @@ void run_clients_job(JobChannel& channel) {
                 break;
             case Step::store:
                 store_notes(*survey);
+                break;
+            case Step::await:
+                if (survey->inquiry) await_good_answers(survey->inquiry->questions);
                 break;
         }
         channel.send(survey_json(*survey));

@@ -11,6 +11,8 @@ namespace {
 // A package stands for its files, and a directory that `protect` would take for all that is in it.
 procedures::ExpectedPart expectation_of(Part const& part, Facts const& facts) {
     if (part.kind == "package") return {part.name, "", {.reason = "the package " + part.name.substr(package_prefix.size())}};
+    if (AddedCertificate const* const added = certificate_of(part, facts))
+        return {part.name, "", {.reason = added->description, .remedy = added->remedy}};
     if (!part.facts.package.empty()) {
         if (part.facts.is_of_server || part.kind == directory_state) return {};
         return {std::string(package_prefix) + part.facts.package, "", {.reason = "the package " + part.facts.package}};
@@ -31,7 +33,8 @@ std::vector<procedures::ExpectedPart> expected_parts(Facts const& facts, Protect
     for (Part const& part : parts_of(facts, {.group = requested.group}, requested, spec)) {
         procedures::ExpectedPart expected = part.fate == Fate::equal ? expectation_of(part, facts) : procedures::ExpectedPart();
         if (expected.name.empty() || !names.insert(expected.name).second) continue;
-        expected.finding = {model.group, model.resource, expected.name, expected.finding.reason, model.command, false, true};
+        expected.finding = {model.group,   model.resource, expected.name, expected.finding.reason,
+                            model.command, false,          true,          expected.finding.remedy};
         parts.push_back(std::move(expected));
     }
     return parts;

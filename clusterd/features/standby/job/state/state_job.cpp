@@ -1,12 +1,14 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/protect/machine/containers/containers.hpp"
 #include "clusterd/features/protect/machine/found_paths.hpp"
+#include "clusterd/features/protect/machine/host_names.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/observation.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/seen_writes.hpp"
 #include "clusterd/features/protect/machine/separations.hpp"
 #include "clusterd/features/protect/machine/state.hpp"
+#include "clusterd/features/protect/machine/trust_stores.hpp"
 #include "clusterd/features/protect/machine/ways.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/features/standby/job/state/expected_parts.hpp"
@@ -18,6 +20,7 @@
 #include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
+#include "config/profiles/database_type.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -74,8 +77,12 @@ public:
         }
         for (std::string const& path : facts.named_after_host)
             if (!lies_in(path, requested_.without))
-                report.states.push_back({group_.name, main_->name, path,
-                                         "it has this node's name, so the service may start empty on the other node", ""});
+                report.states.push_back({.group = group_.name,
+                                         .resource = main_->name,
+                                         .name = path,
+                                         .reason = "it has this node's name, so the service may start empty on the other node",
+                                         .remedy = host_name_remedy,
+                                         .is_definite = is_only_one_of_its_kind(path)});
         add_settings_to(report, facts);
         add_jobs_to(report, facts);
         add_parts_to(report, facts);
@@ -102,10 +109,23 @@ public:
         for (procedures::UnprotectedState const& each : report.states) settled.push_back(each.name);
         for (auto const& [group, name] : risks) {
             bool const remains = name.starts_with('/') ? ::access(name.c_str(), F_OK) == 0 : group_of_unit(spec_, name) != &group_;
+            if (name.starts_with(unfinished_prefix)) continue;
             if (group != group_.name || main_ == nullptr || !is_protectable() || !remains || lies_in(name, settled)) continue;
             report.states.push_back({group, main_->name, name, "its plan has listed that as at risk", command_for("", {})});
             if (name.starts_with('/') && ::access((name + "/").c_str(), F_OK) == 0) stored.push_back({group, name});
         }
+    }
+
+    // The application still runs on this node, wherever the group is.
+    void add_unfinished_to(StateReport& report, std::string const& risk) const {
+        std::string const name = risk.substr(0, risk.find(' ')), unit = name.substr(unfinished_prefix.size());
+        bool const is_replicated = std::ranges::count(group_.resources, database_type_of(unit), &ResourceSpec::type) > 0;
+        bool const has_arrived = is_replicated || group_of_unit(spec_, unit) != nullptr ||
+                                 std::ranges::any_of(group_.resources, [&unit](ResourceSpec const& each) {
+                                     return Attributes(each.attributes).text("container") == unit;
+                                 });
+        if (!has_arrived && name != risk && !lies_in(name, left_out_))
+            report.states.push_back({group_.name, "", name, unit, risk.substr(name.size() + 1)});
     }
 
     // The group runs elsewhere, and may show no sign there of what it lacks.
@@ -258,6 +278,7 @@ Texts places_of_novelties() {
     std::ranges::copy(machine::cron_files(), std::back_inserter(places));
     for (char const* const pattern : {"/etc/cron.*", "/etc/systemd/system", "/etc/systemd/system/*.target.wants"})
         std::ranges::copy(machine::paths_matching(pattern), std::back_inserter(places));
+    places.insert(places.end(), trust_store_paths.begin(), trust_store_paths.end());
     places.insert(places.end(), {machine::system_names().cron_tables, machine::package_manager().traits.database});
     return places;
 }
@@ -302,6 +323,9 @@ StateReport survey_state(procedures::StateOrder const& order) try {
     for (GroupSpec const& group : parsed.spec->groups)
         if (std::ranges::count(left, group.name, &SeenWrite::group) > 0)
             GroupStateSurvey(parsed, *parsed.spec, group).add_left_state_to(report, left);
+    for (auto const& [name, risk] : planned_risks(order.state_directory))
+        if (GroupSpec const* const group = find_group(*parsed.spec, name); group != nullptr && risk.starts_with(unfinished_prefix))
+            GroupStateSurvey(parsed, *parsed.spec, *group).add_unfinished_to(report, risk);
     stamp_paths(report, std::exchange(report.watched, stamped));
     add_question_to(report);
     return report;

@@ -9,7 +9,7 @@
 
 namespace clusterd::clients {
 
-BOOST_DESCRIBE_ENUM(Step, look, visit, knock, count, store)
+BOOST_DESCRIBE_ENUM(Step, look, visit, knock, count, store, await)
 BOOST_DESCRIBE_ENUM(Claim, listener, local_check, resource_type, check)
 BOOST_DESCRIBE_ENUM(Response, not_sent, none, reset, open)
 BOOST_DESCRIBE_STRUCT(PortProbe, (), (response, arrived, arrived_at))

@@ -27,7 +27,10 @@ enum class Step : std::uint8_t {
     knock,  // The owner tries the standby's own address.
     count,  // The standby says which of those packets passed its firewall.
     store,  // The notes are merged with those in `notes_file`. This step is not part of a round.
+    await,  // After a move, the questions are repeated until their answers are good. Those that never are remain.
 };
+
+inline constexpr int seconds_for_usual_answers = 90;
 
 // Why a port is thought to be for clients, from the weakest reason to the strongest.
 enum class Claim : std::uint8_t { listener, local_check, resource_type, check };

@@ -90,7 +90,10 @@ void Scanner::visit(Walk& walk, int directory, std::string const& name, std::str
         if (errno != ENOENT) fail_to("read", joined(files_.path, path));
         return;
     }
-    if (path.size() > longest_path) throw Failure("a path in " + files_.path + " is longer than 2048 bytes");
+    if (path.size() > longest_path) {
+        walk.found.too_long = path;
+        return;
+    }
     if (S_ISREG(status.st_mode)) walk.bytes += static_cast<std::uint64_t>(status.st_size);
     check_size(walk.found.manifest.size() + walk.unread.size() + 1, walk.bytes);
     if (S_ISDIR(status.st_mode)) return visit_directory(walk, directory, name, path);

@@ -16,6 +16,7 @@ struct Scan {
     Paths mounts = {};
     std::vector<Entry> parents = {};
     std::string linked_directory = {};  // The real directory of the set, if a symbolic link leads to it.
+    std::string too_long = {};          // One of the paths that were left out because of their length.
 };
 
 // Called for each directory before it is listed.

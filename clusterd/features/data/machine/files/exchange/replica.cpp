@@ -86,6 +86,7 @@ void Replica::refresh() {
     Scan scan = scanner_.scan();
     mounts_ = std::move(scan.mounts);
     parents_ = std::move(scan.parents);
+    too_long_ = std::move(scan.too_long);
     linked_directory_ = std::move(scan.linked_directory);
     if (judged_directory_.empty()) judged_directory_ = linked_directory_;
     is_scanned_ = true;

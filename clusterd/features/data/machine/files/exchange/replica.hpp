@@ -44,6 +44,7 @@ public:
     Ledger const& ledger() const { return ledger_; }
     Archive const& archive() const { return archive_; }
     TreeState tree_state() const;
+    std::string const& too_long() const { return too_long_; }  // See Scan.
     // The ledger could not be stored, so the object must be replaced.
     bool is_spoiled() const { return is_spoiled_; }
 
@@ -85,6 +86,7 @@ private:
     bool owner_;
     Paths mounts_;
     std::vector<Entry> parents_;
+    std::string too_long_;
     // As of the last scan, and as of the last time that a comparison has judged the link. See GreetCall.
     std::string linked_directory_, judged_directory_;
     std::set<Hash> arrived_;    // The contents of the change that was tested last.

@@ -112,6 +112,13 @@ Finding failure_finding(FileSet const& set, std::string const& error) {
     return {Cause::files_failing, fmt::format("{} is not being copied: {}", set.files.path, error)};
 }
 
+Finding long_path_finding(FileSet const& set, std::string const& node, std::string const& path) {
+    std::string const top = joined(set.files.path, path.substr(0, path.find('/')));
+    return {Cause::files_failing,
+            fmt::format("an entry below {} on {} is not copied, because its path is longer than {} bytes", top, node, longest_path),
+            "The other files are copied. Shorten that path, or add it to 'exclude'."};
+}
+
 Finding lag_finding(FileSet const& set, std::string const& cause) {
     return {Cause::files_pending, fmt::format("the copy of {} lags behind: {}", set.files.path, cause),
             "If a program writes a file constantly, add that file to 'exclude'."};

@@ -12,6 +12,7 @@ std::string reason_in_words(Exchange const& exchange, Difference const& differen
 std::vector<Finding> findings_of(Exchange const& exchange, Paths const& in_progress);
 
 Finding failure_finding(FileSet const& set, std::string const& error);
+Finding long_path_finding(FileSet const& set, std::string const& node, std::string const& path);
 Finding lag_finding(FileSet const& set, std::string const& cause);
 Finding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection);
 // For a node without its peer. `lacks` is empty if the nodes had not compared the set.

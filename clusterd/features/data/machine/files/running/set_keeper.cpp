@@ -354,6 +354,7 @@ void SetKeeper::answer_with_peer(JobRequest const& request, SetReport& report) {
 void SetKeeper::publish_findings() {
     std::vector<Finding> findings = compared_;
     if (!error_.empty() && !has_peer()) findings.push_back(failure_finding(set_, error_));
+    if (replica_ && !replica_->too_long().empty()) findings.push_back(long_path_finding(set_, nodes_[self_], replica_->too_long()));
     if (!reload_error_.empty())
         findings.push_back({Cause::files_failing, fmt::format("the service on {} has not loaded the new {}: {}", nodes_[self_],
                                                               set_.files.path, reload_error_)});

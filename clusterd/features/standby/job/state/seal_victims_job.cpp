@@ -1,0 +1,85 @@
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
+#include "clusterd/platform/os/seal_mounts.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
+#include "clusterd/wire/application_state.hpp"
+#include "config/profiles/profile.hpp"
+
+#include <algorithm>
+#include <fstream>
+
+namespace clusterd {
+namespace {
+
+using procedures::SealVictim;
+
+constexpr std::size_t most_examined_failures = 20;
+
+// These only tidy up what they find, so they have nothing to do at a sealed path, and do the rest of their work.
+bool is_stock_housekeeping(std::string const& unit) {
+    return matches_any({"logrotate.service", "phpsessionclean.service", "systemd-tmpfiles-*.service"}, unit);
+}
+
+std::string log_of_last_run(std::string const& unit) {
+    auto const run = systemctl::property(unit, "InvocationID", systemctl::query_timeout);
+    if (!run || run->empty()) return {};
+    return os::run_program({"journalctl", "--quiet", "--output=cat", "--lines=200", "_SYSTEMD_INVOCATION_ID=" + *run, "+",
+                            "INVOCATION_ID=" + *run},
+                           os::system_query)
+        .out;
+}
+
+bool names_path(std::string_view line, std::string const& path) {
+    std::size_t const place = line.find(path);
+    return place != std::string_view::npos &&
+           std::string_view("/:'\"’ ").find(line.substr(place + path.size(), 1)) != std::string_view::npos;
+}
+
+std::string seal_in_log(std::string const& log, procedures::Texts const& paths) {
+    for (std::string_view const line : split_lines(log))
+        for (std::string const& path : paths)
+            if (names_path(line, path) && (line.find("No such process") != std::string_view::npos ||
+                                           line.find("mount namespacing") != std::string_view::npos))
+                return path;
+    return {};
+}
+
+// logrotate begins each of its complaints with this word.
+bool has_other_errors(std::string const& log, procedures::Texts const& paths) {
+    return std::ranges::any_of(split_lines(log), [&paths](std::string_view line) {
+        return line.starts_with("error:") && line.find("found error in") == std::string_view::npos &&
+               std::ranges::none_of(paths, [line](std::string const& path) { return names_path(line, path); });
+    });
+}
+
+// A script in the place of the mail server's program is the administrator's remedy.
+bool stops_sendmail(std::string const& path) {
+    if (!applications::is_mail_queue(path) || std::ifstream("/usr/sbin/sendmail").get() != 0x7f) return false;
+    auto const mounts = os::read_mount_table();
+    return mounts && std::ranges::any_of(
+                         *mounts, [&path](os::MountEntry const& each) { return each.mount_point == path && os::is_seal(each); });
+}
+
+}  // namespace
+
+void run_seal_victims_job(JobChannel& channel) {
+    auto const paths = procedures::unpack<procedures::Texts>(channel.receive());
+    std::vector<SealVictim> victims;
+    for (std::string const& path : paths)
+        if (stops_sendmail(path)) victims.push_back({path, "", applications::standby_mail_remedy});
+    auto failed =
+        procedures::value_or_stop(systemctl::list({"list-units", "--type=service", "--state=failed"}, systemctl::query_timeout));
+    if (failed.size() > most_examined_failures) failed.resize(most_examined_failures);
+    for (systemctl::ListedUnit const& unit : failed) {
+        std::string const log = log_of_last_run(unit.name), path = seal_in_log(log, paths);
+        if (path.empty()) continue;
+        if (!is_stock_housekeeping(unit.name))
+            victims.push_back({path, unit.name});
+        else if (!has_other_errors(log, paths))
+            systemctl::run({"reset-failed", "--", unit.name}, systemctl::query_timeout);
+    }
+    channel.send(procedures::pack(victims));
+}
+
+}  // namespace clusterd
