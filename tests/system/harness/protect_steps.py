@@ -84,7 +84,8 @@ def run_daily_jobs(pair):
             systemctl list-units --failed --plain --no-legend; run-parts /etc/cron.daily""")
     settle(pair.alpha)
     for node in pair.both:
-        failed = node.sh("systemctl list-units --failed --plain --no-legend")
+        # A container can load no modules.
+        failed = node.sh("systemctl list-units --failed --plain --no-legend | grep -v ^systemd-modules-load || :")
         expect(not failed.strip(), f"no failed unit on {node.name}", failed)
 
 

@@ -55,9 +55,11 @@ std::optional<effect::RecordEvent> CopyReports::take(Now now, CopyNote const& no
 }
 
 // After a reboot, only the stored time of the last change is known.
-std::optional<effect::RecordEvent> CopyReports::started(Now now, CopyNote const& prepared) {
+std::optional<effect::RecordEvent> CopyReports::started(Now now, CopyNote const& prepared, bool has_peer_left) {
     std::optional<CopyNote> const last = std::exchange(received_, {});
-    if (prepared.wall_ms == 0 || (prepared.is_closed && !peer_lost_)) return std::nullopt;
+    // A peer that reboots may be gone before this start. Its handover then lies only moments back.
+    bool const is_farewell = has_peer_left && last && last->is_closed && now.mono - Instant{last->at_ns} < std::chrono::minutes(1);
+    if (prepared.wall_ms == 0 || (prepared.is_closed && (!peer_lost_ || is_farewell))) return std::nullopt;
     if (last && !prepared.is_closed) {
         Duration const missing = std::max(peer_lost_.value_or(now.mono) - Instant{last->at_ns}, Duration{});
         missing_ = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing",

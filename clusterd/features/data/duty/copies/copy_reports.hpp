@@ -20,7 +20,7 @@ public:
     Names& names() { return names_; }
     // These two return an event to record.
     std::optional<effect::RecordEvent> take(Now now, CopyNote const& note);
-    std::optional<effect::RecordEvent> started(Now now, CopyNote const& prepared);
+    std::optional<effect::RecordEvent> started(Now now, CopyNote const& prepared, bool has_peer_left);  // In an orderly stop.
     void follow_peer(Now now, bool has_peer);
     void stop_sending() { trouble_ = {}; }
 

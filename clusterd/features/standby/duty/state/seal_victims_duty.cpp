@@ -73,8 +73,8 @@ private:
                             node, victim.path, group),
                 fmt::format("To run it only on the owner, add 'ExecCondition=+{}' with '{}'. Or remove that path from its "
                             "settings. Then run: {}",
-                            join_words({"clusterctl", "is-owner", group}), join_words({"systemctl", "edit", victim.unit}),
-                            join_words({"systemctl", "restart", victim.unit}))};
+                            join_words({"clusterctl", "is-owner", group}), "systemctl edit " + join_words({victim.unit}),
+                            "systemctl restart " + join_words({victim.unit}))};
     }
 
     DutyContext const context_;
