@@ -241,7 +241,7 @@ private:
             directory.use.take(facts_of(directory), *note);
             bool const has_started = was_preparing && !directory.use.is_preparing();
             Now const time = context_.loop.now();
-            bool const has_peer_left = has_started && !post_.has_peer() && context_.status().facts.peer_stopped_wall_ms != 0;
+            bool const has_peer_left = has_started && context_.recorder.history().stopped_at(directory.reports.names().peer) != 0;
             if (auto const event =
                     has_started ? directory.reports.started(time, *note, has_peer_left) : directory.reports.take(time, *note))
                 context_.recorder.record(*event);
