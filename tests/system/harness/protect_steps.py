@@ -79,7 +79,7 @@ def run_daily_jobs(pair):
     """Afterwards, neither node may have a failed unit."""
     announce("The daily jobs")
     for node in pair.both:
-        node.sh("""timers=$(systemctl list-units --type=timer --state=active --plain --no-legend | cut -d ' ' -f 1 | grep -v '^apt-')
+        node.sh("""timers=$(systemctl list-units --type=timer --state=active --plain --no-legend | awk '!/^apt-/ { print $1 }')
             systemctl start $(systemctl show -P Unit $timers) || :
             systemctl list-units --failed --plain --no-legend; run-parts /etc/cron.daily""")
     settle(pair.alpha)

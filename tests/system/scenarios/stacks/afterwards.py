@@ -43,8 +43,9 @@ def mail_of_the_standby(app):
     assert "The standby's own mail" in await_finding(app.alpha, "alpha cannot send its own mail")["next"]
     commands = commands_in_manual("The standby's own mail").replace("10.0.0.105", app.address)
     for node in app.pair.both:
-        node.sh("apt-get -qq update; export DEBIAN_FRONTEND=noninteractive\n" + commands.replace("apt install", "apt-get -qy install"))
-        node.sh(f"printf 'Subject: from-{node.name}\\n\\nHello.\\n' | runuser -u nobody -- /usr/sbin/sendmail -FCronDaemon -i -B8BITMIME -oem ann")
+        node.sh("apt-get -qq update\n" + commands.replace("apt install", "apt-get -qy install"))
+        node.sh(f"printf 'Subject: from-{node.name}\\n\\nHello.\\n' |"
+                " runuser -u nobody -- /usr/sbin/sendmail -FCronDaemon -i -B8BITMIME -oem ann")
         wait_for("the mail", lambda node=node: f"from-{node.name}" in patiently("Roundcube", app.read), limit=60, every=2)
     app.beta.sh("newaliases; mailq")
     settle(app.alpha)

@@ -25,7 +25,8 @@ class Stack(Application):
 
     def add_neighbour(self):
         self.alpha.write("/etc/systemd/system/archive.service",
-                         f"[Service]\nType=oneshot\nUser=archive\nExecStart=/usr/bin/cp {self.neighbour}/old {self.neighbour}/new\n")
+                         "[Service]\nType=oneshot\nUser=archive\n"
+                         f"ExecStart=/usr/bin/cp {self.neighbour}/old {self.neighbour}/new\n")
         self.alpha.sh(f"useradd --system archive; install -d -o archive {self.neighbour}; echo kept >{self.neighbour}/old")
 
     def check_neighbour(self):
@@ -155,7 +156,8 @@ class Webmail(Stack, Mail):
         self.alpha.sh("echo site.test >/etc/mailname; postconf inet_interfaces=all myorigin=site.test; newaliases\n"
                       "useradd --create-home bob; echo bob:secret | chpasswd; mariadb -e 'create database accounting'\n"
                       "sed -i 's/^#\\s*Alias/Alias/' /etc/roundcube/apache.conf; a2enconf roundcube\n"
-                      "echo \"\\$config['imap_host'] = 'localhost:143';\" >>/etc/roundcube/config.inc.php; systemctl restart apache2")
+                      "echo \"\\$config['imap_host'] = 'localhost:143';\" >>/etc/roundcube/config.inc.php\n"
+                      "systemctl restart apache2")
         super().configure()
 
     def read(self):

@@ -76,12 +76,15 @@ def test_unfinished_and_then_sealed(pair):
 def test_certificates(pair):
     alpha, beta = pair.both
     live = "/etc/letsencrypt/live/shop"
-    alpha.write("/etc/nginx/conf.d/shop.conf", f"server {{ listen 443 ssl; ssl_certificate {live}/cert.pem; ssl_certificate_key {live}/key.pem; }}\n")
-    alpha.write("/etc/systemd/system/snap.certbot.renew.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/snap run certbot.renew\n")
+    alpha.write("/etc/nginx/conf.d/shop.conf",
+                f"server {{ listen 443 ssl; ssl_certificate {live}/cert.pem; ssl_certificate_key {live}/key.pem; }}\n")
+    alpha.write("/etc/systemd/system/snap.certbot.renew.service",
+                "[Service]\nType=oneshot\nExecStart=/usr/bin/snap run certbot.renew\n")
     alpha.write("/etc/systemd/system/snap.certbot.renew.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n")
     authority = alpha.sh(NEW_AUTHORITY)
     alpha.write("/usr/local/share/ca-certificates/office.crt", authority)
-    alpha.sh(f"""mkdir -p {live}; cd {live}; openssl req -x509 -days 90 -newkey rsa:2048 -nodes -subj /CN=shop -keyout key.pem -out cert.pem
+    alpha.sh(f"""mkdir -p {live}; cd {live}
+        openssl req -x509 -days 90 -newkey rsa:2048 -nodes -subj /CN=shop -keyout key.pem -out cert.pem
         update-ca-certificates; systemctl enable --now snap.certbot.renew.timer; systemctl restart nginx""")
     found = risks(pair, "nginx")
     assert "install the package certbot" in found.pop("snap.certbot.renew.timer")
@@ -95,7 +98,8 @@ def test_certificates(pair):
     await_all_well(pair)
 
     announce("One path in the copied files is too long")
-    alpha.sh("cd /etc/nginx; for level in $(seq 11); do name=$(printf %0200d $level); mkdir $name; cd $name; done; echo new >/etc/nginx/new")
+    alpha.sh("cd /etc/nginx; for level in $(seq 11); do name=$(printf %0200d $level); mkdir $name; cd $name; done\n"
+             "echo new >/etc/nginx/new")
     await_finding(alpha, "is not copied, because its path is longer")
     wait_for("the other file", lambda: beta.sh("cat /etc/nginx/new"), limit=60, every=1)
     alpha.sh("rm -r /etc/nginx/000*")
