@@ -11,6 +11,7 @@
 #include "config/builder/problems.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
+#include "config/resource_types/data_layout.hpp"
 #include "config/text/sizes.hpp"
 #include "config/types.hpp"
 

@@ -421,7 +421,7 @@ private:
         paths_.examine(ownership_);
     }
 
-    void observe_jobs() {
+    JobMarks marks_of_jobs() const {
         JobMarks marks{{}, packages_.own(), {}, {}, {requested_.with.begin(), requested_.with.end()}};
         for (std::string const& unit : units_) marks.stems.insert(stem_of_unit(unit));
         for (std::uint32_t const user : own_users_)
@@ -438,8 +438,12 @@ private:
             if (std::string const package = package_of(path); !package.empty() && found.is_directory)
                 marks.packages.insert(package);
         }
+        return marks;
+    }
+
+    void observe_jobs() {
         NamedPaths named;
-        facts_.jobs = find_jobs(marks, named);
+        facts_.jobs = find_jobs(marks_of_jobs(), named);
         for (auto const& [path, source] : named) {
             if (zone_of(path) == Zone::settings) continue;
             std::error_code error;

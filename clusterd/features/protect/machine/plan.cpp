@@ -57,13 +57,7 @@ public:
             if (!container.is_managed) plan_.containers.push_back(container);
         for (auto const& [name, reason] : facts_.doubts) doubt(name, reason);
         plan_paths();
-        for (SiblingFacts const& sibling : facts_.siblings) plan_sibling(sibling);
-        for (std::string const& path : facts_.named_after_host)
-            doubt(path, fmt::format("it has this node's name, so the application may start empty on the other node. {}",
-                                    host_name_remedy));
-        if (std::ranges::any_of(plan_.data, is_mail_queue))
-            plan_.notes.push_back(
-                fmt::format("Only the group's owner can send its own mail, such as cron's. {}", standby_mail_remedy));
+        plan_surroundings();
         plan_logins();
         if (!plan_.services.empty() && plan_.data.empty() && plan_.databases.empty() && plan_.left.empty() && !has_data_ &&
             !facts_.is_stateless)
@@ -277,6 +271,16 @@ private:
                                                     cause, tree, path),
                               .cause = cause,
                               .can_dismiss = true});
+    }
+
+    void plan_surroundings() {
+        for (SiblingFacts const& sibling : facts_.siblings) plan_sibling(sibling);
+        for (std::string const& path : facts_.named_after_host)
+            doubt(path, fmt::format("it has this node's name, so the application may start empty on the other node. {}",
+                                    host_name_remedy));
+        if (std::ranges::any_of(plan_.data, is_mail_queue))
+            plan_.notes.push_back(
+                fmt::format("Only the group's owner can send its own mail, such as cron's. {}", standby_mail_remedy));
     }
 
     void plan_job(JobFacts const& job) {

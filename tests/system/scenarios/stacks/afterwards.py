@@ -49,4 +49,4 @@ def mail_of_the_standby(app):
         wait_for("the mail", lambda node=node: f"from-{node.name}" in patiently("Roundcube", app.read), limit=60, every=2)
     app.beta.sh("newaliases; mailq")
     settle(app.alpha)
-    assert "its own mail" not in app.alpha.clusterctl("status", "--all")
+    assert "its own mail" not in str(app.alpha.status()["diagnosis"]["findings"])
