@@ -85,7 +85,9 @@ std::string obstacle_to_covering(std::string const& path) {
 }
 
 procedures::InspectDataTarget::Reply inspect_data_target(procedures::InspectDataTarget const& action) {
-    std::string const directory = nearest_existing(action.directory);
+    std::string directory = nearest_existing(action.directory);
+    // On the standby, the storage's mount point is sealed, and tells nothing about the storage.
+    if (Seal(directory).top() == Seal::Top::seal) directory = std::filesystem::path(directory).parent_path();
     struct statvfs space{};
     require_call(::statvfs(directory.c_str(), &space) == 0, "examine", directory);
     OwnDisk const disk(action.path);
