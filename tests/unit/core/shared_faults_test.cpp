@@ -31,6 +31,11 @@ struct FileServerPair : Pair {
         auto const all = web_resources(b);
         return std::ranges::find(all, name, &ResourceStatus::name)->report;
     }
+
+    bool is_stopping(std::string const& name) {
+        auto const all = web_resources(a);
+        return std::ranges::find(all, name, &ResourceStatus::name)->report.state == ResourceState::offline_pending;
+    }
 };
 
 TEST(SharedFaults, AFullFilesystemKeepsItsGroupUntilItHasRoom) {
@@ -89,6 +94,7 @@ TEST(SharedFaults, InAMoveClientsNeverMeetTheAddressWithoutItsShares) {
     pair.order(a, {.verb = Verb::move, .target = "web", .to = "beta"}, 0);
     for (int step = 0; step < 20000; ++step) {
         pair.run(ms / 10);
+        ASSERT_FALSE(pair.is_stopping("web-ip") && (pair.is_stopping("docs") || pair.is_stopping("scans"))) << step;
         for (NodeIndex const node : {a, b})
             ASSERT_TRUE(!pair.on(node, "web-ip") || (pair.on(node, "docs") && pair.on(node, "scans"))) << step;
     }
