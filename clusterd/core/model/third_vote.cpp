@@ -60,8 +60,10 @@ std::string_view promise_of(ThirdVote vote) {
 
 // If each node has an address of its own (NODE=ADDRESS), the standby is in another network and would never get an answer.
 bool is_probed_address(ResourceSpec const& resource) {
-    auto const address = resource.attributes.find("address");
-    bool const same_on_both = address != resource.attributes.end() && address->second.find('=') == std::string::npos;
+    // The tests link code of two compilers, each of which has its own empty map. Both iterators must come from the same one.
+    AttributeMap::Map const& attributes = resource.attributes;
+    auto const address = attributes.find("address");
+    bool const same_on_both = address != attributes.end() && address->second.find('=') == std::string::npos;
     return resource.traits.floating_address && same_on_both && resource.possible[0] && resource.possible[1];
 }
 
