@@ -5,11 +5,20 @@
 
 namespace clusterd::procedures {
 
+// Procedures are combined by these. Their final steps come after all of them.
+enum class StepPhase : std::uint8_t {
+    prepare,    // The application runs as before.
+    stop,       // It is stopped, and its last changes are copied.
+    configure,  // The configuration changes.
+    start,      // It is started in its new place.
+};
+
 struct ProcedureStep {
     std::string name;      // For errors and JSON, such as "start the pair".
     std::string change;    // Its sentence in the printed plan, if it has one.
     std::string progress;  // The line that announces it, if it has one.
     std::function<void(MachinePair&)> run;
+    std::optional<StepPhase> begins = {};  // Otherwise it belongs to the phase of the step before it. The first phase is `prepare`.
 };
 using ProcedureSteps = std::vector<ProcedureStep>;
 

@@ -181,11 +181,13 @@ Procedure data_addition_procedure(DataAddition const& plan, DataMeans const& mea
          plan.serving.empty()
              ? fmt::format("Copy the last changes, and mount the copy on {}.", path)
              : fmt::format("Stop {0}, copy the last changes, mount the copy on {1}, and start {0} again.", users, path),
-         plan.serving.empty() ? "" : "Restarting " + users, [=](MachinePair& pair) {
+         plan.serving.empty() ? "" : "Restarting " + users,
+         [=](MachinePair& pair) {
              if (owner_of_data(pair, plan.group) != plan.source)
                  throw Stop{exit_failed, "the group has just moved. Repeat the command"};
              activate(pair, means.proposed, means.active);
-         }});
+         },
+         StepPhase::configure});
     procedure.steps.push_back({"start the group", "", "", [=](MachinePair& pair) { await_serving(pair, plan); }});
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
@@ -216,13 +218,14 @@ Procedure data_hand_back_procedure(DataHandBack const& plan, DataMeans const& me
     procedure.steps.push_back({"replace the directory",
                                "Stop the programs that use the data, copy the last changes, and put the copy in the mount's place. "
                                "The directory that the mount covers is renamed.",
-                               "Copying the last changes", [=](MachinePair& pair) { stop_and_put_back(pair, plan); }});
+                               "Copying the last changes", [=](MachinePair& pair) { stop_and_put_back(pair, plan); },
+                               StepPhase::stop});
     if (plan.directories.empty()) {
         procedure.steps.clear();
         procedure.undone = "The units were not handed back.";
     }
     procedure.steps.push_back({"apply the configuration", fmt::format("Remove from the cluster: {}.", listed(means.removed)), "",
-                               [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }});
+                               [=](MachinePair& pair) { activate(pair, means.proposed, means.active); }, StepPhase::configure});
     procedure.final_steps.push_back(
         {"start the programs",
          plan.units.empty() && plan.containers ? fmt::format("Start the containers on {}, as they were started before.", plan.owner)

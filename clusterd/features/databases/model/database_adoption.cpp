@@ -65,7 +65,8 @@ void add_replica_steps(ProcedureSteps& steps, DatabaseAdoption const& plan, Adop
     steps.push_back({"copy the files", means.files_change, "", [=](MachinePair& pair) { copy_database_files(pair, plan, means); }});
     steps.push_back({"check the replica", "", "", [=](MachinePair&) { means.require_startable(plan.replica); }});
     steps.push_back({"apply the configuration", "", "",
-                     [=](MachinePair& pair) { activate(pair, means.proposed, plan.copies_files ? means.staged : means.active); }});
+                     [=](MachinePair& pair) { activate(pair, means.proposed, plan.copies_files ? means.staged : means.active); },
+                     StepPhase::configure});
 }
 
 constexpr char const* withdrawal_entry = "withdraw_database";
@@ -137,7 +138,7 @@ Procedure adoption_procedure(DatabaseAdoption const& plan, AdoptionMeans const& 
         {"start the primary",
          fmt::format("{} {} on {} as the primary, with the data in {} and port {}.{}", server.running ? "Restart" : "Start",
                      database_title(server), plan.primary, server.data, server.port, means.reach.empty() ? "" : " " + means.reach),
-         "", [=](MachinePair& pair) { choose_adopted_copy(pair, plan); }});
+         "", [=](MachinePair& pair) { choose_adopted_copy(pair, plan); }, StepPhase::start});
     steps.push_back({"wait for the primary",
                      fmt::format("Create the account clusterd_replication, and build the replica on {} while the primary serves.",
                                  plan.replica),

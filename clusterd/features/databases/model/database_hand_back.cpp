@@ -113,9 +113,9 @@ Procedure hand_back_procedure(DatabaseHandBack const& plan, HandBackMeans const&
     procedure.steps.push_back(
         {"stop the database",
          fmt::format("Stop these resources, and remove them from the cluster: {}.", fmt::join(means.removed, ", ")), "",
-         [=](MachinePair& pair) { stop_handed_database(pair, plan); }});
-    procedure.steps.push_back(
-        {"apply the configuration", "", "", [=](MachinePair& pair) { remove_handed_database(pair, plan, means); }});
+         [=](MachinePair& pair) { stop_handed_database(pair, plan); }, StepPhase::stop});
+    procedure.steps.push_back({"apply the configuration", "", "",
+                               [=](MachinePair& pair) { remove_handed_database(pair, plan, means); }, StepPhase::configure});
     procedure.final_steps.push_back(
         {"start the unit",
          fmt::format("Enable and start {} on {}. The server will listen only where its own configuration says.", unit,

@@ -107,12 +107,13 @@ int AdditionCommand::apply(std::string const& original, CheckedFile file) {
 int AdditionCommand::perform(procedures::Procedure steps, std::function<int()> const& give) {
     std::optional<Stop> refusal;
     bool was_given = false;
-    steps.steps.front().run = [&](procedures::MachinePair& pair) {
-        was_given = true;
-        refusal = procedures::failure_from(give);
-        if (refusal) throw Stop{*refusal};
-        if (options_.no_wait) await_earlier_commands(pair);
-    };
+    std::ranges::find(steps.steps, procedures::StepPhase::configure, &procedures::ProcedureStep::begins)->run =
+        [&](procedures::MachinePair& pair) {
+            was_given = true;
+            refusal = procedures::failure_from(give);
+            if (refusal) throw Stop{*refusal};
+            if (options_.no_wait) await_earlier_commands(pair);
+        };
     auto const failure = procedures::failure_from([&] { run_procedure(pair_, steps); });
     if (failure && !was_given) throw Stop{*failure};
     // The result of a successful command has been printed, and --json has only one.

@@ -4,6 +4,7 @@
 #include "clusterd/features/data/model/data_steps.hpp"
 #include "clusterd/features/protect/model/resource_addition.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
+#include "clusterd/operations/procedures/phases.hpp"
 #include "clusterd/wire/actions/units.hpp"
 #include "config/edit/edits.hpp"
 
@@ -125,17 +126,19 @@ Procedure application_procedure(ApplicationAddition const& plan, ApplicationMean
                         .plan = pack(plan),
                         .undone = "The new units and directories were taken out of the cluster again, with all their data."};
     for (HandedData const& each : plan.directories)
-        for (ProcedureStep const& step : data_addition_procedure(addition_of_directory(plan, each)).steps) {
-            if (step.name == "apply the configuration") break;
+        for (ProcedureStep const& step :
+             steps_of_phase(data_addition_procedure(addition_of_directory(plan, each)).steps, StepPhase::prepare))
             procedure.steps.push_back(step);
-        }
-    procedure.steps.push_back({"stop the application", "", "Restarting the application in the cluster", [=](MachinePair& pair) {
+    procedure.steps.push_back({"stop the application", "", "Restarting the application in the cluster",
+                               [=](MachinePair& pair) {
                                    for (std::string const& name : means.paused) pair.give({.verb = Verb::offline, .target = name});
                                    means.stop(pair);
-                               }});
+                               },
+                               StepPhase::stop});
+    procedure.steps.push_back({"apply the configuration", "", "",
+                               [=](MachinePair& pair) { activate_application(pair, plan, means); }, StepPhase::configure});
     procedure.steps.push_back(
-        {"apply the configuration", "", "", [=](MachinePair& pair) { activate_application(pair, plan, means); }});
-    procedure.steps.push_back({"start the application", "", "", [=](MachinePair& pair) { await_application(pair, plan); }});
+        {"start the application", "", "", [=](MachinePair& pair) { await_application(pair, plan); }, StepPhase::start});
     procedure.has_passed_the_point = [=](MachinePair& pair) {
         await_earlier_commands(pair);
         bool has_failed = false;
@@ -146,7 +149,7 @@ Procedure application_procedure(ApplicationAddition const& plan, ApplicationMean
     procedure.way_back.push_back(
         {"hand the application back", "", "", [=](MachinePair& pair) { withdraw_application(pair, plan); }});
     procedure.way_back.push_back(
-        {"start the application", "", "", [=](MachinePair& pair) { restart_withdrawn_application(pair, plan); }});
+        {"start the application", "", "", [=](MachinePair& pair) { restart_withdrawn_application(pair, plan); }, StepPhase::start});
     return procedure;
 }
 

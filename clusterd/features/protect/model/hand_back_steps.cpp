@@ -1,5 +1,6 @@
 #include "clusterd/features/protect/model/hand_back_steps.hpp"
 
+#include "clusterd/operations/procedures/phases.hpp"
 #include "clusterd/wire/actions/protection.hpp"
 
 namespace clusterd::procedures {
@@ -13,10 +14,10 @@ ProcedureSteps steps_in_turn(ProcedureSteps first, ProcedureSteps const& second)
 }  // namespace
 
 Procedure joint_hand_back_procedure(Procedure const& programs, Procedure const& database) {
-    // The database's first step stops nothing, and its last step removes the group.
-    ProcedureSteps steps = programs.steps;
-    steps.pop_back();
-    steps = steps_in_turn(steps_in_turn({database.steps.front()}, steps), {database.steps.begin() + 1, database.steps.end()});
+    // The programs stop before their database, whose change of the configuration removes the whole group.
+    ProcedureSteps const steps = steps_in_turn(steps_in_turn(steps_of_phase(database.steps, StepPhase::prepare),
+                                                             steps_of_phases(programs.steps, StepPhase::prepare, StepPhase::stop)),
+                                               steps_of_phases(database.steps, StepPhase::stop, StepPhase::start));
     return {.kind = joint_hand_back_kind,
             .command = programs.command,
             .plan = pack(HandBackParts{programs.plan, database.plan}),

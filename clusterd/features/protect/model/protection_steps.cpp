@@ -5,6 +5,7 @@
 #include "clusterd/features/databases/model/database_adoption.hpp"
 #include "clusterd/features/databases/model/first_primary.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
+#include "clusterd/operations/procedures/phases.hpp"
 
 #include <fmt/format.h>
 
@@ -20,12 +21,6 @@ void take_part_step(MachinePair& pair, ProcedureStep const& step) {
 
 void take_all(MachinePair& pair, ProcedureSteps const& steps) {
     for (ProcedureStep const& step : steps) take_part_step(pair, step);
-}
-
-// Takes and removes the steps before the first one that has one of these names.
-void take_until(MachinePair& pair, ProcedureSteps& steps, Texts const& names) {
-    for (; !steps.empty() && std::ranges::count(names, steps.front().name) == 0; steps.erase(steps.begin()))
-        take_part_step(pair, steps.front());
 }
 
 void keep_changes_so_far(MachinePair& pair) {
@@ -52,30 +47,32 @@ public:
         record(pair);
         with_database_ = std::move(planned.proposed);
         database_steps_ = std::move(planned.procedure.steps);
-        take_until(pair, database_steps_, {"apply the configuration", "start the primary"});
+        take_all(pair, steps_of_phase(database_steps_, StepPhase::prepare));
     }
 
     void prepare_application(MachinePair& pair) {
         std::string const active = parts_.database.empty() ? pair.nodes[0]->configuration() : with_database_;
         parts_.earlier = configuration_digest(active);
         pending_ = means_.plan_application(active);
-        take_until(pair, pending_.steps, {"stop the application"});
+        take_all(pair, steps_of_phase(pending_.steps, StepPhase::prepare));
     }
 
     // The server still runs under its unit.
     void add_database(MachinePair& pair) {
-        take_until(pair, database_steps_, {"start the primary"});
+        take_all(pair, steps_of_phases(database_steps_, StepPhase::stop, StepPhase::configure));
         await_adoptable_copies(pair, adoption());
     }
 
     void stop_application(MachinePair& pair) {
         parts_.application = pending_.plan;
         record(pair);
-        take_until(pair, pending_.steps, {"apply the configuration"});
+        take_all(pair, steps_of_phase(pending_.steps, StepPhase::stop));
     }
 
-    void start_database(MachinePair& pair) { take_until(pair, database_steps_, {}); }
-    void start_application(MachinePair& pair) { take_until(pair, pending_.steps, {}); }
+    void start_database(MachinePair& pair) { take_all(pair, steps_of_phase(database_steps_, StepPhase::start)); }
+    void start_application(MachinePair& pair) {
+        take_all(pair, steps_of_phases(pending_.steps, StepPhase::configure, StepPhase::start));
+    }
 
     void disable_units(MachinePair& pair) const {
         if (!parts_.database.empty()) take_all(pair, adoption_procedure(adoption()).final_steps);
@@ -97,7 +94,8 @@ public:
     }
 
     void withdraw_application(MachinePair& pair) const {
-        if (!parts_.application.empty()) application_procedure(addition()).way_back.front().run(pair);
+        if (parts_.application.empty()) return;
+        take_all(pair, steps_of_phases(application_procedure(addition()).way_back, StepPhase::prepare, StepPhase::configure));
     }
 
     // Afterwards the server accepts writes, in the cluster or under its unit.
@@ -123,7 +121,7 @@ public:
     void restart_application(MachinePair& pair) const {
         if (parts_.application.empty()) return;
         Procedure const application = application_procedure(addition());
-        application.way_back.back().run(pair);
+        take_all(pair, steps_of_phase(application.way_back, StepPhase::start));
         if (!addition().units.empty() || !addition().directories.empty()) pair.say(application.undone);
     }
 
@@ -147,9 +145,9 @@ private:
 
     ProtectionParts parts_;
     ProtectionMeans const means_;
-    std::string with_database_;      // The configuration.
-    ProcedureSteps database_steps_;  // Those that are still to be taken.
-    Procedure pending_;              // The application's part, with the steps that are still to be taken.
+    std::string with_database_;  // The configuration.
+    ProcedureSteps database_steps_;
+    Procedure pending_;  // The application's part.
 };
 
 }  // namespace

@@ -46,7 +46,7 @@ void push_added_files(MachinePair& pair, ResourceAddition const& plan, FirstPush
 // The unit is disabled last, so that something starts the service after a power cut at any moment.
 Procedure addition_procedure(ResourceAddition const& plan, std::function<void(MachinePair&)> apply) {
     Procedure procedure{.kind = "add", .command = plan.command, .plan = pack(plan), .undone = "Nothing was changed."};
-    procedure.steps.push_back({"apply the configuration", "", "", std::move(apply)});
+    procedure.steps.push_back({"apply the configuration", "", "", std::move(apply), StepPhase::configure});
     procedure.has_passed_the_point = [plan](MachinePair& pair) {
         await_earlier_commands(pair);
         return is_configured(pair, plan.resource);
