@@ -35,12 +35,31 @@ std::string quoted_printable(std::string_view text) {
     return out;
 }
 
+// RFC 2047: a header is ASCII, and each encoded word has at most 75 characters and only whole characters of UTF-8.
+std::string header_text(std::string const& text) {
+    auto const is_plain = [](char letter) { return letter >= ' ' && letter <= '~'; };
+    if (std::ranges::all_of(text, is_plain)) return text;
+    std::string out = "=?utf-8?Q?";
+    std::size_t word_start = 0;
+    for (char const letter : text) {
+        auto const byte = static_cast<unsigned char>(letter);
+        if ((byte & 0xc0U) != 0x80 && out.size() - word_start > 52) {
+            out += "?=\r\n ";
+            word_start = out.size();
+            out += "=?utf-8?Q?";
+        }
+        bool const is_literal = is_plain(letter) && std::string_view(" =?_").find(letter) == std::string_view::npos;
+        out += is_literal ? std::string(1, letter) : fmt::format("={:02X}", byte < ' ' ? ' ' : byte);
+    }
+    return out + "?=";
+}
+
 std::string mail_text(host::Alert const& alert, std::string const& sender) {
     std::map<std::string, std::string> field(alert.fields.begin(), alert.fields.end());
     std::string const first_sentence =
         field["message"].substr(0, std::min(field["message"].find(". "), field["message"].find('\n')));
-    std::string subject = fmt::format("[{}] {}: {}", field["cluster"], field["severity"], one_line(first_sentence, 140));
-    std::ranges::replace_if(subject, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+    std::string const subject =
+        header_text(fmt::format("[{}] {}: {}", field["cluster"], field["severity"], one_line(first_sentence, 140)));
     std::string body = field["message"] + "\n\n";
     for (auto const& [name, value] : alert.fields)
         if (name != "message" && !value.empty()) body += fmt::format("{}: {}\n", name, value);

@@ -24,7 +24,7 @@ namespace clusterd::tool::protect {
 namespace {
 
 constexpr char promise_of_copies[] =
-    "Copied, normally within 5 s. A move loses nothing.\n"
+    "Copied, normally within 5 s, and within 30 s at the worst. A move loses nothing.\n"
     "Only saved files are copied. A failover also loses what a program has not saved yet, as a power cut does.\n"
     "Each copy pauses the programs briefly, which can disturb docker exec or a timed wait. A mirror needs no pause.";
 
@@ -100,8 +100,8 @@ procedures::DataSize check_directories(TerminalPair& pair, StorageChoice& choice
 // The weaker promise is never chosen silently.
 void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
     std::string const facts = fmt::format(
-        "mirror can be created for the data: {}.\nCopies work on any machine. A move then loses nothing, but a failover normally "
-        "loses the last writes, of at most 5 s.",
+        "mirror can be created for the data: {}.\nCopies work on any machine. A move then loses nothing, but a failover "
+        "loses the last writes: normally 5 s of them, and at most 30 s.",
         trim_end(obstacle, ". "));
     if (!pair.dialog.asks())
         throw data_refusal(fmt::format("no {} To accept that, run:\n  {}\nOr remove that obstacle, and repeat the command", facts,

@@ -114,11 +114,12 @@ void print_result(Session const& session, std::optional<protect::Outcome> const&
             plan.group + "' tests that.");
     dialog.say(promise_of(plan));
     print_warnings(dialog, session.order.warnings);
-    dialog.say(fmt::format("'{0}clusterctl status' shows the cluster, and '{0}clusterctl edit' changes it.",
-                           sudo_caller().empty() ? "" : "sudo "));
+    char const* const sudo = sudo_caller().empty() ? "" : "sudo ";
+    dialog.say(fmt::format("'{0}clusterctl status' shows the cluster, and '{0}clusterctl edit' changes it.", sudo));
+    dialog.say("Nobody is told of a failure until you add an <alert>, which sends mail or calls a webhook.");
     if (!session.operators[session.peer_is_first ? 1 : 0].empty())
         dialog.say("From your next login on, 'clusterctl status' and 'clusterctl move' work without sudo.");
-    if (application) dialog.say("'clusterctl console --enable' turns the web console on.");
+    if (application) dialog.say(fmt::format("'{}clusterctl console --enable' turns the web console on.", sudo));
 }
 
 Session open_session(Options const& options, std::string const& command, Answers answers) {

@@ -6,6 +6,7 @@
 #include "clusterd/diagnosis/glossary.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "config/types.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -96,6 +97,12 @@ void add_live(Candidates& found, std::string_view what, Options const& options) 
     }
 }
 
+void add_running_units(Candidates& found) {
+    auto const units = systemctl::list({"list-units", "--type=service", "--state=running"}, patience);
+    if (!units) return;
+    for (auto const& unit : *units) found.push_back({unit.name.substr(0, unit.name.rfind('.')), unit.description});
+}
+
 // What a placeholder of the help text stands for: RESOURCE|GROUP, FILE, TYPE ...
 void add_values(Candidates& found, std::string const& placeholder, Options const& options) {
     for (std::size_t at = 0; at <= placeholder.size();) {
@@ -103,6 +110,7 @@ void add_values(Candidates& found, std::string const& placeholder, Options const
         std::string const what = placeholder.substr(at, end - at);
         at = end + 1;
         if (what == "FILE" || what == "PATH") found.push_back({":files", ""});
+        if (what == "UNIT") add_running_units(found);
         if (what == "TYPE") add_types(found, resource_types());
         if (what == "TYPE" || what == "AGENT") add_types(found, agents());
         if (what == "KIND") {
