@@ -43,6 +43,7 @@ void BackupSender::run() {
         std::this_thread::sleep_for(sender_poll_interval);
     }
     auto sent = grant_missing_privilege();
+    if (sent) make_checkpoint();
     if (sent) sent = send_backup();
     (void)channel_.send(sent ? "" : sent.error(), true);
 }
@@ -59,6 +60,14 @@ Result<Done> BackupSender::grant_missing_privilege() {
     if (!lacking) return lacking.failure();
     if (lacking->empty()) return Done{};
     return session.run({"SET sql_log_bin = 0", "GRANT PROCESS ON *.* TO " + user + "@" + host}, deadline);
+}
+
+// After changes of the role, mariadb-backup can send mysql.gtid_slave_pos twice until the next checkpoint, and mbstream then fails.
+// An older server lacks this variable, and a slow one finishes in the background.
+void BackupSender::make_checkpoint() {
+    Session session(cancelled_);
+    if (session.open(settings_.local_login()))
+        (void)session.run({"SET GLOBAL innodb_log_checkpoint_now = ON"}, boot_now() + std::chrono::seconds(2));
 }
 
 // The program asks the server for its settings. The configuration files are skipped, because their section for the operator's own

@@ -29,6 +29,7 @@ public:
 private:
     void run();
     Result<Done> grant_missing_privilege();
+    void make_checkpoint();
     Result<Done> send_backup();
 
     Settings const settings_;
