@@ -4,6 +4,7 @@
 #include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/settings.hpp"
+#include "resources/storage/absent_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -56,7 +57,10 @@ DataDirectory::DataDirectory(fs::path path, std::string user)
 Result<Done> DataDirectory::check() const {
     std::string const path = path_;
     struct stat status{};
-    if (stat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
+    bool const is_missing = stat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode);
+    if (std::string const point = is_missing || status.st_uid == 0 ? absent_mount_for(path) : ""; !point.empty())
+        return Error{fmt::format("the disk of the data directory {} is not mounted; run: mount {}", path, point)};
+    if (is_missing)
         return Error{fmt::format("the data directory {0} does not exist; mount it, or run: install -d -o {1} {0}", path, user_)};
     auto const uid = as_user(user_, [&] { return FileAccessAs(user_).uid; });
     if (!uid) return uid.failure();

@@ -3,6 +3,7 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
 #include "config/profiles/layouts.hpp"
+#include "resources/storage/absent_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -40,7 +41,10 @@ Result<std::string> real_data_path(std::string const& path, Account const& owner
     std::error_code error;
     std::string const real = std::filesystem::canonical(path, error);
     struct stat status{};
-    if (error || stat(real.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
+    bool const is_missing = error || stat(real.c_str(), &status) != 0 || !S_ISDIR(status.st_mode);
+    if (std::string const point = is_missing || status.st_uid != owner.uid ? absent_mount_for(path) : ""; !point.empty())
+        return Error{fmt::format("the disk of the data directory {} is not mounted. Run: mount {}", path, point)};
+    if (is_missing)
         return Error{fmt::format(
             "the data directory {0} does not exist. Mount its disk, or create it: install -d -o {1} -m 700 {0}", path, owner.name)};
     if (status.st_uid != owner.uid)

@@ -7,6 +7,7 @@
 #include "resources/common/inspection_tools.hpp"
 #include "resources/replication/process_sockets.hpp"
 #include "resources/replication/redis/setting_files.hpp"
+#include "resources/storage/absent_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -23,8 +24,12 @@ namespace {
 std::optional<Obstacle> directory_obstacle(Settings const& settings, Account const& account) {
     std::string const owner = settings.user.empty() ? std::to_string(account.user) : settings.user;
     struct stat directory{};
-    if (stat(settings.data.c_str(), &directory) != 0)
-        return Obstacle{fmt::format("cannot use the data directory {}: {}", settings.data, std::strerror(errno)),
+    int const error = stat(settings.data.c_str(), &directory) != 0 ? errno : 0;
+    if (std::string const point = error != 0 || directory.st_uid != account.user ? absent_mount_for(settings.data) : "";
+        !point.empty())
+        return Obstacle{fmt::format("the disk of the data directory {} is not mounted", settings.data), "run: mount " + point};
+    if (error != 0)
+        return Obstacle{fmt::format("cannot use the data directory {}: {}", settings.data, std::strerror(error)),
                         fmt::format("mount its filesystem, or run: install -d -m 750 -o {} {}", owner, settings.data)};
     if (!S_ISDIR(directory.st_mode)) return Obstacle{settings.data + " is not a directory", "correct the attribute 'data'"};
     if (directory.st_uid != account.user)
