@@ -1,6 +1,7 @@
 // The options of `clusterctl protect`.
 #include "clusterd/features/protect/command/protect_verb.hpp"
 
+#include "clusterd/features/protect/command/equip_verb.hpp"
 #include "clusterd/features/protect/command/protection.hpp"
 
 namespace clusterd::tool::protect {
@@ -43,6 +44,8 @@ void add_protect(Syntax const& app, Options const& options, Chosen& chosen) {
             return run_protect(options, *request);
         };
     });
+    verb.footer("Example:\n  clusterctl protect nginx --address 10.0.0.100");
+    add_equip_peer(app, options, chosen);
 }
 
 }  // namespace clusterd::tool::protect

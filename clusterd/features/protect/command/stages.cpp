@@ -88,15 +88,7 @@ private:
 
     void provision_peer() {
         pair_->say(fmt::format("{} {}", protection_.installs() ? "Installing the application on" : "Preparing", peer().name));
-        provision_with_packages(*pair_, protection_, [this] { add_address_and_files(active_); });
-        require_mappable_accounts(*pair_, protection_.storage, plan_);
-        // An engine makes the parents of its volumes itself.
-        procedures::AccessOrder order{procedures::AccessStep::adopt};
-        for (std::string const& path : plan_.data)
-            if (!plan_.volumes.contains(path) || plan_.volumes.at(path).empty())
-                order.paths.push_back({.path = path, .is_data = true});
-        for (FilesSpec const& files : plan_.files) order.paths.push_back({files.path});
-        for (std::string const& change : match_parents(*pair_, peer().name, order)) pair_->say(change);
+        provision_peer_for(*pair_, protection_, [this] { add_address_and_files(active_); });
     }
 
     // The other node has the packages that they need by now.
@@ -261,6 +253,18 @@ void connect_to_pair(std::optional<DaemonPair>& pair, Options const& options, bo
     pair.emplace(options, yes);
     if (!pair->stores_journals())
         throw data_refusal("this command needs root on a node, and both nodes must be up and run this version of clusterd");
+}
+
+void provision_peer_for(DaemonPair& pair, Protection const& protection, std::function<void()> const& copy_settings) {
+    Plan const& plan = protection.plan;
+    provision_with_packages(pair, protection, copy_settings);
+    require_mappable_accounts(pair, protection.storage, plan);
+    // An engine makes the parents of its volumes itself.
+    procedures::AccessOrder order{procedures::AccessStep::adopt};
+    for (std::string const& path : plan.data)
+        if (!plan.volumes.contains(path) || plan.volumes.at(path).empty()) order.paths.push_back({.path = path, .is_data = true});
+    for (FilesSpec const& files : plan.files) order.paths.push_back({files.path});
+    for (std::string const& change : match_parents(pair, pair.nodes[1]->name, order)) pair.say(change);
 }
 
 void run_stages(std::optional<DaemonPair>& pair, Protection const& protection, std::string const& active) {

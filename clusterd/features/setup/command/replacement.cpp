@@ -8,8 +8,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 namespace clusterd::tool::setup {
 namespace {
 
@@ -22,15 +20,12 @@ void print_replacement_outcome(Session& session) {
     session.dialog.say(fmt::format("{} has joined the cluster {}{}", done.stored.nodes.at(1), done.stored.cluster,
                                    done.ready ? "." : ", but cannot take over until the problems above are solved."),
                        "", done.ready ? Tone::good : Tone::warn);
-    if (!done.stored.replacement.missing_packages.empty()) print_missing_software(session);
+    print_missing_software(session);
     if (!done.stored.replacement.rotates_key)
         session.warn(std::string(danger_of_old_key) + " 'clusterctl key rotate' locks it out.");
     session.say("If the old machine still exists, erase its disk before you connect it to the network again.");
-    Texts commands = commands_that_install(done);
-    if (!commands.empty()) session.say("'clusterctl protect' installs an application's packages and accounts on the new machine.");
-    std::ranges::copy(done.remaining, std::back_inserter(commands));
-    if (!commands.empty())
-        session.dialog.print(fmt::format("To finish, run:\n  clusterctl {}\n", fmt::join(commands, "\n  clusterctl ")));
+    if (!done.remaining.empty())
+        session.dialog.print(fmt::format("To finish, run:\n  clusterctl {}\n", fmt::join(done.remaining, "\n  clusterctl ")));
 }
 
 void confirm_replacement(Session& session) {

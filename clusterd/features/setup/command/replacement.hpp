@@ -30,7 +30,6 @@ void require_lost_peer(Session& session, RunningCluster& cluster);
 RunningCluster plan_replacement(Session& session);
 void print_replacement_plan(Session& session);
 void print_missing_software(Session const& session);
-Texts commands_that_install(NodeReplacement const& done);
 
 // replacement.cpp. Both machines are connected and inspected. Returns the exit code.
 int replace_peer(Session& session);

@@ -4,10 +4,8 @@
 #include "clusterd/features/setup/command/replacement.hpp"
 #include "clusterd/features/setup/command/replacement_rules.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
-#include "config/attributes.hpp"
 #include "config/credential_files.hpp"
 #include "config/file_sets.hpp"
-#include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -74,6 +72,7 @@ void plan_software(Session& session, RunningCluster const& cluster, NodeReplacem
     for (std::size_t index = 0; index < missing.size(); ++index)
         if (packages.at(index).empty() && !is_in_file_set(cluster.spec, missing[index]))
             plan.stored.replacement.missing_programs.push_back(missing[index]);
+    plan.programs = plan.stored.replacement.missing_programs;
 }
 
 void plan_mirror_disk(Session& session, NodeReplacement& plan, std::string const& mirror) {
@@ -142,21 +141,6 @@ RunningCluster plan_replacement(Session& session) {
     return cluster;
 }
 
-// `protect` installs what a group needs. It is proposed only where it has little else to do, because the state is already <data>.
-Texts commands_that_install(NodeReplacement const& done) {
-    auto const spec = parse_config(done.xml, "", Standing::counts).spec;
-    if (!spec || done.ready) return {};
-    Texts commands;
-    for (GroupSpec const& group : spec->groups) {
-        auto const service = std::ranges::find_if(group.resources, [](ResourceSpec const& each) {
-            return Attributes(each.attributes).text("unit").ends_with(".service");
-        });
-        if (service != group.resources.end() && std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0)
-            commands.push_back("protect " + service->attributes.at("unit") + " --no-test");
-    }
-    return commands;
-}
-
 void print_missing_software(Session const& session) {
     ReplacementChoices const& plan = session.replacement.stored.replacement;
     std::string const& name = session.replacement.stored.nodes.at(1);
@@ -175,11 +159,6 @@ void print_replacement_plan(Session& session) {
                             stored.cluster, stored.nodes[1]));
     session.list(changes_of(replacement_procedure(session.replacement)));
     for (std::string const& warning : session.plan.warnings) session.warn(warning);
-    print_missing_software(session);
-    if (stored.replacement.missing_packages.empty()) return;
-    session.say(commands_that_install(session.replacement).empty()
-                    ? "It is best to install the packages first."
-                    : "Afterwards, 'clusterctl protect' installs those of a protected application. Install any others first.");
 }
 
 }  // namespace clusterd::tool::setup

@@ -41,7 +41,9 @@ void order_witness_pair(Session& session, std::string const& pair) {
 // The credentials of earlier witnesses and attempts stay on the nodes.
 std::string unused_pair_name(Session& session, RunningCluster const& cluster) {
     std::string name = cluster.spec.cluster;
-    for (int number = 2; !files_on(*session.nodes[0], credentials_stem(name) + ".*").empty() ||
+    // A witness that was reinstalled at the same address has lost the pair, but the new one needs another URL than the old.
+    for (int number = 2; cluster.spec.quorum_disk.value_or("").ends_with("/" + name) ||
+                         !files_on(*session.nodes[0], credentials_stem(name) + ".*").empty() ||
                          !files_on(*session.witness, fmt::format("{}/pairs/{}", witness_directory, name)).empty();
          ++number)
         name = fmt::format("{}-{}", cluster.spec.cluster.substr(0, longest_name - 6), number);

@@ -31,6 +31,13 @@ void copy_to_new_node(MachinePair& pair, NodeReplacement& order) {
             pair.warn(warning);
             order.warnings.push_back(warning);
         }
+    for (std::string const& path : order.programs) {
+        auto const copy = [&] { pair.nodes[1]->perform(InstallFile{path, pair.nodes[0]->perform(ReadFile{path})}); };
+        if (auto const failure = pair.attempt(copy))
+            pair.warn(fmt::format("{} was not copied: {}", path, failure->message));
+        else
+            std::erase(order.stored.replacement.missing_programs, path);
+    }
     pair.nodes[1]->perform(InstallFile{configuration_path, {order.xml, Redactor().configuration(order.xml) != order.xml}, true});
 }
 
@@ -110,16 +117,48 @@ void rotate_key(MachinePair& pair, NodeReplacement& /*order*/) {
     pair.sleep(std::chrono::seconds(1));
 }
 
+std::optional<Stop> try_to_push_files(MachinePair& pair) {
+    return pair.attempt([&] { pair.nodes[0]->perform(PushFiles{"", pair.nodes[0]->name}); });
+}
+
+// Some files belong to accounts that only their packages create.
 void push_all_files(MachinePair& pair, NodeReplacement& order) {
-    if (order.is_resumed) return;
-    auto const failure = pair.attempt([&] { pair.nodes[0]->perform(PushFiles{"", pair.nodes[0]->name}); });
+    order.lacks_files = !order.is_resumed && try_to_push_files(pair);
+}
+
+void restore_mirrors(MachinePair& pair, NodeReplacement& order) {
+    if (!show_command(pair, {"mirror", "restore", "--yes"})) order.remaining.emplace_back("mirror restore");
+}
+
+void equip_new_node(MachinePair& pair, NodeReplacement& order) {
+    Texts& missing = order.stored.replacement.missing_packages;
+    Texts arguments{"equip-peer"};
+    arguments.insert(arguments.end(), missing.begin(), missing.end());
+    if (show_command(pair, arguments)) missing.clear();
+    auto const failure = order.lacks_files ? try_to_push_files(pair) : std::nullopt;
     if (!failure) return;
     pair.warn(failure->message);
     order.remaining.push_back("files push --all --from " + pair.nodes[0]->name + " --yes");
 }
 
-void restore_mirrors(MachinePair& pair, NodeReplacement& order) {
-    if (!show_command(pair, {"mirror", "restore", "--yes"})) order.remaining.emplace_back("mirror restore");
+std::string data_on_its_way(Status const& status) {
+    NodeIndex const peer = other(status.self);
+    for (auto const& [name, old] : status.old_copies)
+        if (old.node == peer) return name;
+    for (auto const& [name, database] : status.replicated)
+        if (CopyStatus const& copy = database.copies[at(peer)];
+            !copy.current && !copy.kept && database.copies[at(status.self)].state.role == CopyRole::primary)
+            return name;
+    return {};
+}
+
+// A large first copy goes on without this command.
+void await_first_copies(MachinePair& pair) {
+    auto const obstacle = [&pair] { return data_on_its_way(pair.nodes[0]->status()); };
+    if (obstacle().empty()) return;
+    pair.say("Copying the data to " + pair.nodes[1]->name);
+    if (pair.attempt([&] { pair.await(std::chrono::minutes(3), obstacle); }))
+        pair.say("Not all data has arrived yet. 'clusterctl status' shows the progress.");
 }
 
 void check_new_node(MachinePair& pair, NodeReplacement& order) {
@@ -137,6 +176,7 @@ void check_new_node(MachinePair& pair, NodeReplacement& order) {
     };
     // Replicas and the first checks of a node need a moment.
     bool const has_all = choices.missing_packages.empty() && order.remaining.empty();
+    if (has_all) await_first_copies(pair);
     bool const resumes = has_all && !pair.attempt([&] { pair.await(std::chrono::seconds(15), obstacle); }) && choices.pauses;
     if (resumes) require_success(pair.nodes[0]->perform(RunClusterctl{{"resume", name}}));
     order.ready = resumes || (show_command(pair, {"check-standby"}) && has_all);
@@ -152,8 +192,9 @@ Procedure replacement_procedure(NodeReplacement& order) {
     auto const with_order = [&order](void (*step)(MachinePair&, NodeReplacement&)) {
         return [&order, step](MachinePair& pair) { step(pair, order); };
     };
-    std::string const credentials =
-        order.credentials.empty() ? "" : fmt::format(" Also copy {}.", fmt::join(order.credentials, ", "));
+    Texts copied = order.credentials;
+    copied.insert(copied.end(), order.programs.begin(), order.programs.end());
+    std::string const credentials = copied.empty() ? "" : fmt::format(" Also copy {}.", fmt::join(copied, ", "));
     ProcedureSteps steps{{"copy the key and the configuration",
                           "Copy the key and the active configuration to " + name + "." + credentials,
                           "Copying the key and the configuration", with_order(copy_to_new_node)}};
@@ -180,6 +221,11 @@ Procedure replacement_procedure(NodeReplacement& order) {
                         fmt::format("{}Overwrite these disks on {}, unless other data is found on them: {}.", tools, name,
                                     fmt::join(order.mirror_disks, ", ")),
                         "Rebuilding the mirrored disks", with_order(restore_mirrors)});
+    std::string const packages = choices.missing_packages.empty()
+                                     ? ""
+                                     : fmt::format(" It lacks these packages: {}.", fmt::join(choices.missing_packages, " "));
+    rest.push_back({"equip the new node", fmt::format("Give {} the packages and accounts that the groups need.{}", name, packages),
+                    "Equipping " + name, with_order(equip_new_node)});
     std::string const pause =
         fmt::format("Keep {} paused until it could take over. After that, the configuration may move {} to it.", name,
                     fmt::join(order.drawn_groups, ", "));

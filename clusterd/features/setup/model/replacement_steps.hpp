@@ -16,11 +16,13 @@ struct NodeReplacement {
     Texts mirror_disks = {};  // For example "/dev/vdb for the mirror files".
     Texts mirror_packages = {};
     Texts drawn_groups = {};
+    Texts programs = {};      // The units and programs that no package provides. They are copied with the credentials.
     bool is_resumed = false;  // The new node may have been the owner since, and then has the newer files.
 
     // The steps fill these in.
     Texts warnings = {};
     Texts remaining = {};  // The commands of clusterctl that are left to the operator.
+    bool lacks_files = false;
     bool ready = false;
 };
 

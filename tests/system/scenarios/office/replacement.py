@@ -13,7 +13,6 @@ def day(office):
     owner.sh(f"[ ! -e /root/.ssh/known_hosts ] || ssh-keygen -R {lost.address}")
     owner.clusterctl("replace-node", lost.name, "--yes")
     office.excuse(lost)
-    office.clusterctl("protect", "smbd", "--no-test", "--yes")  # This installs the packages of the whole group.
     office.all_well()
     office.move()
     office.all_well()

@@ -1,6 +1,5 @@
 """Layouts that a plan must not overlook or refuse."""
 import json
-import re
 
 import pytest
 
@@ -89,8 +88,7 @@ def test_replaced_node(pair, kind):
     store(app, "alone")
     pair.install_and_boot(pair.replace("beta"))
     alpha.sh("rm -f /root/.ssh/known_hosts")
-    for advised in re.findall(r"(?m)^  clusterctl ((?:protect|files) .*)", alpha.clusterctl("replace-node", "beta", "--yes")):
-        alpha.clusterctl(advised.removesuffix(" --yes") + " --yes")
+    alpha.clusterctl("replace-node", "beta", "--yes")
     await_all_well(pair)
     alpha.power_cut()
     audit(app)
