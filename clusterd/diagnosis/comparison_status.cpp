@@ -91,12 +91,14 @@ std::optional<Finding> difference_finding(Status const& status, std::string cons
         fmt::format("The copies of {} differ in {}. clusterd does not know which is right.", resource, differences);
     if (copy.current) message += fmt::format(" The comparison changed nothing, so a failover would use the data on {}.", replica);
     if (copy.kept) message += fmt::format(" The copy on {} is preserved, and gets no new writes.", replica);
-    std::string next = fmt::format(
-        "Read those parts with {3} on both {1} and {2}, and save what only one has. To keep the data on {1}: "
-        "clusterctl copy rebuild {0} --node {2}. To keep the data on {2}: clusterctl copy use {0} --node {2}. "
-        "If you make them equal yourself: clusterctl copy verify {0}",
-        resource, primary, replica, client_of_database(status, resource));
-    return Finding{Cause::copies_differ, std::move(message), std::move(next), replication.group, resource};
+    Advice next = advice_from(
+        "Read those parts with {} on both {} and {}, and save what only one has. To keep the data on {}: {}. To keep the data on "
+        "{}: {}. If you make them equal yourself: {}",
+        {std::string(client_of_database(status, resource)), primary, replica, primary,
+         ctl_step("copy rebuild " + resource + " --node " + replica, First::choice), replica,
+         ctl_step("copy use " + resource + " --node " + replica, First::choice),
+         ctl_step("copy verify " + resource, First::cause_removed)});
+    return advised({Cause::copies_differ, std::move(message), "", replication.group, resource}, std::move(next));
 }
 
 }  // namespace clusterd

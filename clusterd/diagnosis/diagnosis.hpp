@@ -1,15 +1,16 @@
 // The one diagnosis of a status. `clusterctl status`, `why`, the JSON and the metrics all show its result.
 //
 // It is a pure function of typed facts, and never looks at the wording of a message. It is also the only place that recommends
-// `quorum force` or `quorum init`: see diagnosis_pair.cpp and diagnosis_quorum.cpp for the conditions.
+// `quorum init`, or to go on without quorum: see diagnosis_quorum.cpp and diagnosis_pair.cpp for the conditions.
 #pragma once
 
-#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/cause_traits.hpp"
 #include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/status.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct Diagnosis {
     Impact impact = Impact::none;
     Severity severity = Severity::info;
     std::string headline;
+    // It is false if a group that should be online does not serve or cannot write, and empty if this node cannot tell.
+    std::optional<bool> serving;
     std::string_view code;  // The code of the root cause, or "ok", or "changing".
     // The root cause comes first, and the other findings follow in the order of their causes.
     std::vector<Finding> findings;
@@ -32,8 +35,6 @@ using TimeText = std::function<std::string(std::int64_t wall_ms)>;
 // `most_per_cause` limits the findings about groups and resources, of which there may be thousands.
 Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t most_per_cause = SIZE_MAX);
 
-// Decisions do not reach the peer, or it could not act on them.
-bool prevents_failover(Cause cause);
 bool holds_permit(Status const& status);
 // The group should be online, but it is not, and it is not being started or moved.
 bool is_amiss(GroupStatus const& group);

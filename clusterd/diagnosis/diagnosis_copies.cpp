@@ -48,7 +48,11 @@ public:
 private:
     std::string const& name(NodeIndex node) const { return found_.status.nodes[at(node)].name; }
 
-    Finding& add(Cause cause, std::string summary, std::string message, std::string next) {
+    Advice choice_of(char const* verb, NodeIndex node) const {
+        return ctl_step(fmt::format("copy {} {} --node {}", verb, resource_, name(node)), First::choice);
+    }
+
+    Finding& add(Cause cause, std::string summary, std::string message, Advice next) {
         Finding& finding = found_.add(cause, std::move(message), std::move(next));
         finding.summary = std::move(summary);
         finding.group = replication_.group;
@@ -81,9 +85,9 @@ private:
     bool report_backlog() {
         NodeIndex const node = applies_backlog(NodeIndex::a) ? NodeIndex::a : NodeIndex::b;
         if (!applies_backlog(node) || !replication_.copies[at(node)].current) return false;
-        std::string const way_back =
-            fmt::format("Or, with {0} running, go back to it and lose nothing: clusterctl move {1} --to {0}", name(other(node)),
-                        replication_.group);
+        Advice const way_back =
+            advice_from("Or, with {} running, go back to it and lose nothing: {}",
+                        {name(other(node)), ctl_step("move " + replication_.group + " --to " + name(other(node)), First::choice)});
         add(Cause::resource_waiting, fmt::format("{} is applying its backlog on {}", resource_, name(node)),
             fmt::format("{} is promoted on {} when it has applied the log that it received. Its state: {}.", resource_, name(node),
                         text_.condition_of(node)),
@@ -96,7 +100,7 @@ private:
         return replication_.spec.mode == ReplicationMode::strict && replication_.copies[at(replica)].lag_bytes < 0;
     }
 
-    void add_about_replica(Cause cause, NodeIndex node, std::string const& summary, std::string message, std::string next) {
+    void add_about_replica(Cause cause, NodeIndex node, std::string const& summary, std::string message, Advice next) {
         bool const blocks = primary_of(replication_) && blocks_commits(node);
         if (blocks) message += " Commits wait until the replica is connected, because of replication=\"strict\".";
         Finding& finding = add(cause, blocks ? "the commits of " + resource_ + " wait for its replica" : summary,
@@ -105,9 +109,23 @@ private:
         if (blocks) finding.severity = Severity::error;
     }
 
+    void report_warning(NodeIndex node) {
+        CopyState const& state = replication_.copies[at(node)].state;
+        Finding& finding = add(Cause::server_warning, fmt::format("the server of {} on {} needs attention", resource_, name(node)),
+                               fmt::format("{} on {}: {}", resource_, name(node), state.warning), "");
+        finding.node = name(node);
+        std::string const refused = copy_property(state.attributes, copy_refuses_key);
+        if (refused.empty() || state.role != CopyRole::primary) return;
+        finding.requests_fail = true;
+        if (refused == "writes") finding.fault = FaultKind::writes_refused;
+        finding.summary = fmt::format("{} refuses {}", resource_, refused == "writes" ? "writes" : "new connections");
+        finding.advise(advice_from("Correct the server's settings on {}, and run: {}",
+                                   {name(node), ctl_step("reload " + resource_, First::cause_removed)}));
+    }
+
     void report_risks(NodeIndex node) {
         CopyState const& state = replication_.copies[at(node)].state;
-        auto const report = [&](Cause cause, std::string summary, std::string message, std::string next) {
+        auto const report = [&](Cause cause, std::string summary, std::string message, Advice next) {
             add(cause, std::move(summary), std::move(message), std::move(next)).node = name(node);
         };
         if (state.commits_blocked)
@@ -115,13 +133,11 @@ private:
                    fmt::format("The primary of {} on {} waits for a replica that is gone, and clusterd cannot end the wait: {}",
                                resource_, name(node), state.message),
                    "Fix that cause. clusterd keeps trying.");
-        if (!state.warning.empty())
-            report(Cause::server_warning, fmt::format("the server of {} on {} needs attention", resource_, name(node)),
-                   fmt::format("{} on {}: {}", resource_, name(node), state.warning), "");
+        if (!state.warning.empty()) report_warning(node);
         if (std::string const pending = copy_property(state.attributes, restart_pending_key); !pending.empty())
             report(Cause::restart_pending, fmt::format("{} needs a restart", resource_),
                    fmt::format("A restart of {} on {} is pending for: {}.", resource_, name(node), pending),
-                   "To restart one server at a time: clusterctl restart --rolling " + resource_);
+                   "To restart one server at a time: " + ctl_step("restart --rolling " + resource_, First::choice));
         for (OutsideWarning const& warning : outside_warnings_of(state))
             report(Cause::outside_replica, fmt::format("an outside replica of {} needs attention", resource_),
                    fmt::format("{} on {}: {}", resource_, name(node), warning.message), warning.next);
@@ -129,21 +145,21 @@ private:
         if (state.unverified && !is_reported && replication_.copies[0].current && replication_.copies[1].current)
             report(Cause::copy_unverified, fmt::format("the copies of {} may differ", resource_),
                    fmt::format("The copies of {} may differ, and have not been compared yet.", resource_),
-                   "Compare them: clusterctl copy verify " + resource_);
+                   "Compare them: " + ctl_step("copy verify " + resource_));
     }
 
     void report_foreign_server(NodeIndex node) {
         std::string message =
             fmt::format("A server that clusterd did not start uses the copy of {} on {}. ", resource_, name(node));
-        std::string next = "Stop that server. If the group is online and not in maintenance, clusterd stops it.";
+        Advice next = "Stop that server. If the group is online and not in maintenance, clusterd stops it.";
         if (replication_.last_primary) {
             message += "Its writes are not replicated.";
         } else {
             message += "It may be in production, so clusterd leaves it alone and promotes nothing.";
             if (CopyState const& state = replication_.copies[at(node)].state; state.cannot_start)
                 message += " Fix this first: " + state.message;
-            next = fmt::format("If {1} has the right data, restart the database under clusterd: clusterctl copy use {0} --node {1}",
-                               resource_, name(node));
+            next = advice_from("If {} has the right data, restart the database under clusterd: {}",
+                               {name(node), choice_of("use", node)});
         }
         add(Cause::foreign_server, fmt::format("a server of {} on {} runs outside clusterd", resource_, name(node)), message, next)
             .node = name(node);
@@ -168,29 +184,25 @@ private:
         std::string const reason =
             dispute.empty() ? fmt::format("The copy of {} on {} {}, so clusterd preserves the copy.", resource_, name(node), cause)
                             : fmt::format("clusterd preserves the copy of {} on {}. {}", resource_, name(node), dispute);
-        std::string const alternative =
-            foreign ? fmt::format("If that copy is the right one: clusterctl copy use {} --node {}. Otherwise, save", resource_,
-                                  name(node))
-                    : "Save";
-        std::string const next =
-            difference_finding(found_.status, resource_)
-                ? "Decide which copy is right before you overwrite one."
-                : fmt::format(
-                      "{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
-                      name(node), resource_, alternative);
+        Advice const alternative =
+            foreign ? advice_from("If that copy is the right one: {}. Otherwise, save", {choice_of("use", node)}) : "Save";
+        Advice const next = difference_finding(found_.status, resource_)
+                                ? "Decide which copy is right before you overwrite one."
+                                : advice_from("{} what you need from the copy on {}. Then overwrite the copy: {}",
+                                              {alternative, name(node), choice_of("discard", node)});
         add_about_replica(Cause::copy_kept, node, fmt::format("the copy of {} on {} does not replicate", resource_, name(node)),
                           fmt::format("{} {} has no replica and cannot fail over.", reason, resource_), next);
     }
 
-    std::string advice_for(NodeIndex node) const {
+    Advice advice_for(NodeIndex node) const {
         CopyState const& state = replication_.copies[at(node)].state;
         if (state.role == CopyRole::unknown && found_.status.role != Role::joined)
             return fmt::format("Bring {} back, so that its replica can catch up.", name(node));
         if (state.role == CopyRole::stopped)
-            return fmt::format("If the replica does not start automatically, see 'clusterctl why {}' and the server's log on {}.",
-                               resource_, name(node));
+            return advice_from("If the replica does not start automatically, see '{}' and the server's log on {}.",
+                               {ctl_step("why " + resource_), name(node)});
         if (state.streaming || state.role != CopyRole::replica || replication_.by_agent)
-            return fmt::format("If the replica makes no progress, see 'clusterctl why {}'.{}", resource_, link_advice());
+            return advice_from("If the replica makes no progress, see '{}'.{}", {ctl_step("why " + resource_), link_advice()});
         if (applies_backlog(node)) return "The replica first applies the log that it has already received.";
         if (state.needs_rebuild) return "clusterd tries to rebuild the copy, unless the group is in maintenance.";
         return fmt::format("The replica is not receiving the log. If that lasts, check that {} can reach the primary's port.{}",

@@ -2,6 +2,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/failover_verdict.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
 #include <fmt/format.h>
@@ -53,7 +54,7 @@ public:
 
 private:
     // `what` is the summary, and it begins the message.
-    void add(Cause cause, std::string const& what, std::string const& rest, std::string next = {},
+    void add(Cause cause, std::string const& what, std::string const& rest, Advice next = {},
              ResourceStatus const* resource = nullptr) {
         if (!found_.has_room_for(cause)) return;
         Finding& finding = found_.add(cause, what + rest, std::move(next));
@@ -72,32 +73,32 @@ private:
                        fmt::format("Bring {} back.", found_.peer.name));
         add(Cause::group_offline, group_.name + " has not been taken over",
             fmt::format(" from {}, so its state is unknown.", found_.peer.name),
-            fmt::format("A takeover follows automatically if {} has stopped and the group is allowed to run on this node. If no "
-                        "takeover follows: clusterctl why {}",
-                        found_.peer.name, group_.name));
+            advice_from("A takeover follows automatically if {} has stopped and the group is allowed to run on this node. If no "
+                        "takeover follows: {}",
+                        {found_.peer.name, ctl_step("why " + group_.name)}));
     }
 
-    std::string how_to_start() const {
+    Advice how_to_start() const {
         if (group_.maintenance_until != 0) return "clusterd starts nothing in this group until the maintenance ends.";
-        return "To start the whole group: clusterctl online " + group_.name;
+        return "To start the whole group: " + ctl_step("online " + group_.name, First::work_done);
     }
 
     void report_held_offline(ResourceStatus const& first) {
         for (Finding const& each : found_.status.typed_warnings)
             if (each.cause == Cause::filesystem_damaged && each.group == group_.name)
                 return add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
-                           fmt::format(", and its filesystem {} needs a repair.", each.resource), each.next);
+                           fmt::format(", and its filesystem {} needs a repair.", each.resource), each.advice());
         auto const others = static_cast<std::size_t>(std::ranges::count_if(group_.resources, &ResourceStatus::held_offline)) - 1;
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
             fmt::format(": an operator's command keeps {}{} offline.", first.name,
                         others == 0 ? "" : " and " + counted(others, "other resource")),
-            "'clusterctl events' shows who gave the command. " + how_to_start());
+            "'" + ctl_step("events") + "' shows who gave the command. " + how_to_start());
     }
 
     void report_offline() {
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
             fmt::format(", but it should be online{}.", group_.cause.empty() ? "" : " (last change: " + group_.cause + ")"),
-            fmt::format("See what happened with 'clusterctl why {}'. {}", group_.name, how_to_start()));
+            advice_from("See what happened with '{}'. {}", {ctl_step("why " + group_.name), how_to_start()}));
     }
 
     void examine_policy() {
@@ -106,7 +107,7 @@ private:
             bool const endless = group_.maintenance_until == maintenance_without_end;
             add(Cause::maintenance, name + " is in maintenance",
                 (endless ? "" : " until " + found_.time(group_.maintenance_until)) + ": failed resources are not restarted.",
-                "When your maintenance work is done: clusterctl maintenance off " + name);
+                "When your maintenance work is done: " + ctl_step("maintenance off " + name, First::work_done));
         }
         if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
             Finding& finding = found_.add(Cause::group_held, group_.note);
@@ -122,7 +123,7 @@ private:
             add(Cause::failover_limit,
                 fmt::format("{} has reached its limit of {}", name,
                             counted(static_cast<std::size_t>(group_.failover_limit), "failover")),
-                " and will not move after another failure" + until + ".", "To allow failovers again: clusterctl reset " + name);
+                " and will not move after another failure" + until + ".", "To allow failovers again: " + ctl_step("reset " + name));
         } else {
             add(Cause::recent_failovers, name + " failed over",
                 fmt::format(" {} recently (the limit is {}){}.",
@@ -143,15 +144,20 @@ private:
         }
     }
 
-    std::string advice_for_failure(ResourceStatus const& resource) const {
+    Advice advice_for_failure(ResourceStatus const& resource) const {
         if (group_.maintenance_until != 0)
-            return "The resource is started again when you run: clusterctl maintenance off " + group_.name;
+            return "The resource is started again when you run: " + ctl_step("maintenance off " + group_.name, First::work_done);
         std::int64_t const retry = resource.report.retry_wall_ms;
         std::string const probation = resource.report.probation == Probation::none
                                           ? ""
                                           : "The resource is new and on probation, so its failure does not move the group. ";
         return probation + (retry > 0 ? "The next attempt to start the resource is at " + found_.time(retry) + ". " : "") +
-               "After fixing the cause, start the resource: clusterctl reset " + resource.name;
+               "After fixing the cause, start the resource: " + ctl_step("reset " + resource.name, First::cause_removed);
+    }
+
+    static Advice advice_on_health(ResourceStatus const& resource) {
+        if (resource.type != "mirror") return {};
+        return "A synchronisation needs no action. Otherwise, see '" + ctl_step("check-standby") + "'.";
     }
 
     void examine_state(ResourceStatus const& resource) {
@@ -161,7 +167,8 @@ private:
         if (report.fault_follows) {
             add(Cause::fault_follows, name + " fails on both nodes",
                 ", so it is restarted where it is instead of failing over" + (why.empty() ? "." : why),
-                "The cause is probably in the application: read its log. To allow failovers again: clusterctl reset " + group_.name,
+                "The cause is probably in the application: read its log. To allow failovers again: " +
+                    ctl_step("reset " + group_.name, First::cause_removed),
                 &resource);
         } else if (report.shared_fault) {
             add(Cause::shared_fault, name + " is unavailable", why + ". A move would not help, so the group stays.", {}, &resource);
@@ -176,9 +183,8 @@ private:
         } else if (report.state == ResourceState::unknown && group_.wanted_online) {
             add(Cause::resource_unknown, name + " is in an unknown state", why, {}, &resource);
         } else if (report.health != Health::ok && report.health != Health::none) {
-            char const* const next =
-                resource.type == "mirror" ? "A synchronisation needs no action. Otherwise, see 'clusterctl check-standby'." : "";
-            add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why, next, &resource);
+            add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why,
+                advice_on_health(resource), &resource);
         } else if (!report.message.empty()) {
             add(Cause::resource_message, name, why, {}, &resource);
         }
@@ -193,8 +199,8 @@ private:
                 resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";
             add(Cause::resource_restarted, fmt::format("{} was restarted {} recently", resource.name, counted(restarts, "time")),
                 (resource.last_failure.empty() ? "" : " (last failure: " + resource.last_failure + ")") + until + ".",
-                fmt::format("'clusterctl why {0}' lists the failures. To clear the restart count: clusterctl reset {0}",
-                            resource.name),
+                advice_from("'{}' lists the failures. To clear the restart count: {}",
+                            {ctl_step("why " + resource.name), ctl_step("reset " + resource.name, First::cause_removed)}),
                 &resource);
         }
         if (resource.stale_ms > 0) {
@@ -209,7 +215,9 @@ private:
         std::string const& message = resource.on_standby->message;
         add(Cause::standby_not_ready, fmt::format("{} failed on the standby node {}", resource.name, node),
             message.empty() ? "." : ": " + message,
-            "After fixing the cause, you can start the resource at once: clusterctl reset " + resource.name, &resource);
+            "After fixing the cause, you can start the resource at once: " +
+                ctl_step("reset " + resource.name, First::cause_removed),
+            &resource);
     }
 
     Findings& found_;
@@ -232,11 +240,9 @@ void report_outdated_copy(Findings& found, GroupStatus const& group, std::string
     std::string const& node = found.status.nodes[at(old.node)].name;
     NodeStatus const& newer = found.status.nodes[at(other(old.node))];
     auto const is_gone = [](NodeStatus const& each) { return each.state == NodeState::down || each.state == NodeState::unknown; };
-    std::string next = "This warning ends when the copy has caught up.";
+    Advice next = "This warning ends when the copy has caught up.";
     if (is_gone(found.status.nodes[at(old.node)])) next = fmt::format("Bring {} back, so that its copy can catch up.", node);
-    if (is_gone(newer))
-        next = fmt::format("Start {} again. If that node's data is permanently lost: clusterctl copy accept-loss {}", newer.name,
-                           resource);
+    if (is_gone(newer)) next = advice_on_lost_data(newer.name);
     Finding& finding =
         found.add(Cause::outdated_replica,
                   fmt::format("The copy of {} on {} has been outdated since {}. The later writes of {} are missing, "
@@ -255,7 +261,7 @@ void report_unused_mark(Findings& found, std::string const& name, OldCopy const&
     Finding& finding =
         found.add(Cause::outdated_replica,
                   fmt::format("{} is no longer in the configuration, but its copy on {} is still marked as outdated.", name, node),
-                  "If it will not return, remove the mark: clusterctl copy accept-loss " + name);
+                  "If it will not return, remove the mark: " + ctl_step("copy accept-loss " + name, First::choice));
     finding.summary = "a removed resource has an outdated copy";
     finding.severity = Severity::info;
 }
@@ -284,9 +290,8 @@ void examine_replicas(Findings& found) {
             fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so the group that "
                         "uses the replica cannot run on {}.",
                         mirror, node, found.time(old.since_wall_ms), newer.name, node),
-            gone ? fmt::format("Start {} again. If that node's data is permanently lost: clusterctl mirror accept-loss {}",
-                               newer.name, mirror)
-                 : "This warning ends when DRBD has resynchronised the replica. To check: clusterctl check-standby");
+            gone ? advice_on_lost_data(newer.name)
+                 : "This warning ends when DRBD has resynchronised the replica. To check: " + ctl_step("check-standby"));
         finding.node = node;
         if (gone) finding.severity = Severity::error;
     }

@@ -29,8 +29,10 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
     HoldStatus const& hold = *resource.hold;
     std::string const& owner = found.status.nodes[at(*group.owner)].name;
     std::string const& name = hold.unit.empty() ? resource.name : hold.unit;
-    std::string const start = hold.unit.empty() ? fmt::format("start the database's unit on {}", owner)
-                                                : fmt::format("run 'systemctl start {}' on {}", hold.unit, owner);
+    Advice const start =
+        hold.unit.empty()
+            ? Advice("start the database's unit on " + owner)
+            : advice_from("run '{}' on {}", {shell_step("systemctl start " + hold.unit, First::work_done, owner), owner});
     std::string const fact = fmt::format("{} was stopped with systemctl at {}", name, found.time(hold.since_wall_ms));
     Finding* finding = nullptr;
     if (hold.state == HoldStatus::State::interrupted)
@@ -46,14 +48,13 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
             finding->next = fmt::format(
                 "If pg_upgradecluster has replaced it, leave it stopped, and repeat 'clusterctl protect' for the application on "
                 "{}. Otherwise unmask and enable it on {}, and {}.",
-                owner, hold.disabled_on, start);
+                owner, hold.disabled_on, start.text);
     }
     if (has_started_without_data(found.status, resource.name, *group.owner)) {
         std::string const& peer = found.status.nodes[at(other(*group.owner))].name;
         finding->message = fmt::format("{}. Its start has failed, because the copy on {} is not current.", fact, owner);
-        finding->next =
-            fmt::format("To restore a backup, stop the unit first. To use the data on {0}: clusterctl copy use {1} --node {0}",
-                        peer, resource.name);
+        finding->advise(advice_from("To restore a backup, stop the unit first. To use the data on {}: {}",
+                                    {peer, ctl_step("copy use " + resource.name + " --node " + peer, First::choice)}));
     }
     finding->summary = name + (hold.state == HoldStatus::State::forgotten ? " is still stopped" : " is stopped");
     finding->group = group.name;

@@ -5,6 +5,7 @@
 #include "clusterd/diagnosis/problems.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/finding_json.hpp"
 
 #include <algorithm>
 #include <array>
@@ -33,13 +34,15 @@ constexpr auto disk_fault_names = std::to_array<std::string_view>({"other", "unr
 
 boost::json::object diagnosed_finding_json(Finding const& finding) {
     using json_fields::text_or_null;
-    return {{"code", cause_info(finding.cause).code},
-            {"severity", spell(finding.severity)},
-            {"node", text_or_null(finding.node)},
-            {"group", text_or_null(finding.group)},
-            {"resource", text_or_null(finding.resource)},
-            {"message", finding.message},
-            {"next", finding.next}};
+    boost::json::object out{{"code", cause_info(finding.cause).code},
+                            {"severity", spell(finding.severity)},
+                            {"node", text_or_null(finding.node)},
+                            {"group", text_or_null(finding.group)},
+                            {"resource", text_or_null(finding.resource)},
+                            {"message", finding.message},
+                            {"next", finding.next}};
+    json_fields::add_facts(out, finding);
+    return out;
 }
 
 }  // namespace
@@ -53,11 +56,13 @@ boost::json::object diagnosis_json(Status const& status) {
         boost::json::object entry = diagnosed_finding_json(problem.finding);
         entry["groups"] = boost::json::array(problem.groups.begin(), problem.groups.end());
         entry["findings"] = boost::json::array(problem.findings.begin(), problem.findings.end());
+        entry["must_be_shown"] = must_be_shown(problem.finding);
         problems.push_back(std::move(entry));
     }
     return {{"code", diagnosis.code},
             {"severity", spell(diagnosis.severity)},
             {"headline", diagnosis.headline},
+            {"serving", diagnosis.serving ? boost::json::value(*diagnosis.serving) : boost::json::value(nullptr)},
             {"findings", std::move(findings)},
             {"problems", std::move(problems)}};
 }
@@ -83,6 +88,7 @@ boost::json::object facts_json(Status const& status) {
         if (warning.hinders) warnings.back().as_object()["hinders"] = status.nodes[at(*warning.hinders)].name;
         if (warning.definite) warnings.back().as_object()["definite"] = true;
         if (warning.requests_fail) warnings.back().as_object()["requests_fail"] = true;
+        json_fields::add_facts(warnings.back().as_object(), warning);
     }
     out["warnings"] = std::move(warnings);
     return out;
@@ -106,6 +112,7 @@ void read_facts(json_fields::Fields const& in, Status& status) {
             status.typed_warnings.back().hinders = warning.text("hinders") == status.nodes[0].name ? NodeIndex::a : NodeIndex::b;
         status.typed_warnings.back().definite = warning.has("definite") && warning.flag("definite");
         status.typed_warnings.back().requests_fail = warning.has("requests_fail") && warning.flag("requests_fail");
+        json_fields::read_facts_of(warning, status.typed_warnings.back());
     });
 }
 

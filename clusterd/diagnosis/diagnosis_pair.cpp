@@ -1,8 +1,9 @@
 // Diagnoses the two nodes and their links, and explains why this node has no permit.
 //
-// `quorum force` causes split brain if the peer is running. It is therefore mentioned only if there is no sign of the peer, on the
-// links or on the quorum disk, and if this node has the cluster's state but no other way to a permit.
+// Going on without quorum causes split brain if the peer is running. It is therefore advised only if there is no sign of the peer,
+// on the links or on the quorum disk, and if this node has the cluster's state but no other way to a permit.
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 
 #include <fmt/format.h>
 
@@ -29,15 +30,28 @@ bool force_is_an_option(Findings const& found) {
     return facts.vote_returned || found.status.quorum.state != QuorumState::failed || disk_is_lost;
 }
 
-std::string force_advice(Findings const& found) {
+Advice force_advice(Findings const& found) {
     std::string const& peer = found.peer.name;
     if (found.facts.peer_outlived_links)
         return fmt::format(" {} was still running after the links failed, so check that node first.", peer);
-    if (!force_is_an_option(found)) return {};
-    return fmt::format(
-        " {0} may still be running the groups. Run the following command only if you have made sure that {0} is powered off: "
-        "clusterctl quorum force",
-        peer);
+    return force_is_an_option(found) ? " " + advice_to_continue_alone(peer) : Advice();
+}
+
+Advice advice_to_start_peer(Findings const& found) {
+    return fmt::format("Start {}, or restore a link to that node.", found.peer.name) + force_advice(found);
+}
+
+// A reboot or a short repair needs no word about a new machine.
+Advice advice_on_dead_peer(Findings const& found) {
+    constexpr std::int64_t long_absence_ms = 600'000;
+    std::string const& peer = found.peer.name;
+    Advice advice = advice_from(
+        "Check that {} has power. If it has, '{}' on that node shows why clusterd has failed. If clusterd runs, check {}.",
+        {peer, shell_step(failure_log_command, First::nothing, peer), link_advice(found)});
+    std::int64_t const silence_ms = last_heartbeat_ms(found.peer);
+    if (!holds_permit(found.status) || (silence_ms >= 0 && silence_ms < long_absence_ms)) return advice;
+    return advice + advice_from(" If {} is lost for good, give a new machine its name, its addresses and clusterd, and run: {}",
+                                {peer, ctl_step("replace-node " + peer, First::machine_replaced)});
 }
 
 void report_split(Findings& found) {
@@ -85,7 +99,8 @@ void report_silent_peer(Findings& found) {
         found
             .add(Cause::peer_stopped,
                  what + " (systemctl stop, a reboot or a shutdown). Until that node is back, nothing can fail over to that node.",
-                 fmt::format("When your maintenance work is done, run on {}: systemctl start clusterd", peer))
+                 advice_from("When your maintenance work is done, run on {}: {}",
+                             {peer, shell_step("systemctl start clusterd", First::work_done, peer)}))
             .summary = what;
     } else if (second_owner_is_possible(found)) {
         found
@@ -101,9 +116,7 @@ void report_silent_peer(Findings& found) {
         found
             .add(Cause::peer_down,
                  fmt::format("{} ({}): nothing can fail over to that node.", what, heartbeat_text(last_heartbeat_ms(found.peer))),
-                 fmt::format(
-                     "Check that {} has power, and run 'systemctl status clusterd' on that node. If clusterd is running, check {}.",
-                     peer, link_advice(found)))
+                 advice_on_dead_peer(found))
             .summary = what;
     }
     found.all.back().node = peer;
@@ -115,17 +128,13 @@ void report_no_quorum(Findings& found) {
         found.self.name + " has no permit to run resources and runs nothing: this node needs the other node " + peer;
     if (found.status.quorum.tiebreaker.kind != TiebreakerSpec::Kind::none) {
         if (found.has(Cause::fencing)) return;
-        found
-            .add(Cause::no_quorum, what + ". " + why_tiebreaker_gives_no_permit(found),
-                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
-            .summary = fmt::format("{} does not respond, and this node may not run without that node", peer);
+        found.add(Cause::no_quorum, what + ". " + why_tiebreaker_gives_no_permit(found), advice_to_start_peer(found)).summary =
+            fmt::format("{} does not respond, and this node may not run without that node", peer);
         return;
     }
     if (found.status.quorum.state == QuorumState::none) {
-        found
-            .add(Cause::no_quorum, what + ", because the cluster has no quorum disk.",
-                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
-            .summary = fmt::format("{} does not respond, and there is no quorum disk", peer);
+        found.add(Cause::no_quorum, what + ", because the cluster has no quorum disk.", advice_to_start_peer(found)).summary =
+            fmt::format("{} does not respond, and there is no quorum disk", peer);
         return;
     }
     std::string const vote = found.third_vote();
@@ -144,7 +153,7 @@ void explain_waiting_alone(Findings& found) {
     if (facts.vote_returned) {
         for (auto& finding : found.all) {
             if (finding.cause != Cause::vote_returned) continue;
-            finding.next = fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found));
+            finding.advise(advice_to_start_peer(found));
         }
     } else if (disk != QuorumState::ok && disk != QuorumState::slow) {
         // Before the first decision, the disk's own finding is the whole explanation.
@@ -164,14 +173,15 @@ void explain_waiting_alone(Findings& found) {
 }
 
 bool any_cause_up_to(Findings const& found, Cause last) {
-    return std::ranges::any_of(found.all, [last](Finding const& finding) { return finding.cause <= last; });
+    return std::ranges::any_of(found.all, [last](Finding const& finding) { return !ranks_before(last, finding.cause); });
 }
 
 void examine_contact(Findings& found) {
     std::string const& peer = found.peer.name;
     bool const permitted = holds_permit(found.status);
     bool const sign_of_life = found.facts.peer_rejected || found.facts.peer_writes_slot;
-    std::string const ask_peer = fmt::format("If this state lasts more than a few seconds, run 'clusterctl status' on {}.", peer);
+    Advice const ask_peer = advice_from("If this state lasts more than a few seconds, run '{}' on {}.",
+                                        {ctl_step("status", First::nothing, peer), peer});
     if (found.has(Cause::starting) && !sign_of_life) return;
     if (!found.peer_heard()) {
         if (found.has(Cause::one_way_links)) return;
@@ -191,7 +201,7 @@ void examine_contact(Findings& found) {
 }
 
 void examine_node(Findings& found, NodeStatus const& node) {
-    auto const add = [&](Cause cause, std::string const& what, char const* rest, std::string next) {
+    auto const add = [&](Cause cause, std::string const& what, char const* rest, Advice next) {
         Finding& finding = found.add(cause, node.name + what + rest, std::move(next));
         finding.summary = node.name + what;
         finding.node = node.name;
@@ -204,11 +214,11 @@ void examine_node(Findings& found, NodeStatus const& node) {
     });
     if ((node.paused || node.state == NodeState::paused) && !in_update) {
         add(Cause::node_paused, " is paused", ": no group moves to that node.",
-            "When your maintenance work is done: clusterctl resume " + node.name);
+            "When your maintenance work is done: " + ctl_step("resume " + node.name, First::work_done));
     }
     if (node.flapping) {
         add(Cause::node_flapping, " was lost three times within an hour", ": no group fails back to that node.",
-            "Find the cause in the node's journal, then run: clusterctl resume " + node.name);
+            "Find the cause in the node's journal, then run: " + ctl_step("resume " + node.name, First::cause_removed));
     }
 }
 

@@ -20,8 +20,9 @@ public:
           time(time_text),
           most_per_cause_(most_per_cause) {}
 
-    // The severity and the summary, and `next` if it is empty, come from the catalogue. The result is valid until the next call.
-    Finding& add(Cause cause, std::string message, std::string next = {});
+    // The severity and the summary come from the catalogue, and so does `next` if it stays empty. The result is valid until the
+    // next call.
+    Finding& add(Cause cause, std::string message, Advice next = {});
     bool has(Cause cause) const { return counts_.contains(cause); }
     bool has_room_for(Cause cause) const { return !has(cause) || counts_.at(cause) < most_per_cause_; }
     bool peer_heard() const { return peer.state != NodeState::down && peer.state != NodeState::unknown; }
@@ -49,6 +50,14 @@ void examine_groups(Findings& found);
 bool examine_copies(Findings& found, std::string const& resource);
 // Likewise. Returns true if a hold is all that there is to say about the resource.
 bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource);
+
+// The group should be online, and is not. One that is being started counts too if no decision can reach it.
+bool is_down(Findings const& found, GroupStatus const& group);
+// These need the findings in their final order.
+std::string headline_of(Findings const& found, Impact impact);
+std::optional<bool> serves_clients(Findings const& found, Impact impact);
+// The disk of a standby is only a risk.
+bool shows_failed_writes(Finding const& finding);
 
 std::string age_text(std::int64_t ms);                               // "40 ms", "12 s", "5 min", "3 h", "2 d"
 std::string counted(std::size_t number, std::string_view singular);  // "1 group", "2 groups"

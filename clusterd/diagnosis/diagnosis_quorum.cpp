@@ -4,6 +4,7 @@
 // recommended only if this node receives the peer's heartbeats, and neither node has ever stored a decision.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 
 #include <fmt/format.h>
 
@@ -15,10 +16,12 @@ bool both_nodes_are_new(Findings const& found) {
            !holds_permit(found.status);
 }
 
-std::string init_command(Status const& status, bool overwrite) {
+Advice init_command(Status const& status, bool overwrite) {
     std::string const path = is_etcd_witness(status.quorum.disk) ? '"' + status.quorum.disk + '"' : status.quorum.disk;
-    return fmt::format("clusterctl quorum init {} --cluster {}{}{}", path, status.cluster, overwrite ? " --force " + path : "",
-                       is_witness(path) ? " (add the options for the files that <quorum> names)" : "");
+    std::string const arguments =
+        fmt::format("quorum init {} --cluster {}{}", path, status.cluster, overwrite ? " --force " + path : "");
+    if (is_witness(path)) return "clusterctl " + arguments + " (add the options for the files that <quorum> names)";
+    return ctl_step(arguments, First::choice);
 }
 
 void report_empty_disk(Findings& found) {
@@ -31,12 +34,13 @@ void report_empty_disk(Findings& found) {
     } else if ((found.facts.has_state || found.facts.peer_has_state) && is_witness(found.status.quorum.disk)) {
         found.add(Cause::quorum_blank,
                   what + ", although this cluster has used it before. It was reinstalled, or its data was erased.",
-                  "If the URL is right, run this command while both nodes are up: clusterctl quorum replace");
+                  "If the URL is right, run this command while both nodes are up: " +
+                      ctl_step("quorum replace", First::machine_replaced));
     } else if (found.facts.has_state || found.facts.peer_has_state) {
         found.add(Cause::quorum_blank,
                   what + ", although this cluster has used a third vote before. The path is wrong, or the data was erased.",
-                  "Check the path on both nodes. If the disk is lost, run this command while both nodes are up: clusterctl quorum "
-                  "replace");
+                  "Check the path on both nodes. If the disk is lost, run this command while both nodes are up: " +
+                      ctl_step("quorum replace", First::machine_replaced));
     } else if (both_nodes_are_new(found)) {
         found.add(Cause::quorum_new, what + ", and both nodes are new.",
                   "Check that this path leads to the same storage on both nodes. Then run on one node: " +
@@ -64,7 +68,7 @@ void report_earlier_cluster(Findings& found) {
         .summary = fmt::format("the {} is from an earlier cluster", found.third_vote());
 }
 
-std::string advice_for_failed_disk(Findings const& found) {
+Advice advice_for_failed_disk(Findings const& found) {
     std::string const& path = found.status.quorum.disk;
     switch (found.facts.disk_fault) {
         case DiskFault::unreachable:
@@ -72,8 +76,11 @@ std::string advice_for_failed_disk(Findings const& found) {
                 return "Check that a majority of etcd's members is running, and that this node can reach the URLs in <quorum>.";
             if (is_witness(path))
                 return "Check that the witness's web server is running, and that no firewall blocks the port of the URL in "
-                       "<quorum>.";
-            if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";
+                       "<quorum>. " +
+                       advice_on_new_witness(path);
+            if (found.facts.has_state)
+                return "Check that the disk is attached to this node, and see the kernel's log. If it is lost, run this command "
+                       "while both nodes are up: clusterctl quorum replace NEW-PATH";
             return "Check the path in <quorum>, and that the disk is attached. If you change the configuration, restart clusterd.";
         case DiskFault::bad_slot:
             if (!found.peer_heard()) return "Compare the key files of the two nodes, for example with sha256sum.";
@@ -82,12 +89,13 @@ std::string advice_for_failed_disk(Findings const& found) {
         case DiskFault::no_vote:
             if (!found.facts.disk_has_history) return "Check that both nodes are up and can read the " + found.third_vote() + ".";
             return "Check <quorum>. If the " + found.third_vote() +
-                   " was lost or initialised again, run this command while both nodes are up: clusterctl quorum replace";
+                   " was lost or initialised again, run this command while both nodes are up: " +
+                   ctl_step("quorum replace", First::machine_replaced);
         case DiskFault::refused:
         case DiskFault::other:
             break;
     }
-    return "If the problem lasts, inspect the " + found.third_vote() + ": clusterctl quorum show " + path;
+    return "If the problem lasts, inspect the " + found.third_vote() + ": " + ctl_step("quorum show " + path);
 }
 
 void report_failed_disk(Findings& found) {

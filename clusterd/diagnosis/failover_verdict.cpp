@@ -6,7 +6,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
-#include "clusterd/diagnosis/problems.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/wire/readiness_words.hpp"
 #include "clusterd/wire/rfc3339.hpp"
@@ -56,7 +56,9 @@ public:
             verdict.answer = answer;
             verdict.code = finding.cause == Cause::other ? "" : cause_info(finding.cause).code;
             verdict.reason = fmt::format("{}.", trim_end(finding.message, ". "));
-            verdict.next = finding.next.empty() ? std::string(cause_info(finding.cause).next) : finding.next;
+            Advice advice = finding.next.empty() ? general_advice(finding) : finding.advice();
+            verdict.next = std::move(advice.text);
+            verdict.steps = std::move(advice.steps);
             return verdict;
         };
         if (!group_.wanted_online) return {failover_answer::offline, "", verdict.loss, verdict.max_loss_ms};
@@ -114,8 +116,8 @@ private:
             return first([](Finding const& each) { return prevents_failover(each.cause); })
                 .value_or(Finding{Cause::joining, "The nodes have not joined"});
         if (standby().paused)
-            return Finding{Cause::node_paused, standby().name + " is paused",
-                           "When your maintenance work is done: clusterctl resume " + standby().name};
+            return advised({Cause::node_paused, standby().name + " is paused"},
+                           "When your maintenance work is done: " + ctl_step("resume " + standby().name, First::work_done));
         return with_cause(Cause::group_pinned);
     }
 
@@ -140,13 +142,12 @@ private:
 
     Objection unusable_vote() const {
         QuorumStatus const& quorum = status_.quorum;
-        auto const own =
-            first([](Finding const& each) { return each.cause >= Cause::quorum_new && each.cause <= Cause::quorum_unusable; });
+        auto const own = first([](Finding const& each) { return is_vote_fault(each.cause); });
         if (standby_ == status_.self) return own;
         if (quorum.disk.empty() || status_.facts.peer_reads_disk) return std::nullopt;
         if (own) return own;
         auto const reported =
-            first([this](Finding const& each) { return each.node == standby().name && is_inspection_of_vote(status_, each); });
+            first([this](Finding const& each) { return each.node == standby().name && each.fault == FaultKind::vote_unusable; });
         return reported.value_or(Finding{Cause::quorum_unreachable,
                                          fmt::format("{} cannot use the {}", standby().name, disk_or_witness(quorum.disk)),
                                          fmt::format("Run 'clusterctl status' on {} to see why.", standby().name)});
@@ -156,18 +157,20 @@ private:
         auto const lack = inspected().lacks.find(resource);
         if (lack == inspected().lacks.end()) return std::nullopt;
         std::string const task = resource.empty() ? "take over" : "start " + resource;
-        return Finding{
-            Cause::standby_not_ready,
-            fmt::format("{} is not ready to {}: {}", standby().name, task, with_node_named(lack->second->message, standby().name)),
-            lack->second->next.empty() ? "" : fmt::format("On {}: {}", standby().name, lack->second->next)};
+        Advice next = lack->second->advice();
+        for (NextStep& step : next.steps)
+            if (step.node.empty()) step.node = standby().name;
+        return advised({Cause::standby_not_ready, fmt::format("{} is not ready to {}: {}", standby().name, task,
+                                                              with_node_named(lack->second->message, standby().name))},
+                       next.text.empty() ? next : "On " + standby().name + ": " + next);
     }
 
     Objection risk() const {
         for (ResourceStatus const& resource : group_.resources) {
             if (auto found = failed_inspection(resource.name)) return found;
             if (resource.on_standby && resource.on_standby->state == ResourceState::failed)
-                return Finding{Cause::standby_not_ready, fmt::format("{} has failed on {}", resource.name, standby().name),
-                               "After fixing the cause: clusterctl reset " + resource.name};
+                return advised({Cause::standby_not_ready, fmt::format("{} has failed on {}", resource.name, standby().name)},
+                               "After fixing the cause: " + ctl_step("reset " + resource.name, First::cause_removed));
         }
         auto const endangers = [this](Finding const& each) {
             if (each.cause == Cause::node_flapping) return each.node == standby().name;
@@ -190,8 +193,8 @@ private:
                    (!has_evidence || inspected().awaited.contains(each.name));
         };
         if (inspected().is_known && std::ranges::none_of(spec_.resources, is_open)) return std::nullopt;
-        return Finding{Cause::other, standby().name + " has not finished its inspection",
-                       "Wait a minute, or run 'clusterctl check-standby'."};
+        return advised({Cause::other, standby().name + " has not finished its inspection"},
+                       "Wait a minute, or run '" + ctl_step("check-standby") + "'.");
     }
 
     VerdictFacts const& facts_;

@@ -20,7 +20,7 @@ bool is_planned_stop(Finding const& finding) {
 Severity severity_by_impact(Diagnosis const& diagnosis, Finding const& finding, bool planned) {
     bool const is_root = &finding == &diagnosis.findings.front();
     if (is_root && diagnosis.severity == Severity::error && finding.cause != Cause::node_stopping) return Severity::error;
-    if (finding.cause >= Cause::node_paused && finding.cause <= Cause::config_unconfirmed) return Severity::info;
+    if (is_operators_order(finding.cause)) return Severity::info;
     if (is_root && diagnosis.impact == Impact::no_failover && !(planned && is_planned_stop(finding))) return Severity::error;
     return planned && finding.severity == Severity::warning ? Severity::info : finding.severity;
 }

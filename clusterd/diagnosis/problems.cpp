@@ -1,7 +1,7 @@
 #include "clusterd/diagnosis/problems.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/core/model/third_vote.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -19,16 +19,8 @@ bool has_cause_among(Finding const& finding, std::initializer_list<Cause> causes
 }
 
 bool is_disk_fault(Finding const& finding) {
-    return has_cause_among(finding, {Cause::storage_failed, Cause::storage_stalled}) && !finding.node.empty();
-}
-
-bool is_lost_contact(Finding const& finding) {
-    return (finding.cause >= Cause::peer_rejected && finding.cause <= Cause::sync_blocked) ||
-           has_cause_among(finding, {Cause::split, Cause::peer_stopped, Cause::peer_down});
-}
-
-bool is_vote_fault(Finding const& finding) {
-    return finding.cause >= Cause::quorum_new && finding.cause <= Cause::quorum_unusable;
+    return has_cause_among(finding, {Cause::storage_failed, Cause::storage_stalled}) && !finding.node.empty() &&
+           finding.fault != FaultKind::writes_suspended;
 }
 
 // As an error, such a finding has a next step of its own.
@@ -37,9 +29,9 @@ bool is_lagging_copy(Finding const& finding) {
            finding.severity < Severity::error;
 }
 
-// The released format of an inspection has no causes, so only its words tell.
-bool is_inspection_about(Finding const& finding, std::string const& words) {
-    return finding.cause == Cause::standby_not_ready && finding.message.find(words) != std::string::npos;
+bool is_inspection_of_disk(Finding const& finding) {
+    return finding.cause == Cause::standby_not_ready &&
+           (finding.fault == FaultKind::full || finding.fault == FaultKind::read_only || finding.fault == FaultKind::io_error);
 }
 
 bool follows_from_disk(Status const& status, Finding const& disk, Finding const& finding) {
@@ -50,20 +42,25 @@ bool follows_from_disk(Status const& status, Finding const& disk, Finding const&
     if (has_cause_among(finding, {Cause::state_unwritable, Cause::history_unwritable}))
         return disk.node == status.nodes[at(status.self)].name;
     if (has_cause_among(finding, {Cause::trial_failed, Cause::files_failing, Cause::files_behind})) return disk.hinders.has_value();
-    return finding.node == disk.node && (finding.cause == Cause::storage_filling || is_inspection_about(finding, " is full") ||
-                                         is_inspection_about(finding, "read-only") || is_inspection_about(finding, "be written"));
+    bool const is_other_disk = !finding.device.empty() && !disk.device.empty() && finding.device != disk.device;
+    return finding.node == disk.node && !is_other_disk &&
+           (finding.cause == Cause::storage_filling || is_inspection_of_disk(finding));
 }
 
 bool may_have_consequences(Finding const& finding) {
-    return is_disk_fault(finding) || is_lost_contact(finding) || is_vote_fault(finding) ||
-           has_cause_among(finding, {Cause::data_not_copied, Cause::outdated_replica, Cause::filesystem_damaged});
+    return is_disk_fault(finding) || is_lost_contact(finding.cause) || is_vote_fault(finding.cause) ||
+           has_cause_among(finding,
+                           {Cause::data_not_copied, Cause::outdated_replica, Cause::filesystem_damaged, Cause::quorum_forced});
 }
 
 bool follows_from(Status const& status, Finding const& cause, Finding const& finding) {
     if (is_disk_fault(cause)) return follows_from_disk(status, cause, finding);
     if (cause.cause == Cause::filesystem_damaged) return finding.cause == Cause::group_offline && finding.group == cause.group;
-    if (is_lost_contact(cause)) return is_lagging_copy(finding) || finding.cause == Cause::resource_stale;
-    if (is_vote_fault(cause)) return is_inspection_of_vote(status, finding);
+    // Their own advice, to bring the peer back, is dangerous without the warning.
+    if (cause.cause == Cause::quorum_forced) return has_cause_among(finding, {Cause::peer_down, Cause::peer_stopped});
+    if (is_lost_contact(cause.cause))
+        return is_lagging_copy(finding) || finding.cause == Cause::resource_stale || finding.fault == FaultKind::writes_suspended;
+    if (is_vote_fault(cause.cause)) return finding.cause == Cause::standby_not_ready && finding.fault == FaultKind::vote_unusable;
     if (cause.cause == Cause::outdated_replica)
         return !is_lagging_copy(cause) && finding.cause == Cause::group_offline && finding.group == cause.group;
     return finding.cause == Cause::outdated_replica && is_lagging_copy(finding) && finding.group == cause.group;
@@ -89,8 +86,8 @@ bool may_repeat_on_peer(Finding const& finding) {
 
 std::string message_on_both_nodes(Finding const& finding) {
     std::string message = finding.message;
-    std::string const own = " on " + finding.node;
-    if (auto const place = message.find(own); place != std::string::npos) message.replace(place, own.size(), " on both nodes");
+    if (auto const place = message.find(" " + finding.node); place != std::string::npos)
+        message.replace(place + 1, finding.node.size(), "both nodes");
     return message;
 }
 
@@ -102,38 +99,45 @@ bool is_on_both_nodes(Finding const& finding, std::vector<Finding> const& findin
     return may_repeat_on_peer(finding) && std::ranges::any_of(findings, repeats);
 }
 
-// After a failover, each directory reports "NODE has taken over PATH from its copy, and up to 3 s ...". The released format has
-// only these words. This returns those from the number on, or nothing for another finding.
-std::string_view extent_of_loss(Finding const& finding) {
-    constexpr std::string_view before = " from its copy, and up to ";
-    std::size_t const place = finding.cause == Cause::data_missing ? finding.message.rfind(before) : std::string::npos;
-    return place == std::string::npos ? std::string_view() : std::string_view(finding.message).substr(place + before.size());
+bool is_loss(Finding const& finding) {
+    return finding.cause == Cause::data_missing && finding.loss_ms >= 0;
 }
 
-std::string node_after_loss(Finding const& finding) {
-    return finding.message.substr(0, finding.message.find(' '));
-}
-
-std::string message_of_losses(GroupedProblem const& problem, std::vector<Finding> const& findings) {
-    auto const by_number = [&findings](std::size_t place) {
-        std::string_view const extent = extent_of_loss(findings[place]);
-        return std::pair(extent.size(), extent);
-    };
-    Finding const& largest = findings[std::ranges::max(problem.findings, {}, by_number)];
-    return fmt::format("{} has taken over several directories from their copies, and up to {}", node_after_loss(largest),
-                       extent_of_loss(largest));
+std::string message_of_losses(Status const& status, GroupedProblem const& problem, std::vector<Finding> const& findings) {
+    Finding const& largest =
+        findings[std::ranges::max(problem.findings, {}, [&findings](std::size_t place) { return findings[place].loss_ms; })];
+    std::string const& former = status.nodes[status.nodes[0].name == largest.node ? 1 : 0].name;
+    return fmt::format(
+        "{} has taken over several directories from their copies, and up to {} s of the last writes on {} may be missing.",
+        largest.node, (largest.loss_ms / 1000) + static_cast<int>(largest.loss_ms % 1000 != 0), former);
 }
 
 // Findings with the same key say the same about different groups.
 std::tuple<Cause, std::string, std::string> repetition_key(Finding finding, std::vector<Finding> const& findings) {
+    if (gives_up_peers_data(finding)) return {Cause::no_current_copy, "", ""};
+    if (is_loss(finding)) {
+        // The directories of one failover start within moments of the newest.
+        auto const newest = std::ranges::find_if(findings, [&finding](Finding const& each) {
+            return is_loss(each) && each.node == finding.node && each.at_wall_ms - 60'000 <= finding.at_wall_ms;
+        });
+        return {finding.cause, finding.node, std::to_string(newest->at_wall_ms)};
+    }
+    if (is_disk_fault(finding))
+        return {finding.cause, finding.node, fmt::format("{} {}", static_cast<int>(finding.fault), finding.device)};
+    if (finding.cause == Cause::outdated_replica && is_lagging_copy(finding))
+        return {finding.cause, finding.node, std::to_string(static_cast<int>(finding.severity))};
     if (is_on_both_nodes(finding, findings)) {
         finding.message = message_on_both_nodes(finding);
         finding.node.clear();
     }
-    if (!extent_of_loss(finding).empty()) return {finding.cause, node_after_loss(finding), ""};
-    bool const ignores_message = is_disk_fault(finding) || (finding.cause == Cause::outdated_replica && is_lagging_copy(finding));
-    std::string const text = ignores_message ? finding.next.substr(0, (finding.next + " ").find(". ")) : finding.line();
-    return {finding.cause, finding.node, without_name(without_name(text, finding.resource), finding.group)};
+    return {finding.cause, finding.node, without_name(without_name(finding.line(), finding.resource), finding.group)};
+}
+
+// A warning about safety comes first. During an outage, so does a pause, because it keeps the groups from the other node.
+int urgency_of(Status const& status, GroupedProblem const& problem) {
+    if (problem.finding.cause == Cause::quorum_forced) return 0;
+    return problem.finding.cause == Cause::node_paused && holds_permit(status) && std::ranges::any_of(status.groups, is_amiss) ? 1
+                                                                                                                               : 2;
 }
 
 // For each finding, the place of the one that explains it, or its own.
@@ -154,7 +158,10 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
         if (finding.cause == Cause::group_offline && !offline.emplace(finding.group, place).second)
             return offline.at(finding.group);
         Finding const* const direct = more_direct_report(status, finding);
-        auto const found = direct != nullptr ? std::ranges::find(findings, direct->message, &Finding::message) : findings.end();
+        auto const is_direct = [direct](Finding const& each) {
+            return each.cause == direct->cause && each.about == direct->resource && each.node == direct->node;
+        };
+        auto const found = direct != nullptr ? std::ranges::find_if(findings, is_direct) : findings.end();
         if (found != findings.end()) return static_cast<std::size_t>(found - findings.begin());
         return first_of_kind.emplace(repetition_key(finding, findings), place).first->second;
     };
@@ -167,15 +174,14 @@ std::vector<std::size_t> explaining_places(Status const& status, std::vector<Fin
 
 Finding const* more_direct_report(Status const& status, Finding const& finding) {
     if (finding.cause != Cause::trial_failed && finding.cause != Cause::start_failed) return nullptr;
+    if (finding.about.empty()) return nullptr;
     auto const& warnings = status.typed_warnings;
-    auto const own = std::ranges::find(warnings, finding.message, &Finding::message);
-    if (own == warnings.end() || own->resource.empty()) return nullptr;
     auto const direct = std::ranges::find_if(warnings, [&](Finding const& each) {
         bool const is_measured = has_cause_among(
             each, {Cause::answer_changed, Cause::http_status_changed, Cause::certificate_expired, Cause::back_end_unreachable});
         bool const is_direct = (each.cause == Cause::standby_not_ready && each.definite) ||
                                (finding.cause == Cause::trial_failed ? is_measured : each.cause == Cause::trial_failed);
-        return is_direct && each.resource == own->resource;
+        return is_direct && each.resource == finding.about;
     });
     return direct == warnings.end() ? nullptr : &*direct;
 }
@@ -196,24 +202,21 @@ std::vector<GroupedProblem> grouped_problems(Status const& status, std::vector<F
         if (!finding.group.empty()) problem.groups.insert(finding.group);
         problem.finding.severity = std::max(problem.finding.severity, finding.severity);
         if (place == cause && is_on_both_nodes(finding, findings)) problem.finding.message = message_on_both_nodes(finding);
-        if (is_disk_fault(finding) && finding.next.starts_with(problem.finding.next)) problem.finding.next = finding.next;
-        // Another path may be on another disk.
+        if (is_disk_fault(finding) && finding.steps.size() > problem.finding.steps.size()) problem.finding.advise(finding.advice());
+        // One disk may hold several paths.
         if (is_disk_fault(finding) && problem.finding.message.find(finding.message) == std::string::npos)
             problem.finding.message += " " + finding.message;
     }
-    for (GroupedProblem& problem : problems)
-        if (problem.findings.size() > 1 && !extent_of_loss(problem.finding).empty())
-            problem.finding.message = message_of_losses(problem, findings);
+    for (GroupedProblem& problem : problems) {
+        if (problem.findings.size() == 1 || !is_loss(problem.finding)) continue;
+        problem.finding.message = message_of_losses(status, problem, findings) + problem.finding.when;
+    }
+    std::ranges::stable_sort(problems, {}, [&status](GroupedProblem const& each) { return urgency_of(status, each); });
     return problems;
 }
 
-bool is_inspection_of_vote(Status const& status, Finding const& finding) {
-    return is_inspection_about(finding, disk_or_witness(status.quorum.disk) + " can't be used");
-}
-
-bool is_advice_on_gateway(Finding const& finding) {
-    return finding.cause == Cause::config_advice &&
-           finding.message.find("with a gateway as the third vote, this group does not fail over") != std::string::npos;
+bool must_be_shown(Finding const& finding) {
+    return concerns_safety(finding.cause) || finding.fault == FaultKind::logged_error;
 }
 
 std::string some_groups(std::set<std::string> const& names) {
@@ -224,7 +227,8 @@ std::string some_groups(std::set<std::string> const& names) {
 
 std::string message_with_groups(GroupedProblem const& problem) {
     std::string const& message = problem.finding.message;
-    if (is_lost_contact(problem.finding)) return message;  // It affects all groups.
+    if (is_lost_contact(problem.finding.cause) || problem.finding.cause == Cause::quorum_forced)
+        return message;  // It affects all groups.
     if (problem.groups.empty() || (problem.groups.size() == 1 && message.find(*problem.groups.begin()) != std::string::npos))
         return message;
     return fmt::format("{}. This affects {}.", trim_end(message, ". "), some_groups(problem.groups));

@@ -38,6 +38,7 @@ constexpr auto copy_text_members = std::to_array<std::pair<char const*, char con
     {"unreadable", unreadable_key},
     {"overruled_change", overruled_change_key},
     {"disputed", "disputed"},
+    {"refuses", copy_refuses_key},
 });
 constexpr auto copy_flag_members = std::to_array<std::pair<char const*, char const*>>({
     {"incomplete", copy_incomplete_key},

@@ -6,6 +6,7 @@
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/diagnosis/comparison_status.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 
 #include <fmt/format.h>
 
@@ -172,15 +173,16 @@ std::string ReplicationText::loss_on(NodeIndex node) const {
     return fmt::format("{} was the replica, and its copy may lack the last writes of {}.", name(node), peer);
 }
 
-std::string ReplicationText::accept_command(NodeIndex node) const {
+Advice ReplicationText::accept_command(NodeIndex node) const {
     if (is_incomplete(copy(node).state)) return "restore a backup on " + name(node);
-    return fmt::format("clusterctl copy accept-loss {}{}", resource_, node == status_.self ? "" : " --node " + name(node));
+    return ctl_step("copy accept-loss " + resource_ + (node == status_.self ? "" : " --node " + name(node)), First::choice);
 }
 
-std::string ReplicationText::choice_between(NodeIndex first) const {
-    auto const choice = [this](NodeIndex node) {
+Advice ReplicationText::choice_between(NodeIndex first) const {
+    auto const choice = [this](NodeIndex node) -> Advice {
         if (!reports(node)) return fmt::format("To choose the data on {0}, first start {0}", name(node));
-        return fmt::format("To choose the data on {0}: clusterctl copy use {1} --node {0}", name(node), resource_);
+        return advice_from("To choose the data on {}: {}",
+                           {name(node), ctl_step("copy use " + resource_ + " --node " + name(node), First::choice)});
     };
     return choice(first) + ". " + choice(other(first));
 }
@@ -202,7 +204,7 @@ std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const 
     if (status_.role == Role::joined || copy(self).state.role != CopyRole::replica) return std::nullopt;
     return PromotionRefusal{
         fmt::format("This is the first start of {}, and {} may have the data. {}", resource_, name(other(self)), loss_on(self)),
-        fmt::format("Start {}. To begin without that node: {}", name(other(self)), accept_command(self))};
+        advice_from("Start {}. To begin without that node: {}", {name(other(self)), accept_command(self)})};
 }
 
 std::optional<PromotionRefusal> ReplicationText::refusal() const {
@@ -223,10 +225,11 @@ std::optional<PromotionRefusal> ReplicationText::refusal() const {
                                 "Read the agent's messages in clusterd's log, and see the agent's documentation."};
     }
     if (status_.role != Role::joined)
-        return PromotionRefusal{
-            fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_, name(self),
-                        loss_on(self)),
-            fmt::format("Bring {} back. To continue without that node's data: {}", name(peer), accept_command(self))};
+        return PromotionRefusal{fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_,
+                                            name(self), loss_on(self)),
+                                is_incomplete(copy(self).state)
+                                    ? advice_from("Bring {} back, or {}.", {name(peer), accept_command(self)})
+                                    : advice_on_lost_data(name(peer))};
     return refusal_without_current_copy(*replication_.last_primary);
 }
 
@@ -239,14 +242,14 @@ PromotionRefusal ReplicationText::refusal_without_current_copy(NodeIndex last_pr
     if (is_blocked(best))
         return {fmt::format("The last primary of {} was on {}, and cannot start: {}. {}", resource_, name(best),
                             obstacle_of(copy(best).state), loss_on(other(best))),
-                fmt::format("Fix that cause. Only if the data on {} is lost: {}", name(best), accept_command(other(best)))};
+                advice_from("Fix that cause. Only if the data on {} is lost: {}", {name(best), accept_command(other(best))})};
     if (!copy(best).state.has_data && copy(other(best)).state.has_data) best = other(best);
     return PromotionRefusal{
         fmt::format("Neither copy of {} is known to have every acknowledged write. {} {}", resource_, loss_on(best),
                     loss_on(other(best))),
         replication_.spec.accepts_loss
-            ? fmt::format("The copy on {} is promoted automatically when both servers have started.", name(best))
-            : fmt::format("The copy on {} probably has the newest data. To use that copy: {}", name(best), accept_command(best))};
+            ? advice_from("The copy on {} is promoted automatically when both servers have started.", {name(best)})
+            : advice_from("The copy on {} probably has the newest data. To use that copy: {}", {name(best), accept_command(best)})};
 }
 
 }  // namespace clusterd

@@ -21,7 +21,7 @@ std::optional<NodeIndex> primary_of(ReplicationStatus const& replication);
 // Why no copy is promoted, although the group should be online.
 struct PromotionRefusal {
     std::string cause;  // One or more full sentences.
-    std::string next;
+    Advice next;
 };
 
 class ReplicationText {
@@ -39,7 +39,7 @@ public:
     std::string loss_on(NodeIndex node) const;
     std::optional<PromotionRefusal> refusal() const;
     // The commands that choose each of the copies.
-    std::string choice_between(NodeIndex first) const;
+    Advice choice_between(NodeIndex first) const;
     bool is_wanted() const;
 
 private:
@@ -49,7 +49,7 @@ private:
     bool is_blocked(NodeIndex node) const;
     PromotionRefusal refusal_without_current_copy(NodeIndex last_primary) const;
     std::string activity_of(NodeIndex node) const;
-    std::string accept_command(NodeIndex node) const;
+    Advice accept_command(NodeIndex node) const;
     std::optional<PromotionRefusal> refusal_at_first_start() const;
 
     Status const& status_;

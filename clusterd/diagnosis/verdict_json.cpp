@@ -1,7 +1,7 @@
 #include "clusterd/diagnosis/verdict_json.hpp"
 
 #include "clusterd/diagnosis/failover_verdict.hpp"
-#include "clusterd/wire/json_fields.hpp"
+#include "clusterd/wire/finding_json.hpp"
 
 namespace clusterd {
 
@@ -18,7 +18,8 @@ std::string failover_verdict_json(FailoverVerdict const& verdict) {
                             {"left_out", boost::json::array(verdict.left_out.begin(), verdict.left_out.end())},
                             {"code", text_or_null(verdict.code)},
                             {"reason", text_or_null(verdict.reason)},
-                            {"next", text_or_null(verdict.next)}});
+                            {"next", text_or_null(verdict.next)},
+                            {"steps", json_fields::steps_json(verdict.steps)}});
 }
 
 FailoverVerdict read_failover_verdict(json_fields::Fields const& in) {
@@ -33,7 +34,8 @@ FailoverVerdict read_failover_verdict(json_fields::Fields const& in) {
             .code = in.text_or_null("code"),
             .reason = in.text_or_null("reason"),
             .next = in.text_or_null("next"),
-            .left_out = std::move(left_out)};
+            .left_out = std::move(left_out),
+            .steps = in.has("steps") ? json_fields::read_steps(in) : std::vector<NextStep>()};
 }
 
 }  // namespace clusterd

@@ -18,7 +18,7 @@ struct Setting {
     static constexpr char filesystem[] = "filesystem";         // `name` is a device, and `value` the UUID on it
     static constexpr char server[] = "server";                 // `name` describes a part of a server's configuration
     static constexpr char container[] = "container";           // `name` is a container, and `value` the id of its original
-    static constexpr char definite[] = "definite";             // Only from an agent host, whose frame has no room for Finding::definite: `name` is a lack's index.
+    static constexpr char definite[] = "definite";             // Only from an agent host; see lack_facts.hpp. `name` is a lack's index.
     std::string kind, name;
     std::string value;  // empty: this node has none
     bool operator==(Setting const&) const = default;

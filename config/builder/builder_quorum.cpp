@@ -130,10 +130,9 @@ void SpecBuilder::check_groups_on_gateway() {
     }
     for (GroupSpec const& group : spec_.groups) {
         if (declared.contains(group.name) || fails_over_on_gateway(group)) continue;
-        problems_.warning(group.line, "<group name=" + quoted(group.name) +
-                                          ">: with a gateway as the third vote, this group does not fail over when its node is "
-                                          "lost, because " +
-                                          std::string(why_no_gateway_failover(group)) + "; a witness has no such limit");
+        problems_.warning(group.line, "<group name=" + quoted(group.name) + ">: " + gateway_warning_words +
+                                          " when its node is lost, because " + std::string(why_no_gateway_failover(group)) +
+                                          "; a witness has no such limit");
     }
 }
 

@@ -1,4 +1,5 @@
 // Finds full and read-only filesystems, and immutable logs, to which a server will write.
+#include "clusterd/platform/os/device_name.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/attributes.hpp"
 #include "config/types.hpp"
@@ -50,12 +51,16 @@ void inspect_space(ResourceSpec const& resource, InspectionRequest const& reques
         bool const full = no_inodes || (space.f_blocks != 0 && space.f_bavail * space.f_frsize < least_bytes);
         if (!(read_only || full) || !seen.insert(status.st_dev).second) continue;
         if (read_only)
-            found.lacks.push_back(
-                {.message = directory + " is on a read-only filesystem", .next = "see dmesg, and repair the filesystem"});
+            found.lacks.push_back({.message = directory + " is on a read-only filesystem",
+                                   .next = "see dmesg, and repair the filesystem",
+                                   .fault = FaultKind::read_only,
+                                   .device = os::device_name(status.st_dev)});
         else
             found.lacks.push_back(
                 {.message = "the filesystem of " + directory + (no_inodes ? " is full (it has no free inodes)" : " is full"),
-                 .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory)});
+                 .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory),
+                 .fault = FaultKind::full,
+                 .device = os::device_name(status.st_dev)});
     }
 }
 

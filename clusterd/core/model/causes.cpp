@@ -103,7 +103,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "Unless a backup has frozen the filesystem, see 'dmesg' on that node."},
     {Cause::filesystem_damaged, "filesystem-damaged", Severity::error, "a filesystem needs a repair",
      "A group's filesystem has recorded errors, or has failed its check. Both nodes would see the same damage.",
-     "Run 'clusterctl repair NAME' on the group's owner."},
+     "Run 'clusterctl repair RESOURCE' on the group's owner."},
     {Cause::standby_slow, "standby-slow", Severity::warning, "the standby is too slow",
      "The standby confirms the writes of a mirror or database far more slowly than the owner's own storage does, or not at all.",
      "Check the standby's disk and load, and that the link carries full-size packets (MTU)."},

@@ -11,6 +11,8 @@ inline constexpr char const* copy_hindrance_key = "hindrance";
 inline constexpr char const* rewinds_at_start_key = "rewinds-at-start";
 // Another port on which the server accepts writes, and which the gate must therefore cover.
 inline constexpr char const* second_port_key = "second-port";
+// What a primary refuses its clients: "writes" or "sessions". CopyState::warning says why.
+inline constexpr char const* copy_refuses_key = "refuses";
 
 // The precondition that the server's start waits for, such as the data directory.
 inline std::string obstacle_of(CopyState const& state) {

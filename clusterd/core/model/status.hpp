@@ -103,6 +103,7 @@ struct FailoverVerdict {
     std::string reason = {};
     std::string next = {};
     std::vector<std::string> left_out = {};  // The part of the unprotected state that an administrator has accepted.
+    std::vector<NextStep> steps = {};        // The commands of `next`.
     bool operator==(FailoverVerdict const&) const = default;
 };
 struct GroupStatus {
@@ -201,8 +202,8 @@ struct Status {
     StatusFacts facts;
     std::vector<Finding> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
 
-    void warn(Cause cause, std::string message, std::string next = {}, std::string group = {}) {
-        warn({cause, std::move(message), std::move(next), std::move(group)});
+    void warn(Cause cause, std::string message, Advice next = {}, std::string group = {}) {
+        warn(advised({cause, std::move(message), {}, std::move(group)}, std::move(next)));
     }
     void warn(Finding finding) {
         typed_warnings.push_back(std::move(finding));

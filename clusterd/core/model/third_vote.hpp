@@ -5,6 +5,9 @@
 
 namespace clusterd {
 
+// The configuration's warnings have no codes, so its reader and the status share this part of one.
+inline constexpr char gateway_warning_words[] = "with a gateway as the third vote, this group does not fail over";
+
 enum class ThirdVote : std::uint8_t { none, disk, witness, etcd, fence, gateway };
 
 // `quorum_disk` is empty if there is neither a disk nor a witness.

@@ -41,14 +41,18 @@ void warn_of_divided_data(Spec const& spec, Decision const& decision, GroupSpec 
         if (storage == nullptr || !record->second.is_current(node) || record->second.is_current(other(node))) continue;
         std::string const& has_database = name_of(spec, node);
         std::string const& has_files = name_of(spec, other(node));
-        std::string next = marked_resource(group, *storage)->traits.copied
-                               ? "The group starts on " + has_database + " when " + *storage + " has caught up there. " +
-                                     "If it cannot, give up the newest files with 'clusterctl copy accept-loss " + *storage + "'"
-                               : "Once 'drbdadm status " + *storage + "' shows both replicas as UpToDate, 'clusterctl mirror " +
-                                     "accept-loss " + *storage + "' loses nothing, and starts the group on " + has_database +
-                                     ". Otherwise, give up the newest files with that command";
+        Advice next =
+            marked_resource(group, *storage)->traits.copied
+                ? advice_from(
+                      "The group starts on {} when {} has caught up there. If it cannot, give up the newest files with '{}'",
+                      {has_database, *storage, ctl_step("copy accept-loss " + *storage, First::choice)})
+                : advice_from(
+                      "Once 'drbdadm status {}' shows both replicas as UpToDate, '{}' loses nothing, and starts the group on {}. "
+                      "Otherwise, give up the newest files with that command",
+                      {*storage, ctl_step("mirror accept-loss " + *storage, First::choice), has_database});
         if (!database.traits.agent_replicates)
-            next += ", or the newest commits with 'clusterctl copy accept-loss " + database.name + " --node " + has_files + "'";
+            next = next + ", or the newest commits with '" +
+                   ctl_step("copy accept-loss " + database.name + " --node " + has_files, First::choice) + "'";
         status.warn(Cause::no_current_copy,
                     "Group " + group.name + " cannot run on either node: only " + has_files + " has a current copy of " + *storage +
                         ", and only " + has_database + " has a current copy of " + database.name + ".",

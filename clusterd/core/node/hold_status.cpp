@@ -34,15 +34,16 @@ void add_holds_to_status(Now now, GroupSpec const& spec, GroupDecision const& de
     if (ResourceSpec const* const database = decided.held_replica && !decided.pinned_to ? replicated_resource(spec) : nullptr) {
         std::string const& node = status.nodes[at(*decided.held_replica)].name;
         status.warn(Cause::unit_held, "The replica of " + database->name + " on " + node + " was stopped with systemctl.",
-                    "Start the database's unit on " + node + ", or run: clusterctl start " + database->name, spec.name);
+                    "Start the database's unit on " + node + ", or run: " + ctl_step("start " + database->name, First::work_done),
+                    spec.name);
     }
     if (!decided.pinned_to) return;
     std::string const& owner = status.nodes[at(*decided.pinned_to)].name;
-    status.warn(Cause::group_pinned,
-                "An update is changing the version of " + spec.name + ", so the group can run only on " + owner + ".",
-                "That ends with the update. If " + owner +
-                    " is lost for good, 'clusterctl update --abort' lets the other node start its version on the data.",
-                spec.name);
+    status.warn(
+        Cause::group_pinned, "An update is changing the version of " + spec.name + ", so the group can run only on " + owner + ".",
+        advice_from("That ends with the update. If {} is lost for good, '{}' lets the other node start its version on the data.",
+                    {owner, ctl_step("update --abort", First::peer_lost)}),
+        spec.name);
 }
 
 }  // namespace clusterd

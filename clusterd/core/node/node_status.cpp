@@ -88,21 +88,21 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
     }
     if (n.emergency.leftovers()) {
         s.warn(Cause::leftover_process, "No resource can start on this node: a resource that was killed is still present.",
-               "'clusterctl events' names the resource. Stop the resource manually, or reboot this node.");
+               "'" + ctl_step("events") + "' names the resource. Stop the resource manually, or reboot this node.");
     }
 }
 
 void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
-        s.warn(Cause::quorum_forced, "This node is running without the third vote and without the other node, because of 'clusterctl quorum force'.",
-               (n.spec().quorum_disk ? "Restore the " + disk_or_witness(*n.spec().quorum_disk) + ". " : "") + "Check the links before you power " + peer + " on.");
+        s.warn(Cause::quorum_forced, "This node is running without the third vote and without the other node, because an operator has forced quorum. If " + peer + " starts and cannot reach this node, it may run the groups too.",
+               "Keep " + peer + " off until you have checked the links between the nodes. Then power it on." + (n.spec().quorum_disk ? " Restore the " + disk_or_witness(*n.spec().quorum_disk) + " after the nodes have joined." : ""));
     }
     DecisionPtr const& acting = n.replication.acting();
     if (!acting || !has_one_vote(*acting)) return;
     if (n.membership.only_vote()) {
         s.warn(Cause::only_vote, peer + " was stopped, and this node now holds the only vote.",
-               "Start clusterd on " + peer + " while this node is up. The stopped node cannot start any group without this node.");
+               advice_from("Start clusterd on {} while this node is up. The stopped node cannot start any group without this node. Run there: {}", {peer, shell_step("systemctl start clusterd", First::work_done, peer)}));
     } else {
         s.warn(Cause::vote_returned, "This node was stopped while " + peer + " kept running with the only vote. This node cannot start any group until " + peer + " is up.");
     }
@@ -117,10 +117,10 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
                "Decide which node's state and configuration to keep. On the other node, stop clusterd, move the contents of the state directory to another directory, and start clusterd again.");
     }
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
-        s.warn(Cause::peer_released_permit, peer + " released its permit to run resources.", "Run 'clusterctl status' on " + peer + " to see why.");
+        s.warn(Cause::peer_released_permit, peer + " released its permit to run resources.", "Run '" + ctl_step("status", First::nothing, peer) + "' on " + peer + " to see why.");
     }
     if (Reason const& why = n.fencing.problem()) {
-        s.warn(Cause::fencing, text_of(why) + ".", "If you are certain that " + peer + " is off, run: clusterctl fence confirm " + peer);
+        s.warn(Cause::fencing, text_of(why) + ".", "If you are certain that " + peer + " is off, run: " + ctl_step("fence confirm " + peer, First::peer_off));
     }
     if (hears_one_way(m, n.spec(), now) || m.deaf_peer(now) != nullptr) {
         s.warn(Cause::one_way_links, "Heartbeats from " + peer + " arrive, but " + peer + " receives none from this node: every link works in one direction only.",
@@ -134,7 +134,7 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
     if (n.joined() && sent != forever && now.mono - sent > 2 * n.spec().timing.permit) {
         std::string const seconds = std::to_string(to_ms(now.mono - sent) / 1000);
         s.warn(Cause::peer_not_storing, peer + " has not stored the cluster state update that was made " + seconds + " s ago, so no further update can be made.",
-               "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If that node runs an older clusterd, upgrade clusterd on that node.");
+               "Run '" + ctl_step("status", First::nothing, peer) + "' and '" + ctl_step("events", First::nothing, peer) + "' on " + peer + ". If that node runs an older clusterd, upgrade clusterd on that node.");
     }
 }
 
@@ -153,7 +153,7 @@ void warn_of_this_node(Node::Impl const& n, Status& s) {
     s.warn(Cause::quorum_slow,
            "The " + vote + " or the state directory is too slow for these timings (a write and read of the " + vote + " takes " + std::to_string(to_ms(m.cycle_p99())) +
                " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
-           "See 'clusterctl show timing'. Use faster storage, or increase the attribute 'permit' of <timing>.");
+           "See '" + ctl_step("show timing") + "'. Use faster storage, or increase the attribute 'permit' of <timing>.");
 }
 
 // The facts that the core knows. The shell adds those that come from its own observations (programs/worker/api/observations.hpp).

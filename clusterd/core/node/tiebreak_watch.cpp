@@ -202,9 +202,10 @@ void TiebreakWatch::warn_of_fencing(Now now, Fencing const& fencing, Status& sta
     std::int64_t const seconds = std::max<std::int64_t>(0, to_ms(fencing_due() - now.mono) + 999) / 1000;
     auto const waits = has_skipped_turn() ? reasons::fencing_is_postponed : reasons::fencing_is_due;
     Reason const state = shares_.gains_by_fencing ? waits(peer, seconds) : reasons::fencing_gains_nothing(peer);
-    status.warn(Cause::fencing, text_of(state) + ".",
-                "To fence " + peer + " now, run: clusterctl fence " + peer + ". If you are certain that " + peer +
-                    " is off, run: clusterctl fence confirm " + peer);
+    status.warn(
+        Cause::fencing, text_of(state) + ".",
+        advice_from("To fence {} now, run: {}. If you are certain that {} is off, run: {}",
+                    {peer, ctl_step("fence " + peer, First::choice), peer, ctl_step("fence confirm " + peer, First::peer_off)}));
 }
 
 // These are the conditions of Membership::wins_tie().
@@ -245,9 +246,7 @@ void TiebreakWatch::warn_of_gateway(Now now, Status& status) const {
                                ? reasons::gateway_waits_for_silence(group.name, peer)
                                : reasons::gateway_cannot_take_group(group.name, peer, why_no_gateway_failover(group));
         status.warn(Cause::group_offline, text_of(why) + ".",
-                    "Restore " + peer + " or the links. Only if you have made sure that " + peer +
-                        " is powered off, run: clusterctl quorum force",
-                    group.name);
+                    "Restore " + peer + " or the links. " + advice_to_continue_alone(peer), group.name);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/commands/installation.hpp"
+#include "clusterd/wire/lack_facts.hpp"
 
 #include <fmt/format.h>
 
@@ -237,8 +238,7 @@ void AgentHost::on(host::Look const& m) {
             host::State const* const known = r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
             if (found.lacks.empty() && known && (known->state == ResourceState::failed || known->state == ResourceState::unknown))
                 found.lacks.push_back({.message = "the resource is not confirmed to be offline on this node: " + known->message, .next = "see 'clusterctl events'"});
-            for (std::size_t i = 0; i < found.lacks.size(); ++i)
-                if (found.lacks[i].definite) found.settings.push_back({Setting::definite, std::to_string(i), ""});
+            pack_facts_of_lacks(found);
             outbox_.send(worker_fd_, host::Looked{name, std::move(found)});
         });
     });

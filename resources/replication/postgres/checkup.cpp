@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -18,16 +20,53 @@ constexpr char const* access_and_slots_query = R"(
            (SELECT count(*) >= current_setting('max_replication_slots')::int FROM pg_replication_slots
             WHERE slot_name !~ '^clusterd_[0-9a-f]{16}$'))";
 
+// clusterd's sessions override this setting, so the loaded files tell. Whoever exempts a role or a database has meant it.
+constexpr char const* read_only_query = R"(
+    SELECT (SELECT format('%s, line %s', sourcefile, sourceline) FROM pg_file_settings
+            WHERE lower(name) = 'default_transaction_read_only' AND applied AND lower(setting) IN ('on', 'true', 'yes', '1')
+            AND (pg_stat_file(sourcefile, true)).modification <= pg_conf_load_time() AND NOT pg_is_in_recovery()
+            AND NOT EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text ~* 'default_transaction_read_only=(of|f|n|0)')
+            LIMIT 1))";
+
+// The others concern only clusterd's account, database or socket, or pass when a client leaves.
+bool concerns_all_clients(std::string const& error) {
+    return !is_about_own_login(error) &&
+           std::ranges::none_of(
+               std::array{"database \"", "role \"", ".s.PGSQL.", "Unix socket", "too many", "connection slots", "database system"},
+               [&error](char const* sign) { return error.find(sign) != std::string::npos; });
+}
+
 }  // namespace
+
+bool is_about_own_login(std::string const& error) {
+    return std::ranges::any_of(std::array{"fe_sendauth", "pg_hba.conf", "authentication failed", "not permitted to log in"},
+                               [&error](char const* sign) { return error.find(sign) != std::string::npos; });
+}
+
+Result<std::string> Checkup::check_read_only(Instant deadline) {
+    auto const row = server_.query(read_only_query, deadline);
+    if (!row) return row.failure();
+    if (row->text(0).empty()) return std::string();
+    if (refuses_.empty()) refuses_ = "writes";
+    return "Clients cannot write, because default_transaction_read_only is on (" + printable_line(row->text(0)) + "). ";
+}
 
 // Any refusal shows that the postmaster works. EAGAIN means that its queue of connections is full.
 Result<std::string> Checkup::connect_anew(Instant deadline) {
     PostgresSession fresh;
-    auto const opened = server_.open(fresh, deadline);
+    refuses_.clear();
+    auto const ordinary = log_in_locally(fresh, installation_, {{"application_name", control_application}}, deadline);
+    if (ordinary) return std::string();
+    auto const opened = server_.open(fresh, deadline, true);
+    bool const silent = ms_left(deadline) <= 0 || ordinary.error().find(std::strerror(EAGAIN)) != std::string::npos;
+    if (!opened && (silent || !installation_.data.lock_file().ready)) return ordinary.failure();
+    if (!silent && concerns_all_clients(ordinary.error())) {
+        refuses_ = "sessions";
+        return "The server ends each new connection with an error: clusterd " + ordinary.error() + ". ";
+    }
     if (opened) return std::string();
-    bool const silent = ms_left(deadline) <= 0 || opened.error().find(std::strerror(EAGAIN)) != std::string::npos;
-    if (silent || !installation_.data.lock_file().ready) return opened.failure();
-    return "clusterd " + opened.error() + ". Correct that, because a failover or the loss of the replica needs a new connection. ";
+    return "clusterd " + ordinary.error() +
+           ". Correct that, because a failover or the loss of the replica needs a new connection. ";
 }
 
 Result<std::string> Checkup::check_settings(Instant deadline) {
@@ -65,7 +104,7 @@ Result<std::string> Checkup::run(Instant deadline) {
     auto warning = connect_anew(deadline);
     if (!warning) return warning;
     next_ = boot_now() + checkup_interval;
-    for (auto const& found : {check_settings(deadline), check_access_and_slots(deadline)}) {
+    for (auto const& found : {check_read_only(deadline), check_settings(deadline), check_access_and_slots(deadline)}) {
         if (!found && !server_.is_connected()) return warning_;
         *warning += found ? *found : "The server cannot read its configuration: " + found.error() + ". Check its files. ";
     }

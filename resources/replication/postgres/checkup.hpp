@@ -7,6 +7,9 @@
 
 namespace clusterd::postgres {
 
+// The server refuses clusterd's account, which says nothing about its other clients.
+bool is_about_own_login(std::string const& error);
+
 class Checkup {
 public:
     Checkup(Installation const& installation, LocalServer& server, DriverContext const& context)
@@ -16,8 +19,11 @@ public:
     Result<std::string> run(Instant deadline);
     // Why the next start would fail, as of the last run. It is empty if no reason is known.
     std::string const& start_obstacle() const { return settings_obstacle_.empty() ? access_obstacle_ : settings_obstacle_; }
+    // The value for copy_refuses_key, as of the last run.
+    std::string const& refuses() const { return refuses_; }
 
 private:
+    Result<std::string> check_read_only(Instant deadline);
     Result<std::string> connect_anew(Instant deadline);
     Result<std::string> check_settings(Instant deadline);
     Result<std::string> check_access_and_slots(Instant deadline);
@@ -27,7 +33,7 @@ private:
     DriverContext const& context_;
     ArchiveWatch archive_;
     Instant next_ = long_ago;
-    std::string warning_;
+    std::string warning_, refuses_;
     std::string settings_obstacle_, access_obstacle_;
     std::string harmless_settings_;  // The server cannot apply these now, but can start with them.
 };

@@ -1,6 +1,7 @@
 // The engine of <postgres>. docs/reference/types/postgres.md describes what it does to the server.
 #include "resources/replication/engine.hpp"
 
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "config/attributes.hpp"
@@ -56,9 +57,7 @@ Instant setting_deadline(Instant deadline) {
 }
 
 bool is_refused_login(Result<ServerView> const& view) {
-    std::string const error = view ? "" : view.error();
-    return std::ranges::any_of(std::array{"fe_sendauth", "pg_hba.conf", "authentication failed", "not permitted to log in"},
-                               [&error](char const* sign) { return error.find(sign) != std::string::npos; });
+    return !view && is_about_own_login(view.error());
 }
 
 class PostgresEngine final : public Engine {
@@ -493,6 +492,7 @@ private:
         if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
             task_.emplace(installation_, context_, Rebuild::Task::clean_up);
         state.warning = *warning;
+        if (view->primary && !checkup_.refuses().empty()) state.attributes[copy_refuses_key] = checkup_.refuses();
         failed_starts_ = 0;
         state.role = view->primary ? CopyRole::primary : CopyRole::replica;
         state.position = {view->end.history(), view->end.lsn};

@@ -8,8 +8,6 @@
 namespace clusterd::postgres {
 namespace {
 
-constexpr char const* control_application = "clusterd-control";
-
 constexpr char const* replica_query = R"(
     SELECT current_setting('primary_conninfo') <> '',
            EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),

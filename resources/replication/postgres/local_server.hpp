@@ -8,6 +8,8 @@
 
 namespace clusterd::postgres {
 
+inline constexpr char const* control_application = "clusterd-control";
+
 struct ServerView {
     bool primary = false;
     LogEnd end;  // A primary has flushed the log up to here. A replica has flushed or replayed it up to here.

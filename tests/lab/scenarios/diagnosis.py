@@ -1,4 +1,4 @@
-"""Status names the root cause of a fault on both nodes, gives a next step for every warning, and mentions `quorum force` or
+"""Status names the root cause of a fault on both nodes, gives a next step for every warning, and mentions `online --alone` or
 `quorum init` only if the facts make that step safe."""
 import functools
 import json
@@ -9,7 +9,7 @@ import config
 from runner import scenario
 from tools import LabError, wait_for
 
-DANGEROUS = ("quorum force", "quorum init")
+DANGEROUS = ("online --alone", "quorum force", "quorum init")
 BLOCK_TCP = ["ip protocol tcp tcp dport 7780 drop"]
 BUSY_MACHINE = ("quorum-slow", "cpu-starved")
 
@@ -227,7 +227,7 @@ def status_of_a_stopped_witness(run):
 @patient_scenario()
 def status_of_a_node_without_power(run):
     """A node that held the quorum disk loses power: its slot is shown with its age. Only when the disk is lost too does the
-    other node mention `quorum force`."""
+    other node mention `online --alone`."""
     run.start_both()
     run.lab.cut()
     diagnosed(run, run.beta, "split", "the quorum disk shows alpha as alone")
@@ -235,7 +235,7 @@ def status_of_a_node_without_power(run):
     text = diagnosed(run, run.beta, "peer-down", "its last write was", "permit from the quorum disk")
     run.expect("alpha as alone" not in text, f"a node without power is shown as alone:\n{text}")
     run.lab.disk("beta", "eio")
-    diagnosed(run, run.beta, "no-quorum", "powered off", offers=["quorum force"])
+    diagnosed(run, run.beta, "no-quorum", "powered off", offers=["online --alone"])
     run.expect("is expiring (won" not in run.beta.ctl("events").stdout, "the permit's end is blamed on winning the quorum disk")
     run.lab.heal()
     run.alpha.power_on()
@@ -245,7 +245,7 @@ def status_of_a_node_without_power(run):
 @patient_scenario()
 def status_of_cut_links(run):
     """Links are cut in both directions, then the losing node's disk fails too, then the links work in one direction. The peer is
-    running throughout, so no node mentions `quorum force`."""
+    running throughout, so no node mentions `online --alone`."""
     run.start_both()
     run.lab.cut(links=(1,))
     diagnosed(run, run.alpha, "link-down", "10.78.0.2")

@@ -152,7 +152,7 @@ TEST(Clusterctl, StatusTellsASplitFromALostNode) {
         s.quorum.slots[1]->state = Role::alone;
     });
     EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: beta keeps running, this node may run nothing"));
-    EXPECT_THAT(run({"status", "--socket", daemon.socket()}).out, Not(HasSubstr("quorum force"))) << "it would make two owners";
+    EXPECT_THAT(run({"status", "--socket", daemon.socket()}).out, Not(HasSubstr("--alone"))) << "it would make two owners";
 }
 
 TEST(Clusterctl, MoveShowsProgressAndEndsWithWhatTheClientSaw) {

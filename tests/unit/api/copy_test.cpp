@@ -115,7 +115,7 @@ TEST_F(ReplicatedDatabase, LostPrimaryIsExplainedOnceWithTheLoss) {
     EXPECT_EQ(root_cause(), "no-current-copy");
     EXPECT_THAT(clusterctl({"status"}).out,
                 AllOf(HasSubstr("lose what was written on beta since about 2025-11-24 16:01"),
-                      HasSubstr("clusterctl copy accept-loss pg\n"), Not(HasSubstr("DRBD")), Not(HasSubstr("taken over"))));
+                      HasSubstr("clusterctl online --alone\n"), Not(HasSubstr("DRBD")), Not(HasSubstr("taken over"))));
 }
 
 TEST_F(ReplicatedDatabase, LossIsNotSuggestedWhileACurrentCopyIsAvailable) {

@@ -38,7 +38,10 @@ TEST_F(Overview, OneCauseAppearsOnceButAPipeGetsEverything) {
 TEST_F(Overview, AStandbyWithoutTheVoteIsOneProblem) {
     status.facts.peer_reads_disk = false;
     EXPECT_THAT(screen(), HasSubstr("beta cannot use the quorum disk"));
-    status.warn({.cause = Cause::standby_not_ready, .message = "the quorum disk can't be used: no such device", .node = "beta"});
+    status.warn({.cause = Cause::standby_not_ready,
+                 .message = "the quorum disk can't be used: no such device",
+                 .node = "beta",
+                 .fault = FaultKind::vote_unusable});
     EXPECT_EQ(std::ranges::count(screen(), '!'), 1);
     EXPECT_THAT(screen(), ContainsRegex("no such device.*manual failover only"));
 }

@@ -36,6 +36,8 @@ TEST(TypedCommands, AUsageErrorNamesWhatWasMeant) {
              {"mirror accept-loss r0 --yes", "type the name"},
              {"fence confirm beta --yes", "echo NODE | clusterctl fence confirm NODE"},
              {"quorum force --yes", "echo THIS-NODE | clusterctl quorum force"},
+             {"online --alone --yes", "echo OTHER-NODE | clusterctl online --alone"},
+             {"online", "RESOURCE|GROUP is required"},
              {"offline web --yes", "asks for no confirmation"},
              {"--yes apply f.xml", "no option --yes. Put the option after the whole command."},
              {"status --force", "no option --force. Run 'clusterctl help status'"},

@@ -86,7 +86,7 @@ TEST(Diagnosis, DangerousCommandsNeedTheirFacts) {
         bool const heard = s.nodes[1].state != NodeState::unknown;
         ASSERT_FALSE(diagnosis.findings.empty()) << status_json(s);
         for (auto const& finding : diagnosis.findings) ASSERT_FALSE(finding.next.empty()) << finding.message;
-        if (advises(diagnosis, "quorum force")) {
+        if (advises(diagnosis, "online --alone")) {
             ++forces;
             bool const sign_of_life = heard || f.peer_rejected || f.peer_writes_slot || f.peer_outlived_links;
             ASSERT_TRUE(!sign_of_life && !f.starting && f.has_state && s.quorum.state != QuorumState::ok) << status_json(s);
@@ -176,9 +176,9 @@ TEST(Diagnosis, AnOutdatedDataDirectorySurvivesTheDocumentAndIsNoMirror) {
     EXPECT_EQ(data.standby_age_ms, -1);
     EXPECT_EQ(data.total_bytes, std::int64_t{5} << 40);
     EXPECT_EQ(diagnosis_of(*s).code, "outdated-replica");
-    EXPECT_FALSE(advises(diagnosis_of(*s), "DRBD") || advises(diagnosis_of(*s), "accept-loss"));
+    EXPECT_FALSE(advises(diagnosis_of(*s), "DRBD") || advises(diagnosis_of(*s), "--alone"));
     lose_peer(*s);
-    EXPECT_TRUE(advises(diagnosis_of(*s), "clusterctl copy accept-loss uploads"));
+    EXPECT_TRUE(advises(diagnosis_of(*s), "clusterctl online --alone"));
 }
 
 TEST(Diagnosis, WordingDoesNotMatter) {

@@ -141,26 +141,37 @@ TEST_F(Verdicts, AMistakeOnBothServersIsOneProblem) {
     EXPECT_EQ(problems()[2].finding.message, "files on beta: the archive fails.");
 }
 
-TEST_F(Verdicts, AFailoverIsOneNoteWithItsLargestLoss) {
-    auto const lose = [this](std::string const& node, std::string const& group, std::string const& seconds) {
-        status.warn(Cause::data_missing, node + " has taken over /" + group + " from its copy, and up to " + seconds + " s.", "",
-                    group);
+TEST_F(Verdicts, AFailoverIsOneNoteWithItsLargestLossAndTheNewestComesFirst) {
+    auto const lose = [this](std::string const& node, std::string const& group, std::int64_t loss_ms, std::int64_t minute) {
+        status.warn({.cause = Cause::data_missing,
+                     .message = "/" + group + " has lost writes.",
+                     .group = group,
+                     .node = node,
+                     .loss_ms = loss_ms,
+                     .at_wall_ms = minute * 60'000});
     };
-    lose("alpha", "mail", "3");
-    lose("alpha", "shop", "12");
-    lose("alpha", "wiki", "9");
-    lose("beta", "files", "20");
-    ASSERT_EQ(problems().size(), 2U);
+    lose("beta", "files", 20'000, 2);
+    lose("alpha", "broker", 25'000, 1);
+    lose("alpha", "mail", 3000, 20);
+    lose("alpha", "shop", 11'200, 20);
+    lose("alpha", "wiki", 9000, 20);
+    ASSERT_EQ(problems().size(), 3U);
     EXPECT_EQ(message_with_groups(problems()[0]),
-              "alpha has taken over several directories from their copies, and up to 12 s. This affects mail, shop, wiki.");
-    EXPECT_EQ(message_with_groups(problems()[1]), "beta has taken over /files from its copy, and up to 20 s.");
+              "alpha has taken over several directories from their copies, and up to 12 s of the last writes on beta may be "
+              "missing. That was at " +
+                  rfc3339(1'200'000) + ". This affects mail, shop, wiki.");
+    EXPECT_EQ(problems()[1].finding.group, "files");
 }
 
 TEST_F(Verdicts, AFullStandbyDiskIsOneProblemAndHidesNoOther) {
     fill_standby_disk();
     EXPECT_EQ(answer(), "no storage-failed");
     status.groups[0].note = "Group shop cannot move to beta now.";
-    status.warn({.cause = Cause::standby_not_ready, .message = "/var/lib is full", .group = "shop", .node = "beta"});
+    status.warn({.cause = Cause::standby_not_ready,
+                 .message = "/var/lib is full",
+                 .group = "shop",
+                 .node = "beta",
+                 .fault = FaultKind::full});
     ASSERT_EQ(problems().size(), 1U);
     EXPECT_EQ(problems()[0].findings.size(), 18U);
     status.warn({.cause = Cause::standby_not_ready, .message = "nginx is missing", .group = "shop", .node = "beta"});

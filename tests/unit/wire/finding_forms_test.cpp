@@ -18,7 +18,7 @@ TEST(FindingForms, ADutyKeepsItsForm) {
     auto const read = read_duty_message(released);
     ASSERT_TRUE(read) << read.error();
     EXPECT_EQ(read->header.findings.at(0), (Finding{Cause::start_failed, "m", "n", "g", "r", NodeIndex::b}));
-    EXPECT_EQ(duty_message(read->header, {}), released);
+    EXPECT_TRUE(duty_message(read->header, {}).starts_with(released.substr(0, released.find("}]}"))));  // Members are only added.
 }
 
 TEST(FindingForms, TheCodeOfANewerPeerKeepsItsTexts) {

@@ -52,7 +52,9 @@ struct FiveApplications {
                          .next = "Free some space on beta.",
                          .group = group.name,
                          .hinders = NodeIndex::b,
-                         .node = "beta"});
+                         .node = "beta",
+                         .fault = FaultKind::full,
+                         .device = "8:1"});
             status.warn(Cause::data_not_copied, group.data[0].path + " is not being copied.", "", group.name);
             status.old_copies[group.data[0].resource].node = NodeIndex::b;
         }

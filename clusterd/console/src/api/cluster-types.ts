@@ -2,6 +2,12 @@
 
 export type Severity = "info" | "warning" | "error" | "critical";
 
+export interface NextStep {
+  command: string;
+  node: string | null;
+  first: string;
+}
+
 export interface Finding {
   code: string;
   severity: Severity;
@@ -10,6 +16,9 @@ export interface Finding {
   resource: string | null;
   message: string;
   next: string;
+  /** An older daemon has none. */
+  steps?: NextStep[];
+  must_be_shown?: boolean;
 }
 
 export interface ClusterNode {
@@ -81,6 +90,7 @@ export interface FailoverVerdict {
   code: string | null;
   reason: string | null;
   next: string | null;
+  steps?: NextStep[];
 }
 
 export interface Group {
@@ -127,6 +137,7 @@ export interface Status {
     code: string;
     severity: Severity;
     headline: string;
+    serving?: boolean | null;
     findings: Finding[];
     problems?: (Finding & { groups: string[]; findings: number[] })[];
   };

@@ -50,7 +50,7 @@ function Affected({ groups }: { groups: string[] }) {
 
 /** The problems of another pair are `foreign`, and get no buttons. */
 export function Findings({ findings, linked, foreign }: { findings: Cause[]; linked?: boolean; foreign?: boolean }) {
-  const [shown, more] = useFirst(findings, 3, 20);
+  const [shown, more] = useFirst(findings, Math.max(3, findings.map((each) => each.must_be_shown).lastIndexOf(true) + 1), 20);
   return (
     <>
       <ul class="findings">

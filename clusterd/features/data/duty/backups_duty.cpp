@@ -86,10 +86,10 @@ private:
         std::vector<Finding> findings;
         for (BackupRisk const& risk : backup_risks(own_, peer_, units_, config_->xml))
             if (groups_.contains(risk.path) && findings.size() < 10)
-                findings.push_back({Cause::backup_incomplete, risk.message,
-                                    risk.next + " If that is not needed, run: " +
-                                        join_words({"clusterctl", "compare", "--acknowledge", "backup:" + risk.job}),
-                                    groups_.at(risk.path)});
+                findings.push_back(
+                    advised({Cause::backup_incomplete, risk.message, "", groups_.at(risk.path)},
+                            risk.next + " If that is not needed, run: " +
+                                ctl_step(join_words({"compare", "--acknowledge", "backup:" + risk.job}), First::intended)));
         if (!has_waited && findings.size() > reported_) {
             if (!delay_)
                 delay_ =

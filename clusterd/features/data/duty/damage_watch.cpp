@@ -70,13 +70,14 @@ std::vector<Finding> DamageWatch::findings(std::vector<FilesystemSpace> const& m
                        .message = fmt::format("The filesystem {} {}.", name,
                                               is_down ? "is damaged, and stays offline until it is repaired"
                                                       : "has recorded errors, so it may not mount again on either node"),
-                       .next = fmt::format("{} on {}: clusterctl repair {}",
-                                           is_down ? "Run" : "Make a backup. When its services may stop, run",
-                                           name_of(context_.node.spec(), context_.self), name),
                        .group = found.group->name,
                        .resource = name,
                        .hinders = other(context_.self),
                        .definite = Attributes(found.resource->attributes).text("fsck") != "never"});
+        std::string const& node = name_of(context_.node.spec(), context_.self);
+        all.back().advise(
+            advice_from("{} on {}: {}", {is_down ? "Run" : "Make a backup. When its services may stop, run", node,
+                                         ctl_step("repair " + name, is_down ? First::nothing : First::choice, node)}));
     }
     return all;
 }

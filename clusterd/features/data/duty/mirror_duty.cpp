@@ -259,11 +259,13 @@ private:
         });
     }
 
-    std::string choices_for_old_half(std::string const& name) const {
-        return fmt::format(
-            "It is kept, and not used. To replace it with the other node's data, run 'clusterctl mirror restore {0} "
-            "--erase {1}'. If no better copy is left, run 'clusterctl mirror accept-loss {0}' on {1}.",
-            name, context_.node.spec().nodes[at(context_.self)].name);
+    Advice choices_for_old_half(std::string const& name) const {
+        std::string const& node = context_.node.spec().nodes[at(context_.self)].name;
+        return advice_from(
+            "It is kept, and not used. To replace it with the other node's data, run '{}'. If no better copy is left, run '{}' on "
+            "{}.",
+            {ctl_step("mirror restore " + name + " --erase " + node, First::choice),
+             ctl_step("mirror accept-loss " + name, First::peer_lost, node), node});
     }
 
     void report() {
@@ -272,11 +274,11 @@ private:
         Spec const& spec = context_.node.spec();
         std::vector<Finding> findings;
         for (auto const& [name, failure] : failures_)
-            findings.push_back({.cause = Cause::mirror_not_started,
-                                .message = fmt::format("{} cannot start the mirror {}: {}.", spec.nodes[at(context_.self)].name,
-                                                       name, failure.error),
-                                .next = failure.went_backwards ? choices_for_old_half(name) : "",
-                                .group = group_of_mirror(spec, name)->name});
+            findings.push_back(advised({.cause = Cause::mirror_not_started,
+                                        .message = fmt::format("{} cannot start the mirror {}: {}.",
+                                                               spec.nodes[at(context_.self)].name, name, failure.error),
+                                        .group = group_of_mirror(spec, name)->name},
+                                       failure.went_backwards ? choices_for_old_half(name) : Advice()));
         for (auto const& [name, file] : files_)
             if (!file.failure.empty() && is_configured(name))
                 findings.push_back({.cause = Cause::storage_filling,

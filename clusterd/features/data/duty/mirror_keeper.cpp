@@ -72,6 +72,7 @@ void MirrorKeeper::advance() {
     Instant const now = context_.loop.now().mono;
     MirrorFacts const facts = facts_of(*group);
     bool const writes_wait = sight_.is_primary && (sight_.is_suspended || sight_.waited > Duration{});
+    suspended_since_ = sight_.is_primary && sight_.is_suspended ? std::min(suspended_since_, now) : forever;
     bool const is_settled = !sight_.stands_alone && (!sight_.is_primary || sight_.is_mirrored == facts.peers_mark.empty());
     if (writes_wait || !is_settled) timer_ = context_.loop.at(now + unsettled_mirror_pace, [this] { advance(); });
     MirrorSteps const steps = ordered_ ? MirrorSteps{} : course_.next(now, sight_, facts);
@@ -133,6 +134,15 @@ void MirrorKeeper::test_for_peer(DutyReply const& reply) {
 
 std::vector<Finding> MirrorKeeper::describe(GroupSpec const& group) const {
     Spec const& spec = context_.node.spec();
+    // Every loss of the standby suspends the writes for about a permit.
+    if (suspended_since_ < context_.loop.now().mono - (context_.node.timing().permit + std::chrono::seconds(8)))
+        return {{.cause = Cause::storage_stalled,
+                 .message = fmt::format("Writes to the mirror {} wait, because {} may not continue without the other half yet.",
+                                        mirror_, name_of(spec, context_.self)),
+                 .next = "Restore the contact between the nodes, or the third vote. The writes then continue.",
+                 .group = group.name,
+                 .node = name_of(spec, context_.self),
+                 .fault = FaultKind::writes_suspended}};
     if (course_.pace() != StandbyPace::normal && context_.node.hears_peer())
         return {slow_standby(course_.pace(), name_of(spec, other(context_.self)), group.name, "the mirror " + mirror_)};
     if (!course_.is_split()) return {};

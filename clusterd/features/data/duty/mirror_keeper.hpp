@@ -33,6 +33,7 @@ private:
     std::function<void()> const findings_changed_;
     MirrorCourse course_;
     MirrorSight sight_;
+    Instant suspended_since_ = forever;
     std::optional<MirrorAct> ordered_;
     std::string last_error_;
     DutyReply peers_test_;

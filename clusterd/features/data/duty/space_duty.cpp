@@ -41,6 +41,8 @@ Finding as_failure(Finding warning, FilesystemSpace const& space) {
     warning.message = fmt::format("The filesystem {} ({} on {}) is full. It follows its group, so a move does not help.",
                                   space.resource, space.path, warning.node);
     warning.requests_fail = true;
+    warning.fault = FaultKind::full;
+    warning.device = space.resource;
     return warning;
 }
 
@@ -163,8 +165,10 @@ private:
             return {Cause::storage_filling,
                     fmt::format("The filesystem of {} on {}, which holds the copies of <data>, {}.", space.path, node, state),
                     fmt::format("Free some space on {}. When that filesystem is full, writes or copies fail.", node)};
-        return {Cause::storage_filling, fmt::format("The filesystem {} ({} on {}) {}.", space.resource, space.path, node, state),
-                "Delete some data, or enlarge the filesystem: clusterctl grow " + space.resource, group->name, space.resource};
+        return advised(
+            {Cause::storage_filling, fmt::format("The filesystem {} ({} on {}) {}.", space.resource, space.path, node, state), "",
+             group->name, space.resource},
+            "Delete some data, or enlarge the filesystem: " + ctl_step("grow " + space.resource, First::choice));
     }
 
     DutyContext const context_;

@@ -35,6 +35,11 @@ std::string storage_fault_text(StorageState const& state) {
     return state.fault == StorageFault::full ? "is full" : "completes no I/O";
 }
 
+FaultKind fault_kind_of(StorageFault fault) {
+    if (fault == StorageFault::full) return FaultKind::full;
+    return fault == StorageFault::stalled ? FaultKind::stalled : FaultKind::io_error;
+}
+
 class StorageDuty final : public Duty {
 public:
     StorageDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
@@ -148,6 +153,9 @@ private:
             StorageState const state = worst_state(data);
             if (state.fault == StorageFault::none) continue;
             Finding finding = describe(*data.group, state);
+            // DRBD goes on with the other node's disk, but nothing stands in for a directory.
+            if (state.fault == StorageFault::failed && !finding.definite && places_[data.places.front()].drbd.empty())
+                finding.requests_fail = true;
             if (std::ranges::count(findings, finding) == 0) findings.push_back(std::move(finding));
         }
         next_report_ = findings.empty() ? nullptr : context_.loop.at(now() + std::chrono::seconds(1), [this] { report(); });
@@ -160,7 +168,9 @@ private:
                         .message = fmt::format("On {}, the disk of {} {}.", node, state.path, storage_fault_text(state)),
                         .next = fmt::format("See 'dmesg' on {}, repair the disk, and reboot that node.", node),
                         .group = group.name,
-                        .node = node};
+                        .node = node,
+                        .fault = fault_kind_of(state.fault),
+                        .device = state.device};
         DecisionPtr const decision = context_.node.decision();
         finding.definite =
             decision && decision->groups.contains(group.name) && decision->groups.at(group.name).owner != context_.self;
@@ -182,8 +192,9 @@ private:
         finding.requests_fail = true;
         NodeIndex const peer = other(context_.self);
         if (post_.has_peer() && possible_now(group, *decision, peer))
-            finding.next += fmt::format(" Or, if {} has room, move each affected group: clusterctl move {}",
-                                        name_of(config_->spec, peer), group.name);
+            finding.advise(finding.next +
+                           advice_from(" Or, if {} has room, move each affected group: {}",
+                                       {name_of(config_->spec, peer), ctl_step("move " + group.name, First::choice)}));
     }
 
     DutyContext const context_;

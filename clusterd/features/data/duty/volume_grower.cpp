@@ -73,10 +73,11 @@ std::optional<Finding> VolumeGrower::describe(FilesystemSpace const& space, std:
     Attempts const& volume = volumes_.at(space.resource);
     if (volume.obstacle.empty() || (volume.failures < 2 && (!space.grows || space.percent() < percent_for_warning)))
         return std::nullopt;
-    return Finding{Cause::storage_filling,
-                   fmt::format("The filesystem {} is {} % full, and cannot grow by itself: {}.", space.resource, space.percent(),
-                               volume.obstacle),
-                   "Remove that obstacle, or enlarge the filesystem now: clusterctl grow " + space.resource, group, space.resource};
+    return advised({Cause::storage_filling,
+                    fmt::format("The filesystem {} is {} % full, and cannot grow by itself: {}.", space.resource, space.percent(),
+                                volume.obstacle),
+                    "", group, space.resource},
+                   "Remove that obstacle, or enlarge the filesystem now: " + ctl_step("grow " + space.resource, First::choice));
 }
 
 }  // namespace clusterd

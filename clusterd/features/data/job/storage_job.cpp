@@ -2,6 +2,7 @@
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/storage_probes.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/device_name.hpp"
 #include "config/resource_types/data_layout.hpp"
 
 #include <poll.h>
@@ -56,6 +57,7 @@ public:
         if (std::exchange(state_.fault, fault) != fault) {
             state_.since_ns = (fault == StorageFault::stalled ? meter_.waiting_since() : boot_now()).ns;
             state_.path = location_.path;
+            state_.device = os::device_name(location_.disk_of_file != 0 ? location_.disk_of_file : location_.disk);
             state_.error = std::generic_category().message(error_);
         }
         state_.crawls = fault == StorageFault::stalled && crawl_.is_crawling();

@@ -189,10 +189,9 @@ private:
             for (AuditFinding const& finding : findings) {
                 if (finding.acknowledged || group == nullptr) continue;
                 all.push_back({finding.weight == AuditWeight::note ? Cause::database_note : Cause::database_at_risk,
-                               fmt::format("{}: {}", resource, audit_sentence(finding, 120)),
-                               fmt::format("{} To accept this, run: clusterctl compare --acknowledge {}", finding.remedy,
-                                           audit_name(finding)),
-                               group->name, resource});
+                               fmt::format("{}: {}", resource, audit_sentence(finding, 120)), "", group->name, resource});
+                all.back().advise(finding.remedy + " To accept this, run: " +
+                                  ctl_step("compare --acknowledge " + audit_name(finding), First::intended));
                 if (finding.kind == wider_reach_kind) all.back().cause = Cause::access_differs;
                 if (finding.hinders_takeover) all.back().hinders = other(context_.self);
             }

@@ -143,12 +143,12 @@ private:
     void offer_newer_protection(GroupSpec const& group, std::vector<Finding>& findings) const {
         ResourceSpec const* const service = service_with_older_protection(group);
         if (service == nullptr) return;
-        findings.push_back(
+        findings.push_back(advised(
             {Cause::older_protection,
-             fmt::format("In the group {}, the cluster undoes 'systemctl stop', or the standby shows old data.", group.name),
-             fmt::format("To change that without a restart, run on {}: clusterctl protect {}", own_name(),
-                         service->attributes.at("unit")),
-             group.name});
+             fmt::format("In the group {}, the cluster undoes 'systemctl stop', or the standby shows old data.", group.name), "",
+             group.name},
+            advice_from("To change that without a restart, run on {}: {}",
+                        {own_name(), ctl_step("protect " + service->attributes.at("unit"), First::choice, own_name())})));
     }
 
     DutyContext const context_;

@@ -39,12 +39,10 @@ Finding finding_of_differences(std::vector<machine::Difference> const& differenc
     else
         text += fmt::format(" has \"{}\" on {}, but \"{}\" on {}", there, owner, here, first.standby);
     if (differences.size() > 1) text += fmt::format(" (the first of {} differences)", differences.size());
-    return {Cause::machines_differ,
-            fmt::format("{} would not run {} as {} does: {}", first.standby, first.group, owner, text),
-            first.next + " 'clusterctl compare' shows the details, and can acknowledge an intended difference.",
-            first.group,
-            first.resource,
-            standby};
+    return advised(
+        {Cause::machines_differ, fmt::format("{} would not run {} as {} does: {}", first.standby, first.group, owner, text), "",
+         first.group, first.resource, standby},
+        first.next + " '" + ctl_step("compare") + "' shows the details, and can acknowledge an intended difference.");
 }
 
 // They are the second word of a unit's essence.

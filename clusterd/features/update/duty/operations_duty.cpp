@@ -9,6 +9,7 @@
 #include "clusterd/features/update/model/record.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/wire/older_findings.hpp"
 
 #include <fmt/format.h>
 
@@ -326,9 +327,12 @@ private:
         if (entry == nullptr) return {};
         Operation const& update = entry->record;
         if (update.state == State::stopped)
-            return {{Cause::update_stopped, "The update has stopped: " + as_sentence(update.message), update.next}};
-        return {{Cause::updating, "The nodes are being updated, one after the other.",
-                 "To follow it: clusterctl operations " + update.id}};
+            return {{.cause = Cause::update_stopped,
+                     .message = "The update has stopped: " + as_sentence(update.message),
+                     .next = update.next,
+                     .steps = steps_in_sentences(update.next)}};
+        return {advised({Cause::updating, "The nodes are being updated, one after the other."},
+                        "To follow it: " + ctl_step("operations " + update.id))};
     }
 
     DutyContext const context_;

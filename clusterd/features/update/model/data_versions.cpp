@@ -106,15 +106,16 @@ std::vector<Finding> DataVersions::findings(std::string const& node, bool has_pe
     for (PackageVersion const& mark : unmigrated()) {
         if (std::ranges::count(found, mark.group, &Finding::group) > 0) continue;
         std::string const& version = installed_for(mark).version;
-        std::string next = fmt::format("Run 'clusterctl update --migrate {}' on {}", mark.group, node);
-        if (!has_peer) next += ", unless the other node was upgraded just before it left";
+        Advice next = advice_from("Run '{}' on {}", {ctl_step("update --migrate " + mark.group, First::choice, node), node});
+        if (!has_peer) next = next + ", unless the other node was upgraded just before it left";
         if (is_older_version(version, mark.version))
             next = fmt::format("Move the group to the other node, and then install {} {} on {}", mark.package, mark.version, node);
         found.push_back({Cause::data_version,
                          fmt::format("The data of {} was last migrated by {} {}, but {} runs version {}.", mark.group, mark.package,
                                      mark.version, node, version),
-                         fmt::format("{}. If the data fits that version: clusterctl update --migrated {}", next, mark.group),
-                         mark.group});
+                         "", mark.group});
+        found.back().advise(next +
+                            ". If the data fits that version: " + ctl_step("update --migrated " + mark.group, First::intended));
     }
     return found;
 }

@@ -132,7 +132,7 @@ std::string how_to_confirm(TypedLine const& line) {
         {"clusterctl copy use", {" RESOURCE", "RESOURCE"}},     {"clusterctl copy rebuild", {" RESOURCE", "RESOURCE"}},
         {"clusterctl copy discard", {" RESOURCE", "RESOURCE"}}, {"clusterctl copy accept-loss", {" RESOURCE", "RESOURCE"}},
         {"clusterctl mirror accept-loss", {" NAME", "NAME"}},   {"clusterctl fence confirm", {" NODE", "NODE"}},
-        {"clusterctl quorum force", {"", "THIS-NODE"}}};
+        {"clusterctl quorum force", {"", "THIS-NODE"}},         {"clusterctl online", {" --alone", "OTHER-NODE"}}};
     auto const found = confirmations.find(line.path);
     if (found == confirmations.end()) return {};
     return fmt::format("To confirm, omit the option, and type the name that the command asks for. In a script: echo {} | {}{}",

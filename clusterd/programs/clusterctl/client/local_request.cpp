@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/client/local_request.hpp"
 
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 
 #include <fmt/format.h>
 
@@ -23,8 +24,8 @@ Stop unreachable(std::string const& socket, int error) {
     if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
     if (socket == Options().socket && ::access("/var/lib/clusterd-procedures/setup.json", F_OK) == 0)
         return {exit_no_daemon, "clusterd is not running, and 'clusterctl setup' or 'replace-node' did not finish on this machine. Unless that command is still at work, run it again"};
-    return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,
-                                        error == 0 ? "it closed the connection" : std::strerror(error))};
+    return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd. If it has failed, this shows why: {}", socket,
+                                        error == 0 ? "it closed the connection" : std::strerror(error), failure_log_command)};
 }
 
 // The web console sets CLUSTERD_AS, so that a command has only the rights of the console's user. The header can never add a right.

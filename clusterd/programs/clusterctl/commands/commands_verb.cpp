@@ -7,6 +7,7 @@
 #include "clusterd/features/update/command/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/programs/clusterctl/commands/survivor.hpp"
 
 #include <fmt/format.h>
 
@@ -196,12 +197,23 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
     return sub;
 }
 
+void add_online(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const command = std::make_shared<Command>(Command{.verb = Verb::online});
+    auto const alone = std::make_shared<bool>(false);
+    auto const sub = app.add_subcommand("online", "Start a group, or start a resource together with the resource's dependencies. The group or resource stays online until you run `offline`");
+    auto const target = sub.add_option("RESOURCE|GROUP", command->target, "The name of the group or resource, as written in the cluster's configuration");
+    sub.add_flag("--alone", *alone, "After the loss of the other node, show what data would be lost, and start all groups on this node. You must type a confirmation").excludes(target);
+    sub.callback([&options, &chosen, command, alone, target] {
+        if (!*alone && !target.given()) Syntax::misses("RESOURCE|GROUP");
+        chosen = [&options, command, alone] { return *alone ? continue_alone(options) : give_or_stop(options, *command); };
+    });
+}
+
 }  // namespace
 
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const fresh = [] { return std::make_shared<Command>(); };
-    add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP",
-             "Start a group, or start a resource together with the resource's dependencies. The group or resource stays online until you run `offline`");
+    add_online(app, options, chosen);
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP",
              "Stop a group, or stop a resource together with all resources that depend on that resource. The group or resource stays offline until you run `online`");
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP", "The same as `online`", "start");

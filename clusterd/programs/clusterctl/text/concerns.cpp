@@ -62,6 +62,7 @@ std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
     std::vector<Concern> out;
     for (auto& finding : diagnosis_at(s, now_ms).findings)
         if (!more_direct_report(s, finding)) out.push_back(concern_of(std::move(finding)));
+    std::ranges::stable_partition(out, [](Concern const& each) { return each.finding.cause == Cause::quorum_forced; });
     return out;
 }
 
@@ -79,6 +80,7 @@ std::vector<Concern> grouped_concerns(Status const& s, std::int64_t now_ms, std:
 Headline headline(Status const& s, std::int64_t now_ms) {
     Diagnosis const diagnosis = diagnosis_at(s, now_ms);
     Headline h{diagnosis.severity == Severity::info ? Tone::good : diagnosis.severity == Severity::warning ? Tone::warn : Tone::bad, diagnosis.headline};
+    if (diagnosis.serving == false && diagnosis.impact != Impact::changing) h.tone = Tone::bad;
     if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms) h.text += (diagnosis.impact == Impact::none ? ", last change " : ", since ") + local_time(since, now_ms);
     return h;
 }

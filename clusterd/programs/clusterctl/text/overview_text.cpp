@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace clusterd::tool {
 namespace {
@@ -130,13 +131,15 @@ std::string problems_within(int rows, std::vector<Concern> const& problems, Pain
     constexpr int rows_for_rest = 2;
     std::string text;
     std::vector<std::string> rest;
+    bool has_loss = false;
     for (Concern const& problem : problems) {
         std::string const whole = concern_text(problem, paint);
         int const room = rows - rows_in(text) - (&problem == &problems.back() ? 0 : rows_for_rest);
         Finding const& finding = problem.finding;
         std::string const brief(finding.cause == Cause::resource_message ? trim_end(finding.message, ".") : finding.summary);
-        if ((problem.tone != Tone::plain || finding.cause == Cause::data_missing) &&
-            (text.empty() || (rest.empty() && rows_in(whole) <= room)))
+        bool const is_newest_loss = finding.cause == Cause::data_missing && !std::exchange(has_loss, true);
+        bool const fits = text.empty() || (rest.empty() && rows_in(whole) <= room);
+        if (must_be_shown(finding) || (fits && (problem.tone != Tone::plain || is_newest_loss)))
             text += whole;
         else if (std::ranges::count(rest, brief) == 0)
             rest.push_back(brief);
@@ -151,10 +154,14 @@ std::string overview_text(Status const& status, Paint const& paint, std::int64_t
     std::string const bottom = overview_table(status, paint, now_ms) + "\n" + overview_footer(status, paint);
     std::vector<Concern> problems = grouped_concerns(status, now_ms);
     if (std::ranges::any_of(status.groups, [](GroupStatus const& each) { return each.failover.code == "gateway-vote"; }))
-        std::erase_if(problems, [](Concern const& each) { return is_advice_on_gateway(each.finding); });
+        std::erase_if(problems, [](Concern const& each) { return each.finding.fault == FaultKind::manual_failover; });
     std::ranges::move(unexplained_verdicts(status, now_ms), std::back_inserter(problems));
     if (problems.empty()) return top + bottom;
-    std::stable_partition(problems.begin(), problems.end(), [](Concern const& each) { return each.tone != Tone::plain; });
+    // The newest loss is the first of the notes.
+    std::ranges::stable_sort(problems, {}, [](Concern const& each) {
+        if (each.tone != Tone::plain) return 0;
+        return must_be_shown(each.finding) || each.finding.cause == Cause::data_missing ? 1 : 2;
+    });
     int const free_rows = paint.height - rows_in(top + bottom) - 2;  // An empty line and the shell's prompt follow.
     return top + problems_within(std::max(free_rows, least_rows_for_problems), problems, paint) + "\n" + bottom;
 }

@@ -107,7 +107,7 @@ bool may_concern_any_group(Cause cause) {
 bool about(Status const& s, Finding const& f, std::string const& name, GroupStatus const* group) {
     bool const has_subject = !f.node.empty() || !f.group.empty();
     if (!s.facts.known && !has_subject && legacy::mentions(f.message, name)) return true;
-    bool const of_pair = f.cause <= Cause::outdated_replica;
+    bool const of_pair = !ranks_before(Cause::outdated_replica, f.cause) || f.cause == Cause::quorum_forced;
     if (!group) return f.node == name || (!has_subject && of_pair) || (f.node.empty() && is_about_a_machine(f.cause));
     if (!has_subject && may_concern_any_group(f.cause)) return true;
     bool const hindered = is_amiss(*group) || group->draining_to || !holds_permit(s);

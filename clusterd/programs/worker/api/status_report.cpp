@@ -190,7 +190,7 @@ void StatusReport::add_quorum(Now now, Status& status) const {
         if (!health.only_writes_fail && health.fault != DiskFault::refused) status.facts.disk_fault = DiskFault::no_vote;
         status.warn(Cause::quorum_unusable,
                     fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->message),
-                    trouble->next + ".");
+                    trouble->advice() + ".");
     }
     from_.observations.complete(now, from_.node.spec().timing, status);
     if (!health.warning.empty()) status.warn(Cause::quorum_setup, disk_or_witness(status.quorum.disk) + ": " + health.warning);
@@ -279,12 +279,15 @@ std::vector<Finding> StatusReport::takeover_problems() const {
     QuorumHealth const health = from_.quorum.disk() != nullptr ? from_.quorum.disk()->health() : QuorumHealth{};
     bool const request_failed = health.state == QuorumState::failed;  // The core does not see the check's own test write.
     if (auto const trouble = trouble_of_readable_vote(from_.node, status, health))
-        lacks.push_back({.message = fmt::format("the {} can't be used: {}", vote, trouble->message), .next = trouble->next});
+        lacks.push_back({.message = fmt::format("the {} can't be used: {}", vote, trouble->message),
+                         .next = trouble->next,
+                         .fault = FaultKind::vote_unusable,
+                         .steps = trouble->steps});
     else if (request_failed || status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
         lacks.push_back(
             {.message = fmt::format("the {} can't be used: {}", vote, request_failed ? health.message : status.quorum.message),
-             .next =
-                 fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
+             .next = fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote),
+             .fault = FaultKind::vote_unusable});
     add_unless_empty(from_.enforcement.address_refusal());
     if (from_.enforcement.has_leftovers())
         lacks.push_back(
@@ -296,7 +299,7 @@ std::vector<Finding> StatusReport::takeover_problems() const {
     add_unless_empty(from_.heartbeats.clock_rate_warning());
     add_unless_empty(from_.enforcement.watchdog().problem());
     if (std::string const error = from_.store.last_error(); !error.empty())
-        lacks.push_back({.message = "the state directory can't be written: " + error});
+        lacks.push_back({.message = "the state directory can't be written: " + error, .fault = FaultKind::io_error});
     for (std::string const& network : from_.networks.names_of_down())
         lacks.push_back(
             {.message = "network " + network + " is down", .next = "check the network's cable, switch port and ping target"});

@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/configuration/config_file_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/worker/configuration/revision_keeper.hpp"
@@ -73,33 +74,39 @@ Result<Done> update_config_file(std::string const& path, ConfigFileState const& 
 }
 
 void warn_of_config_file(std::string const& path, ConfigFileState const& file, Hash const& active, Status& status) {
-    std::string const restore = "clusterctl show config > " + path;
+    Advice const restore = ctl_step("show config > " + path, First::choice);
     bool const is_active = config_file_holds(file, active);
     if (!is_active && !file.error.empty()) {
         status.warn(Cause::config_file_invalid,
                     "The configuration file is ignored, and the active configuration stays in effect: " + file.error + ".",
-                    fmt::format("Correct the file and run 'clusterctl apply {}', or restore the file: {}", path, restore));
+                    advice_from("Correct the file and run '{}', or restore the file: {}",
+                                {ctl_step("apply " + path, First::cause_removed), restore}));
         return;
     }
     if (!is_active && file.modified_wall_ms < status.origin.wall_ms) {
         // Applying this file would undo a later change.
-        status.typed_warnings.push_back(
+        status.typed_warnings.push_back(advised(
             {Cause::config_file_outdated,
              fmt::format("{} is older than the active configuration (revision {}). clusterd does not update a file that was "
                          "edited, is read-only or is a symbolic link.",
-                         path, status.origin.revision),
-             "To overwrite the file: " + restore});
+                         path, status.origin.revision)},
+            "To overwrite the file: " + restore));
         return;
     }
     if (!is_active) {
-        status.warn(Cause::config_file_edited,
-                    path +
-                        " differs from the committed configuration. Changes to the file have no effect until you apply the file. "
-                        "A restart does not apply the file.",
-                    fmt::format("Run 'clusterctl apply {}'. To discard the changes instead: {}", path, restore));
+        status.warn(
+            Cause::config_file_edited,
+            path +
+                " differs from the committed configuration. Changes to the file have no effect until you apply the file. "
+                "A restart does not apply the file.",
+            advice_from("Run '{}'. To discard the changes instead: {}", {ctl_step("apply " + path, First::choice), restore}));
         return;
     }
-    for (auto const& advice : file.advice) status.warn(Cause::config_advice, advice);
+    for (auto const& advice : file.advice)
+        status.warn(
+            {.cause = Cause::config_advice,
+             .message = advice,
+             .fault = advice.find(gateway_warning_words) == std::string::npos ? FaultKind::none : FaultKind::manual_failover});
     if (!file.error.empty()) status.warn(Cause::config_advice, file.error);
 }
 

@@ -169,8 +169,10 @@ private:
                 if (line)
                     procedures::failure_from([&] { peer = procedures::unpack<decltype(peer)>(procedures::reply_or_stop(*line)); });
                 if (!peer.running.empty() || (context_.self == NodeIndex::b && !peer.unfinished.empty())) return post_.report({});
-                post_.report({{Cause::unfinished_procedure, fmt::format("'clusterctl {}' did not finish.", command),
-                               fmt::format("Run 'clusterctl {}' again, with the same options.", command)}});
+                post_.report(
+                    {advised({Cause::unfinished_procedure, fmt::format("'clusterctl {}' did not finish.", command)},
+                             "Run '" + ctl_step(command, First::nothing, context_.node.spec().nodes[at(context_.self)].name) +
+                                 "' again, with the same options.")});
             });
     }
 

@@ -7,6 +7,8 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 #include "clusterd/wire/readiness_words.hpp"
+#include "clusterd/wire/lack_facts.hpp"
+#include "clusterd/platform/os/device_name.hpp"
 
 #include <fmt/format.h>
 
@@ -30,10 +32,10 @@ constexpr std::uint64_t least_free_bytes = 256 << 10;
 std::optional<Finding> why_not_writable(std::string const& directory) {
     struct statvfs fs {};
     if (statvfs(directory.c_str(), &fs) != 0) return std::nullopt;
-    if ((fs.f_flag & ST_RDONLY) != 0) return Finding{.message = fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), .next = "see dmesg, and repair the filesystem"};
+    if ((fs.f_flag & ST_RDONLY) != 0) return Finding{.message = fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), .next = "see dmesg, and repair the filesystem", .fault = FaultKind::read_only, .device = os::device_name_of(directory)};
     bool const full = (fs.f_blocks != 0 && fs.f_bfree * fs.f_frsize < least_free_bytes) || (fs.f_files != 0 && fs.f_ffree == 0);
     if (!full) return std::nullopt;
-    return Finding{.message = fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
+    return Finding{.message = fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), .next = fmt::format("free some space; see df -h {0} and df -i {0}", directory), .fault = FaultKind::full, .device = os::device_name_of(directory)};
 }
 
 }  // namespace
@@ -49,8 +51,7 @@ void Standby::take_inspection(std::string const& resource, Inspection found) {
     hung_.erase(resource);
     if (awaited_.erase(resource) == 0) return;  // too late
     answered_ = loop_.now().mono;
-    for (std::size_t i = 0; i < found.lacks.size(); ++i) found.lacks[i].definite = std::ranges::count(found.settings, Setting{Setting::definite, std::to_string(i), ""}) > 0;
-    std::erase_if(found.settings, [](Setting const& s) { return s.kind == Setting::definite; });
+    if (!resource.empty()) unpack_facts_of_lacks(found);
     if (!owned_.contains(resource)) {
         for (auto& l : found.lacks) next_.lacks.emplace_back(std::move(l)).resource = resource;
         for (auto& l : found.remarks) next_.remarks.emplace_back(std::move(l)).resource = resource;
@@ -234,7 +235,13 @@ std::vector<Finding> Standby::warnings(Readinesses const& inspected, bool peer_u
             std::string const what = with_node_named(lack.message + (lack.next.empty() ? "" : " (" + lack.next + ")"), (*r)->node);
             add(resource.empty() ? fmt::format("{} isn't ready to take over: {}", (*r)->node, what) : fmt::format("{} would not be able to start {}: {}", (*r)->node, resource, what),
                 f.group ? f.group->name : "", resource);
-            if (untold == 0) out.back().definite = lack.definite, out.back().node = (*r)->node;
+            if (untold > 0) continue;
+            Finding& warning = out.back();
+            warning.definite = lack.definite, warning.node = (*r)->node, warning.fault = lack.fault, warning.device = lack.device;
+            for (NextStep step : lack.steps) {
+                if (step.node.empty()) step.node = (*r)->node;
+                warning.steps.push_back(std::move(step));
+            }
         }
     }
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)

@@ -39,7 +39,7 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
             if (resource.traits.copied)
                 text += fmt::format("A lost cluster state update may have marked this node's copy of {} as outdated. Files that {} wrote without this node may then be missing.\n", resource.name, peer);
     for (auto const& [name, replication] : s.replicated)
-        if (!replication.by_agent) text += fmt::format("After that, no copy of {0} is known to be current. 'clusterctl status' then shows what 'clusterctl copy accept-loss {0}' would lose.\n", name);
+        if (!replication.by_agent) text += fmt::format("After that, no copy of {0} is known to be current. 'clusterctl status' then shows the next step.\n", name);
     if (std::string const sign = sign_of_life(s); !sign.empty())
         text += "WARNING: " + peer + " appears to be running: " + sign + ". Do not force quorum while the other node runs. 'clusterctl status' shows the cause and the next step.\n";
     text += "Continue only if " + peer + " is powered off, or if you are sure that the other node runs no resource of this cluster and stays disconnected. clusterd cannot check the other node, and will start all groups on this node.\n";

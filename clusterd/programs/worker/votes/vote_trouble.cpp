@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/membership/disk_view.hpp"
+#include "clusterd/diagnosis/general_advice.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 
 #include <fmt/format.h>
@@ -10,12 +11,9 @@ namespace clusterd {
 namespace {
 
 Finding trouble_of_refusal(std::string const& url, QuorumHealth const& health) {
-    std::string remedy = remedy_for_refusal(health.refusal.code);
-    if (!is_etcd_witness(url))
-        remedy +=
-            ". If clusterd's own witness was reinstalled, run 'clusterctl witness add' there, put the new files into "
-            "/etc/clusterd on the nodes, and run 'clusterctl quorum replace'";
-    return {.message = health.refusal.message, .next = std::move(remedy)};
+    Advice remedy = std::string(remedy_for_refusal(health.refusal.code));
+    if (!is_etcd_witness(url)) remedy = remedy + ". " + advice_on_new_witness(url);
+    return advised({.message = health.refusal.message}, std::move(remedy));
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ def test_outdated_copy(pair):
         assert "old_copies" in alpha.status()
         refuses(alpha, "move app", "outdated")
         alpha.power_cut()
-        await_status(beta, "accept-loss")
+        await_status(beta, "online --alone")
         for pause in (0, 20):
             time.sleep(pause)
             beta.sh("drbdadm role r0 | grep ^Secondary; ! mountpoint /srv")
@@ -61,7 +61,7 @@ def test_outdated_copy(pair):
     beta.sh("echo third >/srv/file; sync")
     beta.power_cut()
     alpha.boot()
-    await_status(alpha, "accept-loss")
+    await_status(alpha, "online --alone")
     assert not succeeds(alpha, "echo yes | clusterctl mirror accept-loss r0")
     alpha.clusterctl("mirror accept-loss r0", input="r0\n")
     assert served_by(alpha) == "second"

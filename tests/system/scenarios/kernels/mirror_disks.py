@@ -170,7 +170,7 @@ def standbys_disk_fails(pair, owner, standby):
     cut_both(pair)
     pair.boot(standby)
     await_status(standby, "permit from the quorum disk")
-    await_status(standby, "accept-loss")
+    await_status(standby, "online --alone")
     assert not succeeds(standby, f"mountpoint {VOLUME}"), "the outdated half is mounted"
     pair.boot(owner)
 

@@ -191,5 +191,5 @@ def test_only_a_router(pair: Pair) -> None:
     assert 'group="shop",answer="manual"} 1' in alpha.sh("clusterctl metrics")
     alpha.power_cut()
     pair.await_online("main", on=beta)
-    assert "clusterctl quorum force" in " ".join(screen(beta).split())
+    assert "clusterctl online --alone" in " ".join(screen(beta).split())
     assert beta.group("shop")["state"] != "online"

@@ -67,7 +67,7 @@ export function FailoverCard({ group, explained }: { group: Group; explained: bo
           <p class="muted">
             Next step: <Prose text={next} />
           </p>
-          <NextSteps finding={{ next, group: group.name, node: null, resource: null }} />
+          <NextSteps finding={{ steps: group.failover?.steps, group: group.name, node: null, resource: null }} />
         </div>
       )}
       {group.evidence && <Evidence {...group.evidence} />}

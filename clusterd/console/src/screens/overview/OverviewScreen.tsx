@@ -15,6 +15,9 @@ function toneOf({ diagnosis, groups }: Status): Tone {
   if (!diagnosis) {
     return "unknown";
   }
+  if (diagnosis.serving === false && diagnosis.code !== "changing") {
+    return "bad";
+  }
   if (diagnosis.code === "ok" && groups.some(({ failover }) => failover?.answer === "manual")) {
     return "warning";
   }
@@ -28,7 +31,9 @@ function Verdict({ status }: { status: Status }) {
   const unknown = status.groups.filter((group) => group.state === "unknown").length;
   const findings = causesOf(status);
   // Notes are folded away, so that the problems stand out. The root cause is shown even if it is only a note.
-  const problems = findings.filter(({ severity, code }) => severity !== "info" || code === status.diagnosis?.code);
+  const problems = findings.filter(
+    (each) => each.severity !== "info" || each.must_be_shown || each.code === status.diagnosis?.code,
+  );
   const notes = findings.filter((finding) => !problems.includes(finding));
   const headline = forPeople(status.diagnosis?.headline ?? "no diagnosis");
   const startsWithName = [...status.nodes, ...status.groups.flatMap((group) => [group, ...group.resources])].some(({ name }) =>

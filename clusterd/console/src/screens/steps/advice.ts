@@ -1,21 +1,26 @@
-// Turns the commands in a problem's advice into steps. Only the commands are read, because their spelling is an interface.
-import type { Finding, Status } from "../../api/cluster-types";
+// Turns the commands of a problem's advice into steps.
+import type { Finding, NextStep, Status } from "../../api/cluster-types";
 import type { Action, OfferedCommand } from "../../api/console-types";
 import { linkTo } from "../../state/route";
 import type { ProcedureCall } from "../wizard/ProcedureButton";
 
-export type Advice = Pick<Finding, "next" | "node" | "group" | "resource">;
+export type Advice = Pick<Finding, "steps" | "node" | "group" | "resource">;
 export type Step = { action: Action } | { link: string; label: string } | { procedure: ProcedureCall } | { command: string };
 
-const COMMAND = /\bclusterctl ([^'`]+?)(?=['`)]|[.,;](?:\s|$)|$)/g;
+const PROGRAM = "clusterctl ";
 
-/** General advice has placeholders. A command is left out if the finding does not say what they stand for. */
-function commandsIn({ next, group, resource, node }: Advice): string[] {
-  const names: Record<string, string | null> = { GROUP: group, RESOURCE: resource, NODE: node };
-  const placeholder = /(?<= )(GROUP|RESOURCE|NODE|NAME|FILE|PATH|UNIT)(?= |$)/g;
-  return [...next.matchAll(COMMAND)]
-    .map(([, command = ""]) => command.replace(placeholder, (word) => names[word] ?? word))
-    .filter((command) => command.search(placeholder) < 0);
+/** A command's refusal is only text. Its commands are quoted, or end their sentence. */
+export function stepsInRefusal(text: string): NextStep[] {
+  return [...text.matchAll(/\bclusterctl [^'`]+?(?=['`)]|[.,;](?:\s|$)|$)/g)]
+    .filter(([command]) => !/ [A-Z]{4,}(?= |$)/.test(command))
+    .map(([command]) => ({ command, node: null, first: "choice" }));
+}
+
+/** No button can make sure that the other node is off. */
+function commandsIn({ steps = [] }: Advice): string[] {
+  return steps
+    .filter(({ command, first }) => command.startsWith(PROGRAM) && first !== "peer-off")
+    .map(({ command }) => command.slice(PROGRAM.length));
 }
 
 /** Returns the words that the pattern's stars stand for, or null if the command is another one. */

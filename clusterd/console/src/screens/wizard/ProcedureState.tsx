@@ -5,6 +5,7 @@ import { linkTo } from "../../state/route";
 import { someNames } from "../../ui/format";
 import { Notice, Prose } from "../../ui/parts";
 import { lookOf } from "../../ui/State";
+import { stepsInRefusal } from "../steps/advice";
 import { NextSteps } from "../steps/NextSteps";
 import { ProcedureButton } from "./ProcedureButton";
 import type { Progress } from "./progress";
@@ -21,7 +22,7 @@ function Remedies({ operation: { state, target, subject = "", options = [] }, pr
   const call = { target: target as ProcedureAction["target"], subject, options };
   return (
     <>
-      {state === "refused" && <NextSteps finding={{ next: failure, node: null, group: null, resource: null }} />}
+      {state === "refused" && <NextSteps finding={{ steps: stepsInRefusal(failure), node: null, group: null, resource: null }} />}
       {target === "protect" && avoidable.length > 0 && (
         <ProcedureButton
           call={{ ...call, options: [...options, ...avoidable.map((name) => `--without=${name}`)] }}

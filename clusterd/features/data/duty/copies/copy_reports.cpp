@@ -60,16 +60,23 @@ std::optional<effect::RecordEvent> CopyReports::started(Now now, CopyNote const&
     // A peer that reboots may be gone before this start. Its handover then lies only moments back.
     bool const is_farewell = has_peer_left && last && last->is_closed && now.mono - Instant{last->at_ns} < std::chrono::minutes(1);
     if (prepared.wall_ms == 0 || (prepared.is_closed && (!peer_lost_ || is_farewell))) return std::nullopt;
+    std::string loss;
+    std::int64_t loss_ms = std::max<std::int64_t>(now.wall_ms - prepared.wall_ms, 0);
     if (last && !prepared.is_closed) {
         Duration const missing = std::max(peer_lost_.value_or(now.mono) - Instant{last->at_ns}, Duration{});
-        missing_ = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing",
-                               names_.node, names_.path, std::chrono::ceil<std::chrono::seconds>(missing).count(), names_.peer);
+        loss_ms = to_ms(missing);
+        loss = fmt::format("{} has taken over {} from its copy, and up to {} s of the last writes on {} may be missing",
+                           names_.node, names_.path, std::chrono::ceil<std::chrono::seconds>(missing).count(), names_.peer);
     } else {
-        missing_ = fmt::format("{} has taken over {} from its copy of {}, and lacks anything that {} has written since",
-                               names_.node, names_.path, rfc3339(prepared.wall_ms), names_.peer);
+        loss = fmt::format("{} has taken over {} from its copy of {}, and lacks anything that {} has written since", names_.node,
+                           names_.path, rfc3339(prepared.wall_ms), names_.peer);
     }
     missing_until_ = now.mono + loss_shown_for;
-    return event(Severity::warning, missing_);
+    missing_ = finding(Cause::data_missing, loss + ".");
+    missing_.node = names_.node;
+    missing_.loss_ms = loss_ms;
+    missing_.at_wall_ms = now.wall_ms;
+    return event(Severity::warning, loss);
 }
 
 void CopyReports::follow_peer(Now now, bool has_peer) {
@@ -85,8 +92,8 @@ std::string CopyReports::obstacle() const {
                        names_.node);
 }
 
-Finding CopyReports::finding(Cause cause, std::string message, std::string next, std::optional<NodeIndex> hinders) const {
-    return {cause, std::move(message), std::move(next), names_.group, names_.resource, hinders, hinders.has_value()};
+Finding CopyReports::finding(Cause cause, std::string message, Advice next, std::optional<NodeIndex> hinders) const {
+    return advised({cause, std::move(message), "", names_.group, names_.resource, hinders, hinders.has_value()}, std::move(next));
 }
 
 void CopyReports::add_findings(Now now, bool is_owner, std::vector<Finding>& findings) const {
@@ -94,7 +101,7 @@ void CopyReports::add_findings(Now now, bool is_owner, std::vector<Finding>& fin
         findings.push_back(finding(Cause::data_not_copied,
                                    fmt::format("{} is not being copied to {}: {}.", names_.path, names_.peer, trouble_.text), {},
                                    names_.peer_index));
-    if (now.mono < missing_until_) findings.push_back(finding(Cause::data_missing, missing_ + "."));
+    if (now.mono < missing_until_) findings.push_back(missing_);
     if (condition_) add_condition(is_owner, findings);
 }
 
@@ -103,10 +110,9 @@ void CopyReports::add_condition(bool is_owner, std::vector<Finding>& findings) c
     std::string const behind = fmt::format(
         "The copy of {} on {} has gone backwards: it was restored from a backup, or changed by another program.", path, node);
     if (condition_->is_behind && is_owner)
-        findings.push_back(
-            finding(Cause::copy_unknown, behind + " Neither copy is overwritten until you choose one.",
-                    fmt::format("To use the copy on {1}, run 'clusterctl copy use {0} --node {1}'. For the restored one, name {2}.",
-                                resource, peer, node)));
+        findings.push_back(finding(Cause::copy_unknown, behind + " Neither copy is overwritten until you choose one.",
+                                   advice_from("To use the copy on {}, run '{}'. For the restored one, name {}.",
+                                               {peer, ctl_step("copy use " + resource + " --node " + peer, First::choice), node})));
     if (condition_->is_behind && !is_owner)
         findings.push_back(
             finding(Cause::data_not_copied, behind, fmt::format("It is repaired from {} automatically.", peer), other(peer_index)));
@@ -115,11 +121,12 @@ void CopyReports::add_condition(bool is_owner, std::vector<Finding>& findings) c
             Cause::data_not_copied, fmt::format("{} gets all of {} except {}.", peer, path, condition_->uncopied),
             fmt::format("Change or remove those entries. A move needs --force, and {} then keeps them.", node), peer_index));
     if (std::string const size = condition_->size_near_limit.value_or(""); is_owner && !size.empty())
-        findings.push_back(finding(
-            Cause::storage_filling,
-            fmt::format("The copied data of {} has {}, and copies are made for at most {} files and {} GiB.", group, size,
-                        most_copied_entries, most_copied_bytes >> 30U),
-            fmt::format("Move it to a mirror, with one restart: 'clusterctl add data {} --storage mirror'.", join_words({path}))));
+        findings.push_back(
+            finding(Cause::storage_filling,
+                    fmt::format("The copied data of {} has {}, and copies are made for at most {} files and {} GiB.", group, size,
+                                most_copied_entries, most_copied_bytes >> 30U),
+                    advice_from("Move it to a mirror, with one restart: '{}'.",
+                                {ctl_step(join_words({"add", "data", path, "--storage", "mirror"}), First::choice)})));
     if (!condition_->missing_accounts.empty())
         findings.push_back(finding(
             Cause::accounts_note,

@@ -38,7 +38,7 @@ private:
     };
 
     void add_condition(bool is_owner, std::vector<Finding>& findings) const;
-    Finding finding(Cause cause, std::string message, std::string next = {}, std::optional<NodeIndex> hinders = {}) const;
+    Finding finding(Cause cause, std::string message, Advice next = {}, std::optional<NodeIndex> hinders = {}) const;
     effect::RecordEvent event(Severity severity, std::string message) const;
 
     Names names_;
@@ -46,7 +46,7 @@ private:
     std::optional<CopyCondition> condition_;
     std::optional<CopyNote> received_;
     std::optional<Instant> peer_lost_;
-    std::string missing_;
+    Finding missing_;
     Instant missing_until_ = long_ago;
 };
 

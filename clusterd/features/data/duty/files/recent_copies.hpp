@@ -22,7 +22,7 @@ public:
             if (copy == newest_.end() || now - copy->second.time > std::chrono::hours(1) || !is_in_trouble(status, group)) continue;
             status.warn(Cause::resource_message,
                         "The files of " + group.name + " changed within the last hour: " + copy->second.change + ".",
-                        "The change may be unrelated. 'clusterctl files log " + copy->second.set + "' lists the versions.",
+                        "The change may be unrelated. '" + ctl_step("files log " + copy->second.set) + "' lists the versions.",
                         group.name);
         }
     }

@@ -1,5 +1,6 @@
 // The verdicts on the answers to questions. See verdicts.hpp.
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/duty/clients/acceptance.hpp"
 #include "clusterd/features/standby/duty/clients/verdicts.hpp"
 #include "clusterd/features/standby/model/messages/usual_answers.hpp"
 
@@ -14,10 +15,10 @@ namespace {
 
 // All suspicions of one cause about a service make a single finding.
 Suspicion& suspect_service(Verdicts& verdicts, std::string const& key, Cause cause, Service const& service, std::string const& what,
-                           std::string const& next) {
-    Finding finding{cause, fmt::format("{} on {}: {}.", service.resource, verdicts.node, what),
-                    fmt::format("{} If this is intended: clusterctl clients accept {}", next, service.group), service.group,
+                           Advice const& next) {
+    Finding finding{cause, fmt::format("{} on {}: {}.", service.resource, verdicts.node, what), "", service.group,
                     service.resource};
+    finding.advise(or_accept(next, service.group));
     finding.requests_fail = cause != Cause::certificate_expiring;
     return verdicts.found.emplace_back(Suspicion{
         .key = key, .finding = std::move(finding), .topic = fmt::format("{} {}", service.resource, static_cast<int>(cause))});
@@ -33,14 +34,17 @@ void judge_answer(Verdicts& verdicts, Service const& service, Question const& qu
     std::string const from = question.asker == Asker::standby ? " from " + verdicts.peer : "";
     std::string_view before = usual.text;
     if (is_status && answer.grade != Grade::empty && usual.grade != Grade::empty) before.remove_prefix(before.rfind(' ') + 1);
+    // A silent server usually waits for another program of its group, so its own restart would not help.
     bool const is_silent = answer.grade == Grade::silent;
     Suspicion& found = suspect_service(verdicts, key, is_status ? Cause::http_status_changed : Cause::answer_changed, service,
                                        fmt::format("{}{} gets {} {}", request_text(question), from, answer.text,
                                                    is_silent ? "within 4 s" : fmt::format("instead of {}", before)),
-                                       is_restricted ? "Check that the server's access rules admit all clients."
-                                                     : fmt::format("Read the service's log on {}.", verdicts.node));
+                                       is_restricted ? Advice("Check that the server's access rules admit all clients.")
+                                                     : or_restart(fmt::format("Read the service's log on {}.", verdicts.node),
+                                                                  is_silent ? service.group : service.resource));
     found.accepted = answer_note(answer);
     if (!is_silent) return;
+    found.finding.fault = FaultKind::stalled;
     // Each of these rounds has waited for the answer already.
     found.rounds = 2;
     found.patience = std::chrono::seconds(6);

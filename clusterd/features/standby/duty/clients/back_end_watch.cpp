@@ -1,6 +1,7 @@
 #include "clusterd/features/standby/duty/clients/back_end_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/duty/clients/acceptance.hpp"
 #include "clusterd/features/standby/model/messages/usual_answers.hpp"
 #include "config/profiles/protocols.hpp"
 
@@ -32,9 +33,8 @@ bool may_speak(Mention const& mention, std::string const& resource, Notes const&
 
 Finding& suspect_back_end(Verdicts& verdicts, std::string const& key, Service const& service, std::string const& message,
                           std::string const& next) {
-    Finding finding{Cause::back_end_unreachable, message,
-                    fmt::format("{} If this is intended: clusterctl clients accept {}", next, service.group), service.group,
-                    service.resource};
+    Finding finding{Cause::back_end_unreachable, message, "", service.group, service.resource};
+    finding.advise(or_accept(next, service.group));
     return verdicts.found
         .emplace_back(Suspicion{.key = key, .finding = std::move(finding), .topic = key.substr(0, key.find(':')) + service.group})
         .finding;

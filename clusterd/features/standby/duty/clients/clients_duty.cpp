@@ -133,7 +133,8 @@ private:
                                .message = "A possible cause for " + resource + " on " +
                                           config_->spec.nodes[at(context_.self)].name + ": " + cause + ".",
                                .group = group,
-                               .resource = resource});
+                               .resource = resource,
+                               .fault = FaultKind::logged_error});
         return all;
     }
 
@@ -236,6 +237,21 @@ private:
         end_idle_job();
     }
 
+    // A patient check calls a service degraded whether it is slow or answers nobody. Only its silence adds something to that.
+    void judge_answers_of(Verdicts& verdicts, Status const& status, Inquiry inquiry) {
+        std::set<std::string> degraded;
+        for (GroupStatus const& group : status.groups)
+            for (ResourceStatus const& each : group.resources)
+                if (group.state == GroupState::online && each.report.health == Health::degraded) degraded.insert(each.name);
+        std::erase_if(inquiry.services, [&](Service const& service) {
+            return !degraded.contains(service.resource) && !is_healthy_here(status, {service.group, service.resource});
+        });
+        inquirer_.judge(verdicts, inquiry, now(), context_.loop.now().wall_ms / 1000);
+        std::erase_if(verdicts.found, [&degraded](Suspicion const& each) {
+            return degraded.contains(each.finding.resource) && each.finding.fault != FaultKind::stalled;
+        });
+    }
+
     // Returns whether all of this node's groups could be judged.
     bool judge(Survey& survey) {
         Status const status = context_.node.status(context_.loop.now());
@@ -250,11 +266,11 @@ private:
                           context_.self, status.nodes[at(context_.self)].name,
                           peer.name,     peer.state == NodeState::up && !peer.paused && !peer.leaving};
         judge_conditions(verdicts, status, inquiry.services);
-        bool const all_are_up = std::erase_if(inquiry.services, [&](Service const& service) {
-                                    return !is_healthy_here(status, {service.group, service.resource});
-                                }) == 0;
+        auto const is_ill = [&](Service const& service) { return !is_healthy_here(status, {service.group, service.resource}); };
+        bool const all_are_up = std::ranges::none_of(inquiry.services, is_ill);
         summary_.ports = judge_ports(verdicts, survey.ports);
-        inquirer_.judge(verdicts, inquiry, now(), context_.loop.now().wall_ms / 1000);
+        judge_answers_of(verdicts, status, inquiry);
+        std::erase_if(inquiry.services, is_ill);
         back_ends_.judge(verdicts, inquiry, now());
         judge_network(verdicts, survey.network);
         bool const is_heard = peer.state != NodeState::down && peer.state != NodeState::unknown;

@@ -1,6 +1,7 @@
 #include "clusterd/features/standby/duty/clients/condition_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/duty/clients/acceptance.hpp"
 
 #include <fmt/format.h>
 
@@ -23,10 +24,11 @@ std::string without_digits(std::string text) {
 }
 
 Suspicion& suspect_condition(Verdicts& verdicts, Service const& service, std::string const& key, std::string const& what,
-                             std::string const& next) {
-    Finding finding{Cause::server_warning, fmt::format("{} on {}: {}.", service.resource, verdicts.node, what),
-                    fmt::format("{} If this is intended: clusterctl clients accept {}", next, service.group), service.group,
+                             Advice const& next) {
+    Finding finding{Cause::server_warning, fmt::format("{} on {}: {}.", service.resource, verdicts.node, what), "", service.group,
                     service.resource};
+    finding.advise(or_accept(next, service.group));
+    finding.fault = FaultKind::logged_error;
     return verdicts.found.emplace_back(
         Suspicion{.key = key, .finding = std::move(finding), .topic = "condition " + service.resource});
 }

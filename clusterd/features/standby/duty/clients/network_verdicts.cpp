@@ -1,5 +1,6 @@
 // The verdicts on this node's addresses, routes and interfaces. See verdicts.hpp.
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/duty/clients/acceptance.hpp"
 #include "clusterd/features/standby/duty/clients/verdicts.hpp"
 
 #include <fmt/format.h>
@@ -19,11 +20,8 @@ constexpr std::string_view client_note = "client: ";
 void judge_way(Verdicts& verdicts, std::string const& what, bool broken, std::string const& message, std::string const& next) {
     std::string const key = fmt::format("route of {}: {}", verdicts.node, what);
     if (!verdicts.notes.is_open(key, broken)) return;
-    verdicts.found.push_back({key,
-                              {.cause = Cause::client_route,
-                               .message = message,
-                               .next = next + " If this is intended: clusterctl clients accept",
-                               .hinders = verdicts.self}});
+    verdicts.found.push_back(
+        {key, advised({.cause = Cause::client_route, .message = message, .hinders = verdicts.self}, or_accept(next, ""))});
 }
 
 // A gateway becomes the usual one when it is the first, or when both nodes use it. Returns the usual one if `way` has another.
@@ -117,12 +115,14 @@ void judge_link_addresses(Verdicts& verdicts, Network const& network) {
     for (InterfaceDrops const& link : network.drops)
         if (!link.former_name.empty())
             message += fmt::format(" The interface {} has been renamed to {}.", link.former_name, link.name);
-    std::string const next = network.peer_connected
-                                 ? "Restore the address. If it was changed on purpose, correct the <link> with 'clusterctl edit'."
-                                 : "Check the cable, and restore the address. If the addresses were changed on purpose, save "
-                                   "'clusterctl show config' to a file and correct its "
-                                   "<link> elements. Then stop clusterd, and run 'clusterctl renumber FILE' on both nodes.";
-    verdicts.found.push_back({"link addresses", {Cause::link_address_missing, message, next}, address_patience, ""});
+    Advice const next = network.peer_connected
+                            ? advice_from("Restore the address. If it was changed on purpose, correct the <link> with '{}'.",
+                                          {ctl_step("edit", First::choice)})
+                            : Advice(
+                                  "Check the cable, and restore the address. If the addresses were changed on purpose, save "
+                                  "'clusterctl show config' to a file and correct its "
+                                  "<link> elements. Then stop clusterd, and run 'clusterctl renumber FILE' on both nodes.");
+    verdicts.found.push_back({"link addresses", advised({Cause::link_address_missing, message}, next), address_patience, ""});
 }
 
 }  // namespace

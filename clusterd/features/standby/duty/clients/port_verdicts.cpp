@@ -1,5 +1,6 @@
 // The verdicts on the services' ports. See verdicts.hpp.
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/features/standby/duty/clients/acceptance.hpp"
 #include "clusterd/features/standby/duty/clients/verdicts.hpp"
 #include "clusterd/features/standby/model/messages/usual_answers.hpp"
 
@@ -29,8 +30,8 @@ std::string key_of(std::string_view what, Port const& port) {
 
 Suspicion& suspect(Verdicts& verdicts, std::string const& key, Cause cause, Port const& port, std::string const& message,
                    std::string const& next) {
-    std::string const advice = fmt::format("{} If this is intended: clusterctl clients accept {}", next, port.group);
-    return verdicts.found.emplace_back(Suspicion{key, {cause, message, advice, port.group, port.resource}});
+    return verdicts.found.emplace_back(
+        Suspicion{key, advised({cause, message, "", port.group, port.resource}, or_accept(next, port.group))});
 }
 
 bool is_reached(Port const& port) {

@@ -85,13 +85,16 @@ private:
     Finding finding_of(FailedStart const& start, Found const& found) const {
         std::string const& node = name_of(context_.node.spec(), context_.self);
         bool const has_trial = found.resource->type == "service" || found.resource->type == "process";
-        return {.cause = Cause::start_failed,
-                .message = fmt::format("The last start of {} on {} failed: {}.", start.resource, node, start.cause),
-                .next = fmt::format("Fix the cause on {0}. Then test the start with {1}'clusterctl move {2} --to {0}'.", node,
-                                    has_trial ? "'clusterctl check-standby --trial' or " : "", found.group->name),
-                .group = found.group->name,
-                .resource = start.resource,
-                .hinders = context_.self};
+        Advice const trial = has_trial ? "'" + ctl_step("check-standby --trial", First::cause_removed) + "' or " : Advice();
+        return advised({.cause = Cause::start_failed,
+                        .message = fmt::format("The last start of {} on {} failed: {}.", start.resource, node, start.cause),
+                        .group = found.group->name,
+                        .resource = start.resource,
+                        .hinders = context_.self},
+                       advice_from("Fix the cause on {}. Then test the start with {}'{}'.",
+                                   {node, trial,
+                                    ctl_step("move " + found.group->name + " --to " + node,
+                                             has_trial ? First::choice : First::cause_removed)}));
     }
 
     DutyContext context_;

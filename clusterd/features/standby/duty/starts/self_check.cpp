@@ -177,17 +177,19 @@ private:
     void add_replaced_program(Finding const& program, bool installing, std::vector<Finding>& found) const {
         auto const [group, resource] = find_by_name(context_.node.spec(), program.resource);
         if (group == nullptr) return;
-        std::string next = program.next;
-        if (next.empty() && resource != nullptr && resource->traits.replicated && !resource->traits.agent_replicates)
-            next = "To restart one server at a time: clusterctl restart --rolling " + program.resource;
-        if (next.empty())
+        Advice next = program.advice();
+        if (next.text.empty() && resource != nullptr && resource->traits.replicated && !resource->traits.agent_replicates)
+            next = "To restart one server at a time: " + ctl_step("restart --rolling " + program.resource, First::choice);
+        if (next.text.empty())
             next = runs_on(*group, context_.self)
-                       ? "When a short interruption is acceptable: clusterctl restart " + program.resource
-                       : fmt::format("Run 'systemctl restart clusterd' on {}. That node's groups move away first.", own_name());
+                       ? "When a short interruption is acceptable: " + ctl_step("restart " + program.resource, First::choice)
+                       : advice_from("Run '{}' on {}. That node's groups move away first.",
+                                     {shell_step("systemctl restart clusterd", First::choice, own_name()), own_name()});
         Finding finding{Cause::program_replaced,
                         fmt::format("A restart of {} on {} is due: the file {} was replaced or deleted after the server started.",
                                     program.resource, own_name(), program.message),
-                        next, group->name, program.resource};
+                        "", group->name, program.resource};
+        finding.advise(next);
         if (!installing || lists_finding(shown_, finding)) found.push_back(std::move(finding));
     }
 

@@ -212,66 +212,69 @@ private:
         survey_soon();
     }
 
-    Finding describe_setting(procedures::UnprotectedState const& state, std::string const& node) const {
-        return {.cause = state.is_advice ? Cause::resource_message : Cause::state_unprotected,
-                .message = fmt::format("The group {} lacks a setting: {}.", state.group, state.reason),
-                .next = fmt::format("Run '{}' on {}. To do without it, run: {}", state.command, node,
-                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                .group = state.group,
-                .resource = state.resource};
+    static Advice acknowledgement_of(procedures::UnprotectedState const& state) {
+        return ctl_step(join_words({"compare", "--acknowledge", "state:" + state.name}), First::intended);
+    }
+
+    static Advice command_for(procedures::UnprotectedState const& state, std::string const& node) {
+        return advice_from("Run '{}' on {}", {shell_step(state.command, First::choice, node), node});
+    }
+
+    static Finding about(procedures::UnprotectedState const& state, std::string message, Advice next,
+                         std::optional<NodeIndex> hinders = {}) {
+        return advised({Cause::state_unprotected, std::move(message), "", state.group, state.resource, hinders}, std::move(next));
+    }
+
+    static Finding describe_setting(procedures::UnprotectedState const& state, std::string const& node) {
+        Finding finding = about(state, fmt::format("The group {} lacks a setting: {}.", state.group, state.reason),
+                                command_for(state, node) + ". To do without it, run: " + acknowledgement_of(state));
+        if (state.is_advice) finding.cause = Cause::resource_message;
+        return finding;
     }
 
     Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
+        NodeIndex const peer = other(context_.self);
         if (state.is_part)
-            return {.cause = Cause::state_unprotected,
-                    .message = fmt::format("On {}, the group {} would lack {}.",
-                                           name_of(context_.node.spec(), other(context_.self)), state.group, state.reason),
-                    .next = fmt::format(
-                        "{}. To do without it, run: {}",
-                        state.remedy.empty() ? fmt::format("Run '{}' on {}", state.command, node) : "On that node, " + state.remedy,
-                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                    .group = state.group,
-                    .resource = state.resource,
-                    .hinders = other(context_.self)};
+            return about(
+                state,
+                fmt::format("On {}, the group {} would lack {}.", name_of(context_.node.spec(), peer), state.group, state.reason),
+                (state.remedy.empty() ? command_for(state, node) : Advice("On that node, " + state.remedy)) +
+                    ". To do without it, run: " + acknowledgement_of(state),
+                peer);
         if (state.name.starts_with("setting:apart:"))
-            return {Cause::state_unprotected, fmt::format("In the group {}, {}.", state.group, state.reason),
-                    "A common directory needs a hand-back first. To accept the risk, run: " +
-                        join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name}),
-                    state.group, state.resource};
+            return about(state, fmt::format("In the group {}, {}.", state.group, state.reason),
+                         "A common directory needs a hand-back first. To accept the risk, run: " + acknowledgement_of(state));
         if (state.name.starts_with("setting:answers:"))
-            return {Cause::state_unprotected,
-                    fmt::format("The group {} is not completely protected, because its answers differed in the test moves.",
-                                state.group),
-                    fmt::format("Remove the cause, and check the application after 'clusterctl move {}'. Then run '{}' on {}.",
-                                state.group, state.command, node),
-                    state.group,
-                    state.resource,
-                    other(context_.self)};
+            return about(
+                state,
+                fmt::format("The group {} is not completely protected, because its answers differed in the test moves.",
+                            state.group),
+                advice_from("Remove the cause, and check the application after '{}'. Then run '{}' on {}.",
+                            {ctl_step("move " + state.group, First::choice), shell_step(state.command, First::choice, node), node}),
+                peer);
         if (state.name.starts_with("setting:")) return describe_setting(state, node);
-        std::string const remedy = state.command.empty() ? state.remedy : fmt::format("Run '{}' on {}", state.command, node);
-        return {.cause = Cause::state_unprotected,
-                .message = fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
-                                       state.name, node, state.reason),
-                .next = fmt::format("{}. If the state does not matter, run: {}", remedy,
-                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                .group = state.group,
-                .resource = state.resource,
-                .hinders = other(context_.self),
-                .definite = is_upgraded_database(state) || (state.is_definite && has_new_defaults())};
+        Finding finding = about(state,
+                                fmt::format("The group {} has state in {} on {}, which would not follow it: {}.", state.group,
+                                            state.name, node, state.reason),
+                                (state.command.empty() ? Advice(state.remedy) : command_for(state, node)) +
+                                    ". If the state does not matter, run: " + acknowledgement_of(state),
+                                peer);
+        finding.definite = is_upgraded_database(state) || (state.is_definite && has_new_defaults());
+        return finding;
     }
 
     bool has_new_defaults() const { return context_.node.spec().defaults >= Defaults::v0_6; }
 
     Finding describe_unfinished(procedures::UnprotectedState const& state, std::string const& node) const {
-        return {.cause = Cause::state_unprotected,
-                .message =
-                    fmt::format("The group {} is unfinished, because 'protect' has failed. {} is not in it, and runs only on {}.",
-                                state.group, state.reason, node),
-                .next = fmt::format("Remove the cause, and run on {}: {}. To keep the group as it is, run: {}", node, state.command,
-                                    join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                .group = state.group,
-                .hinders = other(context_.self),
-                .definite = has_new_defaults()};
+        return advised({.cause = Cause::state_unprotected,
+                        .message = fmt::format(
+                            "The group {} is unfinished, because 'protect' has failed. {} is not in it, and runs only on {}.",
+                            state.group, state.reason, node),
+                        .group = state.group,
+                        .hinders = other(context_.self),
+                        .definite = has_new_defaults()},
+                       advice_from("Remove the cause, and run on {}: {}. To keep the group as it is, run: {}",
+                                   {node, shell_step(state.command, First::cause_removed, node), acknowledgement_of(state)}));
     }
 
     // A move would start the old version on its old data.
@@ -285,12 +288,11 @@ private:
     }
 
     Finding describe_left(procedures::UnprotectedState const& state, std::string const& node) const {
-        return {Cause::state_unprotected,
-                fmt::format("The group {} runs on {} without its state in {}, which has stayed on {}.", state.group,
-                            name_of(context_.node.spec(), other(context_.self)), state.name, node),
-                fmt::format("To keep it, run 'clusterctl move {} {}' before you protect it. If it does not matter, run: {}",
-                            state.group, node, join_words({"clusterctl", "compare", "--acknowledge", "state:" + state.name})),
-                state.group, state.resource};
+        return about(state,
+                     fmt::format("The group {} runs on {} without its state in {}, which has stayed on {}.", state.group,
+                                 name_of(context_.node.spec(), other(context_.self)), state.name, node),
+                     advice_from("To keep it, run '{}' before you protect it. If it does not matter, run: {}",
+                                 {ctl_step("move " + state.group + " " + node, First::choice), acknowledgement_of(state)}));
     }
 
     void publish() {

@@ -429,16 +429,18 @@ private:
         std::string next = "Fix the cause on " + name_of(config_->spec, context_.self);
         if (!group.files.empty())
             next += fmt::format(", or on {} if it is in a copied file", name_of(config_->spec, other(context_.self)));
-        next += ". To try again now: clusterctl check-standby";
+        Advice advice = next + ". To try again now: " + ctl_step("check-standby", First::cause_removed);
         if (!verdict.is_definite)
-            next += fmt::format(". If only the sandbox is to blame, 'clusterctl drill {}' proves that.", group.name);
+            advice =
+                advice + ". If only the sandbox is to blame, '" + ctl_step("drill " + group.name, First::choice) + "' proves that.";
         return {.cause = Cause::trial_failed,
                 .message = fmt::format("A trial start of {} {}", verdict.status.resource, verdict.finding),
-                .next = next,
+                .next = advice.text,
                 .group = group.name,
                 .resource = verdict.status.resource,
                 .hinders = context_.self,
-                .definite = is_current && verdict.is_definite};
+                .definite = is_current && verdict.is_definite,
+                .steps = advice.steps};
     }
 
     void publish() {

@@ -10,23 +10,25 @@
 namespace clusterd::files {
 namespace {
 
+Advice files_step(std::string const& verb, FileSet const& set, First first = First::nothing, std::string const& node = {}) {
+    return ctl_step(join_words({"files", verb, set.files.name}), first, node);
+}
+
 Finding behind_finding(Exchange const& exchange, std::size_t source, Paths const& paths) {
     FilesSpec const& files = exchange.set().files;
     std::string const& target = exchange.nodes()[1 - source];
-    return {Cause::files_behind,
-            fmt::format("{} is behind and keeps its previous files: with the change of {}, {} there", target,
-                        paths_in_words(files.path, paths), exchange.refusal(source).why),
-            fmt::format("'clusterctl files diff {0}' shows the error. Remove its cause on {1}, which then catches up. Or undo the "
-                        "change on {2}: clusterctl files revert {0}",
-                        join_words({files.name}), target, exchange.nodes()[source])};
+    return advised({Cause::files_behind, fmt::format("{} is behind and keeps its previous files: with the change of {}, {} there",
+                                                     target, paths_in_words(files.path, paths), exchange.refusal(source).why)},
+                   advice_from("'{}' shows the error. Remove its cause on {}, which then catches up. Or undo the change on {}: {}",
+                               {files_step("diff", exchange.set()), target, exchange.nodes()[source],
+                                files_step("revert", exchange.set(), First::choice, exchange.nodes()[source])}));
 }
 
 Finding progress_finding(FileSet const& set, std::string const& reason, Paths const& paths) {
-    return {Cause::files_pending,
-            fmt::format("a change of {} may be in progress: {}", paths_in_words(set.files.path, paths), reason),
-            fmt::format(
-                "It is not copied, and becomes a conflict unless both nodes get the same change. See 'clusterctl files diff {}'.",
-                join_words({set.files.name}))};
+    return advised(
+        {Cause::files_pending, fmt::format("a change of {} may be in progress: {}", paths_in_words(set.files.path, paths), reason)},
+        advice_from("It is not copied, and becomes a conflict unless both nodes get the same change. See '{}'.",
+                    {files_step("diff", set)}));
 }
 
 Finding conflict_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
@@ -38,16 +40,19 @@ Finding conflict_finding(Exchange const& exchange, std::string const& reason, Pa
     if (set.group.empty() && first.why == Obstruction::never_equal)
         return {Cause::files_separate, fmt::format("each node has its own {}, so changes to it are not copied", set.files.path)};
     bool const is_gone = first.why == Obstruction::tree_gone;
-    Finding finding{Cause::files_conflict,
-                    is_gone ? fmt::format("{}, so nothing of it is copied", reason)
-                            : fmt::format("{} {} between the nodes: {}", paths_in_words(set.files.path, paths),
-                                          paths.size() == 1 ? "differs" : "differ", reason),
-                    fmt::format("See 'clusterctl files diff {0}'. Then keep one node's files: clusterctl files push {0} --from {1}",
-                                join_words({set.files.name}), is_gone ? exchange.nodes()[1 - first.node] : "NODE")};
+    Finding finding{Cause::files_conflict, is_gone
+                                               ? fmt::format("{}, so nothing of it is copied", reason)
+                                               : fmt::format("{} {} between the nodes: {}", paths_in_words(set.files.path, paths),
+                                                             paths.size() == 1 ? "differs" : "differ", reason)};
+    Advice push =
+        ctl_step(join_words({"files", "push", set.files.name, "--from", is_gone ? exchange.nodes()[1 - first.node] : "NODE"}),
+                 First::choice);
+    if (!is_gone) push.steps.clear();  // The user fills in the node.
+    finding.advise(advice_from("See '{}'. Then keep one node's files: {}", {files_step("diff", set), push}));
     if (first.why == Obstruction::packaged)
-        return {Cause::files_pending, finding.message,
-                "Install the same package versions on both nodes; 'clusterctl compare' lists them."};
-    if (is_gone && exchange.view(first.node).state == TreeState::unmounted) finding.next = "Mount the filesystem again.";
+        return advised({Cause::files_pending, finding.message},
+                       "Install the same package versions on both nodes; '" + ctl_step("compare") + "' lists them.");
+    if (is_gone && exchange.view(first.node).state == TreeState::unmounted) finding.advise("Mount the filesystem again.");
     finding.definite = is_gone && !exchange.view(first.node).owner;
     if (finding.definite) finding.hinders = static_cast<NodeIndex>(first.node);
     if (!set.group.empty() && first.why == Obstruction::never_equal)
@@ -125,19 +130,18 @@ Finding lag_finding(FileSet const& set, std::string const& cause) {
 }
 
 Finding rejection_finding(FileSet const& set, std::string const& node, Paths const& paths, Rejection const& rejection) {
-    return {Cause::files_rejected,
-            fmt::format("the change of {} on {} is not copied: {}", paths_in_words(set.files.path, paths), node, rejection.why),
-            fmt::format(
-                "'clusterctl files diff {0}' shows the error. Correct it, or undo the change on {1}: clusterctl files revert {0}",
-                set.files.name, node)};
+    return advised({Cause::files_rejected, fmt::format("the change of {} on {} is not copied: {}",
+                                                       paths_in_words(set.files.path, paths), node, rejection.why)},
+                   advice_from("'{}' shows the error. Correct it, or undo the change on {}: {}",
+                               {files_step("diff", set), node, files_step("revert", set, First::choice, node)}));
 }
 
 Finding outdated_finding(FileSet const& set, std::string const& node, std::string const& peer, std::string const& lacks) {
-    return {Cause::files_outdated,
-            lacks.empty() ? fmt::format("{} took over {} without any changes that {} made to {} while the nodes were apart", node,
-                                        set.group, peer, set.files.path)
-                          : fmt::format("{} took over {} without {}'s version of {}", node, set.group, peer, lacks),
-            fmt::format("When {} is back, run: clusterctl files diff {}", peer, set.files.name)};
+    return advised({Cause::files_outdated,
+                    lacks.empty() ? fmt::format("{} took over {} without any changes that {} made to {} while the nodes were apart",
+                                                node, set.group, peer, set.files.path)
+                                  : fmt::format("{} took over {} without {}'s version of {}", node, set.group, peer, lacks)},
+                   advice_from("When {} is back, run: {}", {peer, files_step("diff", set, First::cause_removed)}));
 }
 
 }  // namespace clusterd::files

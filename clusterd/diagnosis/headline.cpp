@@ -1,0 +1,157 @@
+// The first line of a status. What the clients meet comes before what the cluster can no longer do.
+#include "clusterd/diagnosis/diagnosis_parts.hpp"
+#include "clusterd/diagnosis/failover_verdict.hpp"
+#include "clusterd/diagnosis/problems.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::diagnosing {
+namespace {
+
+std::string headline_without_permit(Findings const& found, Finding const& root) {
+    if (root.cause == Cause::node_stopping || root.cause == Cause::joining) return "no permit: " + root.summary;
+    auto const& slot = found.status.quorum.slots[at(other(found.status.self))];
+    bool const peer_alive = found.facts.peer_writes_slot || found.has(Cause::one_way_links);
+    bool const peer_runs = found.peer.state == NodeState::up || found.peer.state == NodeState::paused ||
+                           (peer_alive && slot && slot->state == Role::alone);
+    if (!peer_runs) return "NO QUORUM: " + root.summary;
+    return fmt::format("SPLIT: {} keeps running, this node may run nothing ({})", found.peer.name, root.summary);
+}
+
+// Everything that an operator ordered and may have forgotten.
+std::string orders_text(Findings const& found) {
+    std::string text;
+    for (auto const& finding : found.all) {
+        if (!is_operators_order(finding.cause)) continue;
+        text += (text.empty() ? "" : ", ") + finding.summary;
+    }
+    return text;
+}
+
+bool is_about_hold(Finding const& finding) {
+    return !finding.resource.empty() && (finding.cause == Cause::unit_held || finding.cause == Cause::hold_forgotten ||
+                                         finding.cause == Cause::hold_interrupted);
+}
+
+bool shows_failed_request(Finding const& finding) {
+    return finding.requests_fail || finding.cause == Cause::service_unreachable;
+}
+
+bool shows_waiting_writes(Findings const& found, Finding const& finding) {
+    if (finding.fault != FaultKind::stalled && finding.fault != FaultKind::writes_suspended) return false;
+    return std::ranges::any_of(found.status.groups, [&](GroupStatus const& group) {
+        return group.name == finding.group && group.wanted_online && group.owner &&
+               found.status.nodes[at(*group.owner)].name == finding.node;
+    });
+}
+
+// What the clients of a group that counts as online meet. It is empty if they are served.
+std::string headline_for_clients(Findings const& found) {
+    auto const with_group = [](char const* what, Finding const& finding) {
+        return fmt::format("{} ({}{})", what, finding.group.empty() ? "" : finding.group + ": ", finding.summary);
+    };
+    auto const& all = found.all;
+    if (auto const waits = std::ranges::find_if(all, [&](Finding const& each) { return shows_waiting_writes(found, each); });
+        waits != all.end())
+        return with_group("WRITES WAIT", *waits);
+    if (auto const disk = std::ranges::find_if(all, shows_failed_writes); disk != all.end())
+        return fmt::format("WRITES FAIL ({})", disk->summary);
+    auto const failed = std::ranges::find_if(all, shows_failed_request);
+    return failed == all.end() ? "" : with_group("REQUESTS FAIL", *failed);
+}
+
+std::set<std::string> groups_on_their_way(Status const& status) {
+    std::set<std::string> names;
+    for (GroupStatus const& group : status.groups)
+        if (group.wanted_online && group.state != GroupState::online) names.insert(group.name);
+    return names;
+}
+
+// The owner's reports come by TCP.
+bool has_only_old_reports(Findings const& found) {
+    auto const is_on_peer = [&found](GroupStatus const& group) {
+        return group.wanted_online && group.owner == other(found.status.self);
+    };
+    return (found.has(Cause::sync_blocked) || found.has(Cause::mtu_mismatch)) &&
+           std::ranges::any_of(found.status.groups, is_on_peer);
+}
+
+std::string headline_without_failover(Findings const& found, Finding const& root) {
+    std::string const clients = headline_for_clients(found);
+    if (!clients.empty()) return fmt::format("{}, and nothing can fail over ({})", clients, root.summary);
+    if (root.cause == Cause::split)
+        return fmt::format("SPLIT: this node keeps running; {} is running, but all links are down", found.peer.name);
+    if (std::set<std::string> const absent = groups_on_their_way(found.status); !absent.empty())
+        return fmt::format("not online: {}, and nothing can fail over ({})", some_groups(absent), root.summary);
+    if (has_only_old_reports(found))
+        return fmt::format("the state on {} is not known, and nothing can fail over ({})", found.peer.name, root.summary);
+    return fmt::format("running, but nothing can fail over ({})", root.summary);
+}
+
+std::string headline_of_changes(Findings const& found) {
+    if (std::set<std::string> const absent = groups_on_their_way(found.status); !absent.empty())
+        return "changes are in progress; not online: " + some_groups(absent);
+    std::string const clients = headline_for_clients(found);
+    return clients.empty() ? "changes are in progress" : clients + ", and changes are in progress";
+}
+
+// A group that was left offline is no fault, but its clients are not served.
+std::string headline_without_fault(std::vector<GroupStatus> const& groups) {
+    std::vector<std::string_view> stopped;
+    for (GroupStatus const& group : groups)
+        if (!group.wanted_online) stopped.push_back(group.name);
+    std::set<std::string> manual;
+    for (GroupStatus const& group : groups)
+        if (group.failover.answer == failover_answer::manual) manual.insert(group.name);
+    if (stopped.empty()) return manual.empty() ? "all well" : "all well, but manual failover only for " + some_groups(manual);
+    if (stopped.size() == 1) return fmt::format("no fault, but {} is set to offline", stopped.front());
+    return fmt::format("no fault, but {} groups are set to offline", stopped.size());
+}
+
+}  // namespace
+
+bool shows_failed_writes(Finding const& finding) {
+    return finding.requests_fail && (finding.cause == Cause::storage_failed || finding.fault == FaultKind::writes_refused);
+}
+
+std::string headline_of(Findings const& found, Impact impact) {
+    auto const& groups = found.status.groups;
+    if (impact == Impact::none) return headline_without_fault(groups);
+    if (impact == Impact::changing) return headline_of_changes(found);
+    if (impact == Impact::starting) return "starting";
+    if (found.all.empty()) return "NO QUORUM: this node may run nothing";
+    Finding const& root = found.all.front();
+    switch (impact) {
+        case Impact::no_permit:
+            return headline_without_permit(found, root);
+        case Impact::groups_offline:
+            return fmt::format("{} of {} not online ({})",
+                               std::ranges::count_if(groups, [&found](GroupStatus const& each) { return is_down(found, each); }),
+                               counted(groups.size(), "group"), root.summary);
+        case Impact::waiting:
+            return root.summary;
+        case Impact::no_failover:
+            return headline_without_failover(found, root);
+        default:
+            break;
+    }
+    // Failed requests are to be expected then.
+    if (auto const held = std::ranges::find_if(found.all, is_about_hold);
+        held != found.all.end() && !ranks_before(root.cause, Cause::hold_interrupted))
+        return "HELD: " + held->summary;
+    if (std::string clients = headline_for_clients(found); !clients.empty()) return clients;
+    return is_operators_order(root.cause) ? "running; " + orders_text(found) : "running, but " + root.summary;
+}
+
+std::optional<bool> serves_clients(Findings const& found, Impact impact) {
+    if (impact == Impact::starting || impact == Impact::no_permit) return std::nullopt;
+    if (impact == Impact::none) return true;
+    if (impact == Impact::groups_offline || impact == Impact::waiting || !groups_on_their_way(found.status).empty() ||
+        !headline_for_clients(found).empty())
+        return false;
+    return has_only_old_reports(found) ? std::nullopt : std::optional(true);
+}
+
+}  // namespace clusterd::diagnosing
