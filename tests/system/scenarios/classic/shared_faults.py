@@ -180,6 +180,7 @@ def is_refused(node, command):
 @pytest.mark.pair(stage="off", short_timers=True)
 def test_git_and_the_way_out(pair):
     owner = running_pair(pair)
+    owner.sh("mkdir scratch; TMPDIR=/root/scratch /usr/libexec/clusterd/prepare-samba plan | head -n 1; rmdir scratch")
     owner.sh("cp /etc/clusterd/cluster.xml git.xml")
     for node in pair.both:
         node.write("/etc/systemd/system/extra.service", "[Service]\nExecStart=/bin/sleep infinity\n")

@@ -2,7 +2,7 @@
 import pytest
 
 from harness.application import options_for
-from harness.protect_steps import audit, store
+from harness.protect_steps import audit, install, protect, store
 
 from ..protect.trial import await_copies
 from .migrations import KINDS, protected
@@ -63,3 +63,22 @@ def test_purge_without_state(pair):
         mv /var/lib/notes /root/; mv copies/*/files /var/lib/notes
         rm /etc/systemd/system/notes.service.d/zzz-clusterd-removed.conf; systemctl daemon-reload; systemctl enable --now notes""")
     serves_alone(app, pair.alpha)
+
+
+@pytest.mark.pair(**options_for(Notes))
+def test_purge_after_a_group_was_removed(pair):
+    """`apply` has taken the group away without a hand-back."""
+    job = "0 3 * * * notes /bin/ls /var/lib/notes\n"
+    pair.alpha.apt_install("cron")
+    app = Notes(pair, "10.0.0.101")
+    install(app)
+    pair.alpha.write("/etc/cron.d/notes", job)
+    protect(app, "--storage", "copy", "--yes", "--no-test")
+    assert "cron-shell" in pair.alpha.sh("cat /etc/cron.d/notes")
+    others = f"""clusterctl show config | sed '/<group name="{app.group}"/,/<.group>/d'"""
+    said = pair.alpha.sh(others + " | clusterctl apply --yes - 2>&1")
+    assert "neither node" in said
+    for node in pair.both:
+        node.sh("apt-get purge -y clusterd")
+        assert node.sh("cat /etc/cron.d/notes") == job
+        node.sh("ls /var/lib/notes/; test ! -e /etc/systemd/system/clusterd-left-data.service")

@@ -52,7 +52,9 @@ class Lemp(Stack):
     page = """<?php $db = new PDO('mysql:host=localhost;dbname=shop', 'shop', 'secret');
 if (isset($_POST['word'])) {
     $db->prepare('insert into words values (?)')->execute([$_POST['word']]);
-    file_put_contents('uploads/' . $_POST['word'], $_POST['word']);
+    $upload = fopen('uploads/' . $_POST['word'], 'w');
+    fwrite($upload, $_POST['word']);
+    fsync($upload);
 }
 echo 'Words: ';
 foreach ($db->query('select word from words') as $row) echo @file_get_contents("uploads/$row[word]"), ' ';
