@@ -34,13 +34,17 @@ def wire_up(pair):
     quorum = FaultDisk(pair.bin_dir, pair.disks[QUORUM], *pair.nodes)
     ip("link add direct type bridge", "link set direct up")
     for node in pair.both:
-        node.switches.append("direct")
-        node.write("/etc/systemd/network/11-eth1.network",
-                   f"[Match]\nName=eth1\n[Network]\nAddress=192.168.50.{node.number}/24\nLinkLocalAddressing=no\n")
-        node.devices[DISK] = cabinet.view(node.name)
-        for path, disk in ((DISK + "-part1", cabinet), (QUORUM, quorum)):
-            node.devices[path] = pair.loops.enter_context(contextlib.closing(Loop(disk.view(node.name)))).device
+        plug_in(pair, node, cabinet, quorum)
     return cabinet, quorum
+
+
+def plug_in(pair, node, cabinet, quorum):
+    node.switches.append("direct")
+    node.write("/etc/systemd/network/11-eth1.network",
+               f"[Match]\nName=eth1\n[Network]\nAddress=192.168.50.{node.number}/24\nLinkLocalAddressing=no\n")
+    node.devices[DISK] = cabinet.view(node.name)
+    for path, disk in ((DISK + "-part1", cabinet), (QUORUM, quorum)):
+        node.devices[path] = pair.loops.enter_context(contextlib.closing(Loop(disk.view(node.name)))).device
 
 
 def prepare(pair):

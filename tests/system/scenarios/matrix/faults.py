@@ -80,8 +80,7 @@ def full_disk(site, machine):
     machine.sh(f"file={site.ballast()}; touch $file; for size in 1G 64M 1M 4K; do "
                "while fallocate -o $(stat -c %s $file) -l $size $file; do :; done; done")
     yield
-    for each in site.pair.both if site.vote is None else [machine]:
-        each.sh(f"rm -f {site.ballast()}")
+    machine.sh(f"rm -f {site.ballast()}")
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""Plays one cell on a living pair, and applies the four checks."""
+"""Plays one cell on a living pair, and applies the five checks."""
 import concurrent.futures
 import contextlib
 import statistics
@@ -8,6 +8,7 @@ import tools
 from harness.output import say
 from harness.protect_steps import patiently
 from scenarios.matrix.faults import FAULTS
+from scenarios.matrix.headlines import HeadlineWatch
 from scenarios.matrix.sites import GROUP
 from tools import LabError, wait_for
 
@@ -43,6 +44,8 @@ class Play:
         self.failures, self.figures, self.began = [], {}, time.time()
 
     def run(self):
+        headlines = HeadlineWatch(self.site)
+        headlines.start()
         with contextlib.ExitStack() as faults, self.check(2):
             self.endure(faults)
         ended = time.time()
@@ -55,6 +58,9 @@ class Play:
             if self.figures["healed"] > HEALING_S * tools.slowness:  # The last look may have begun in time.
                 raise LabError(f"the pair has needed {self.figures['healed']:.0f} s to heal")
             await_service(self.site, 30)
+        headlines.stop()
+        with self.check(5):
+            headlines.expect_agreement()
         self.figures["outage"] = max(max(client.pauses(self.began, time.time())) for client in self.site.clients)
         if self.cell.spares_owner():
             with self.check(3):

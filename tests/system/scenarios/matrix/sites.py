@@ -1,7 +1,10 @@
 """The three reference pairs. Each has the group "notes", and clients that write to it."""
+import dataclasses
+
 from harness import classic_pair
 from harness.network import SERVICE
 from harness.protect_steps import patiently
+from harness.votes import QUORUM
 from scenarios.matrix.clients import Client, ShareClient, install_application, request
 from tools import LabError
 
@@ -39,6 +42,26 @@ class Site:
         self.pair.flush()
         return alpha.clusterctl(f"setup --peer {self.pair.beta.address} --address {SERVICE} --witness {self.vote.address} "
                                 f"--protect notes --timing {self.permit_s}s --no-test --yes {options}")
+
+    def new_machine(self, name):
+        """It takes a lost node's place, and has only clusterd."""
+        self.pair.options = dataclasses.replace(self.pair.options, installed=("python3",))
+        node = self.pair.replace(name)
+        self.plug_in(node)
+        self.pair.install_and_boot(node)
+        return node
+
+    def plug_in(self, node):
+        """Connects a new machine that is off."""
+
+    def reinstall_vote(self):
+        self.vote.power_cut(at_once=True)
+        self.vote = self.pair.add_machine("witness")
+        self.vote.boot()
+        self.vote.install_clusterd()
+
+    def lose_vote(self):
+        self.vote.power_cut(at_once=True)
 
     def set_disk(self, machine, mode):
         machine.disk.faults.set_mode(mode)
@@ -93,6 +116,7 @@ class Classic(Site):
         self.cabinet, self.quorum = classic_pair.wire_up(pair)
         pair.install_and_boot()
         classic_pair.prepare(pair)
+        self.early_writes = self.cabinet.writes.read_text().count("\n")  # The page creates the filesystem without a reservation.
         for node in pair.both:
             install_application(node, "Environment=STATE_DIRECTORY=/srv/office/notes")
             node.systemctl("daemon-reload")
@@ -101,6 +125,15 @@ class Classic(Site):
         for node in pair.both:
             node.sh("mkdir /srv/office; systemctl enable --now clusterd")
         return [Client("files"), ShareClient("docs")]
+
+    def plug_in(self, node):
+        classic_pair.plug_in(self.pair, node, self.cabinet, self.quorum)
+
+    def reinstall_vote(self):
+        self.pair.alpha.run(["dd", "if=/dev/zero", f"of={QUORUM}", "bs=1M", "count=16", "oflag=direct"])
+
+    def lose_vote(self):
+        self.quorum.set_mode("eio")
 
     def set_disk(self, machine, mode):
         self.cabinet.set_mode(mode, machine.name) if machine else self.quorum.set_mode(mode)
@@ -113,7 +146,7 @@ class Classic(Site):
 
     def check_storage(self):
         holder = None
-        for first, second, *_ in map(str.split, self.cabinet.writes.read_text().split("\n")[:-1]):
+        for first, second, *_ in map(str.split, self.cabinet.writes.read_text().split("\n")[self.early_writes:-1]):
             holder = second if first == "reserved" else holder
             if first not in ("reserved", holder):
                 raise LabError(f"{first} has written to the disk that {holder} had reserved")
