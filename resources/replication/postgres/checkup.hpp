@@ -1,6 +1,7 @@
 // Looks for what a lasting connection does not notice: a server that admits nobody, and settings that would defeat a recovery.
 #pragma once
 
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "resources/replication/postgres/archive_watch.hpp"
 #include "resources/replication/postgres/local_server.hpp"
 #include "resources/replication/postgres/tools.hpp"
@@ -19,8 +20,10 @@ public:
     Result<std::string> run(Instant deadline);
     // Why the next start would fail, as of the last run. It is empty if no reason is known.
     std::string const& start_obstacle() const { return settings_obstacle_.empty() ? access_obstacle_ : settings_obstacle_; }
-    // The value for copy_refuses_key, as of the last run.
-    std::string const& refuses() const { return refuses_; }
+    // Adds what a primary refuses its clients, as of the last run.
+    void describe_refusal(bool is_primary, CopyState& state) const {
+        if (is_primary && !refuses_.empty()) state.attributes[copy_refuses_key] = refuses_;
+    }
 
 private:
     Result<std::string> check_read_only(Instant deadline);

@@ -492,7 +492,7 @@ private:
         if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
             task_.emplace(installation_, context_, Rebuild::Task::clean_up);
         state.warning = *warning;
-        if (view->primary && !checkup_.refuses().empty()) state.attributes[copy_refuses_key] = checkup_.refuses();
+        checkup_.describe_refusal(view->primary, state);
         failed_starts_ = 0;
         state.role = view->primary ? CopyRole::primary : CopyRole::replica;
         state.position = {view->end.history(), view->end.lsn};
