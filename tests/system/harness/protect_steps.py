@@ -83,10 +83,14 @@ def run_daily_jobs(pair):
             systemctl start $(systemctl show -P Unit $timers) || :
             systemctl list-units --failed --plain --no-legend; run-parts /etc/cron.daily""")
     settle(pair.alpha)
-    for node in pair.both:
-        # A container can load no modules.
-        failed = node.sh("systemctl list-units --failed --plain --no-legend | grep -v ^systemd-modules-load || :")
-        expect(not failed.strip(), f"no failed unit on {node.name}", failed)
+
+    def none_has_failed():
+        for node in pair.both:
+            # A container can load no modules.
+            failed = node.sh("systemctl list-units --failed --plain --no-legend | grep -v ^systemd-modules-load || :")
+            expect(not failed.strip(), f"no failed unit on {node.name}", failed)
+        return True
+    wait_for("the failures of stock housekeeping to be cleared", none_has_failed, limit=150, every=3)
 
 
 def install(app):
