@@ -61,6 +61,7 @@ unit_tests(config)
 add_library(import ALIAS config)   # config/import is a part of config, and has a test program of its own
 unit_tests(import)
 unit_tests(wire operations)
+unit_tests(diagnosis operations)
 unit_tests(operations)
 add_library(procedures ALIAS operations)
 unit_tests(procedures)

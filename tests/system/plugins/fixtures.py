@@ -7,7 +7,7 @@ import pytest
 
 from harness import TOP
 from harness.open_pair import keep_open
-from harness.pair import CHOICES, DEFAULT_BIN, Pair
+from harness.pair import CHOICES, DEFAULT_BIN, Options, Pair
 from tools import Skip
 
 HAS_FAILED = pytest.StashKey()
@@ -32,6 +32,27 @@ def options_of(item):
     for mark in (mark for node in item.listchain() for mark in node.own_markers if mark.name == "pair"):
         options |= mark.kwargs
     return options | {name: item.config.getoption(name) for name in CHOICES if item.config.getoption(name)}
+
+
+def mark_name(option, value):
+    return f"{option}_{value}".replace("-", "_")
+
+
+def pytest_configure(config):
+    for option, values in CHOICES.items():
+        for value in values:
+            config.addinivalue_line("markers", f"{mark_name(option, value)}: its pair has the option {option}={value}")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """The options of a scenario's pair become marks, so that -m can select by them."""
+    for item in items:
+        if "pair" in item.fixturenames or item.get_closest_marker("pair"):
+            options = Options(**options_of(item))
+            for option, values in CHOICES.items():
+                if (value := getattr(options, option)) in values:
+                    item.add_marker(mark_name(option, value))
 
 
 def logs_of(item):

@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/text/overview_text.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "tests/unit/wire/five_applications.hpp"
+#include "tests/unit/diagnosis/five_applications.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -11,7 +11,7 @@ from harness.network import SERVICE
 from harness.output import announce, say
 from harness.protect_steps import findings, install, patiently
 from harness.terminal import Terminal
-from scenarios.first_year.step6_b_major_upgrade import unpack_newer_servers
+from scenarios.databases.first_year.step6_b_major_upgrade import unpack_newer_servers
 from scenarios.matrix.cells import Cell
 from scenarios.matrix.clients import Client, install_application, request
 from scenarios.matrix.judge import Play, await_redundancy, await_service

@@ -8,8 +8,8 @@ from harness.application import options_for
 from harness.protect_steps import audit, await_all_well, findings, settle
 from tools import wait_for
 
-from ..everyday.migrations import protected
-from ..everyday.notes import Notes, NotesOnMariaDb, publish
+from scenarios.update.migrations import protected
+from scenarios.units.notes import Notes, NotesOnMariaDb, publish
 from .catalogue import AGEING, with_servers
 from .own_settings import on_each_release
 from .servers import DOVECOT, POSTFIX

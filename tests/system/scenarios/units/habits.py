@@ -9,8 +9,8 @@ from harness.protect_steps import CLIENT_ERRORS, await_all_well, findings, settl
 from harness.terminal import Terminal
 from tools import wait_for
 
-from ..protect.directory import OpenLdap
-from ..protect.trial import await_copies
+from scenarios.protect.directory import OpenLdap
+from scenarios.protect.trial import await_copies
 from .notes import ON_A_MIRROR, Notes, NotesOnMariaDb, NotesOnPostgres, publish
 from .oracle import Oracle
 

@@ -5,9 +5,9 @@ All week, a writer saves and renames documents without fsync. In the end, each d
 import pytest
 
 from harness.output import announce
-from scenarios.office import disk, domain, locks, printing, replacement, saves, users
-from scenarios.office.opening import PACKAGES, close_office, open_office
-from scenarios.office.site import Office
+from scenarios.shares import disk, domain, locks, printing, replacement, saves, users
+from scenarios.shares.opening import PACKAGES, close_office, open_office
+from scenarios.shares.site import Office
 
 DAYS = {"users": users, "saves": saves, "domain": domain, "nfs": locks, "printer": printing, "disk": disk,
         "replacement": replacement}

@@ -1,7 +1,7 @@
 """Local users come, change and go, on whichever node is the owner."""
 from harness.network import SERVICE
 from harness.probe import expect
-from scenarios.office.site import gets, smbclient
+from scenarios.shares.site import gets, smbclient
 from tools import run
 
 from .opening import new_password, new_user

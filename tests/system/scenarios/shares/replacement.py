@@ -1,5 +1,5 @@
 """The owner is lost for good. A bare machine replaces it, and then serves the office."""
-from scenarios.office.site import disable_servers
+from scenarios.shares.site import disable_servers
 
 
 def day(office):

@@ -3,7 +3,7 @@ import os
 
 from harness.output import say
 from harness.probe import expect
-from scenarios.office.site import DISK, GROUP, TOP, gets, has_resource_capability, smbclient
+from scenarios.shares.site import DISK, GROUP, TOP, gets, has_resource_capability, smbclient
 from tools import run
 
 from .opening import PACKAGES, SHARE, new_user

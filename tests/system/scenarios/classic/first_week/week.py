@@ -8,10 +8,10 @@ import pytest
 
 from harness.output import announce, say
 from harness.probe import expect
-from scenarios.first_week import faults
-from scenarios.first_week.clients import RESPONSE_TIMEOUT, start_clients
-from scenarios.first_week.installation import install
-from scenarios.first_week.office import Office, unit_property
+from scenarios.classic.first_week import faults
+from scenarios.classic.first_week.clients import RESPONSE_TIMEOUT, start_clients
+from scenarios.classic.first_week.installation import install
+from scenarios.classic.first_week.office import Office, unit_property
 from tools import wait_for
 
 # The title, the fault, whether the short form plays it, and the incidents that it causes.

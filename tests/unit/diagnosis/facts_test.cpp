@@ -6,7 +6,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/finding_json.hpp"
 #include "clusterd/wire/lack_facts.hpp"
-#include "tests/unit/wire/five_applications.hpp"
+#include "tests/unit/diagnosis/five_applications.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

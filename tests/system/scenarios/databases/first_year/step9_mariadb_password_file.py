@@ -1,6 +1,6 @@
 """`add database` reads root's password from a file, and rejects a wrong password or a file that others can read."""
 from harness.probe import expect
-from scenarios.first_year.step8_adopt_again import fails
+from scenarios.databases.first_year.step8_adopt_again import fails
 
 SERVERS = ("mariadb",)
 PASSWORD, FILE = 'a "new" $secret #2', "/root/mariadb-password"

@@ -6,7 +6,7 @@ import time
 
 from harness.output import say
 from harness.probe import expect
-from scenarios.first_week.office import boot, set_ports, unit_property
+from scenarios.classic.first_week.office import boot, set_ports, unit_property
 from tools import LabError, wait_for
 
 RIDE_OUT, PERMIT = 2.0, 1.0  # Seconds, as in office.xml.

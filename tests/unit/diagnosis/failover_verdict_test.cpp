@@ -4,7 +4,7 @@
 #include "clusterd/diagnosis/problem_mail.hpp"
 #include "clusterd/diagnosis/problems.hpp"
 #include "clusterd/diagnosis/status.hpp"
-#include "tests/unit/wire/five_applications.hpp"
+#include "tests/unit/diagnosis/five_applications.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

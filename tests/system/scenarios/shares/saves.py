@@ -4,7 +4,7 @@ import threading
 
 from harness.output import announce
 from harness.probe import expect
-from scenarios.office.site import smbclient
+from scenarios.shares.site import smbclient
 from tools import wait_for
 
 from .opening import SHARE

@@ -5,7 +5,7 @@ from harness.network import SERVICE
 from harness.output import announce
 from harness.probe import expect
 from harness.saved_files import Writer
-from scenarios.office.site import DISK, GROUP, TOP, disable_servers, gets
+from scenarios.shares.site import DISK, GROUP, TOP, disable_servers, gets
 
 PACKAGES = {"opening": ("samba", "samba-vfs-modules"), "domain": ("winbind", "libnss-winbind"), "printer": ("cups",),
             "disk": ("quota",)}

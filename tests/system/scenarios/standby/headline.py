@@ -10,7 +10,7 @@ import pytest
 from harness.output import announce, say
 from harness.protect_steps import complaints
 from harness.web_pair import REMOTE_CLIENT, clients_are_served, set_up_nginx
-from scenarios.all_well.ordinary_faults import FAULTS, REPAIRS, ROUTINE
+from scenarios.standby.ordinary_faults import FAULTS, REPAIRS, ROUTINE
 from tools import LabError, wait_for
 
 pytestmark = pytest.mark.load(0.3)

@@ -2,7 +2,7 @@
 from harness.domain_machine import ADMINISTRATOR, DOMAIN, REALM, WORKGROUP, start_domain
 from harness.network import SERVICE
 from harness.probe import expect
-from scenarios.office.site import TOP, gets
+from scenarios.shares.site import TOP, gets
 from tools import wait_for
 
 from .opening import PACKAGES

@@ -10,10 +10,10 @@ from harness.bare_root import own_release
 from harness.output import announce
 from tools import run
 
-from ..protect.directory import OpenLdap
-from ..protect.file_server import Samba
-from ..protect.mail import Mail
-from ..protect.network import Bind
+from scenarios.protect.directory import OpenLdap
+from scenarios.protect.file_server import Samba
+from scenarios.protect.mail import Mail
+from scenarios.protect.network import Bind
 from .notes import NotesOnMariaDb
 from .oracle import Oracle
 

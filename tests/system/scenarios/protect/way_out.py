@@ -4,9 +4,9 @@ import pytest
 from harness.application import options_for
 from harness.protect_steps import audit, install, protect, store
 
-from ..protect.trial import await_copies
-from .migrations import KINDS, protected
-from .notes import ON_A_MIRROR, Notes
+from scenarios.protect.trial import await_copies
+from scenarios.update.migrations import KINDS, protected
+from scenarios.units.notes import ON_A_MIRROR, Notes
 
 pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
 MIRROR = pytest.param(Notes, id="mirror", marks=pytest.mark.pair(**ON_A_MIRROR))

@@ -2,7 +2,7 @@
 import redis
 
 from harness.year_servers import PASSWORD
-from scenarios.first_year.step8_adopt_again import fails
+from scenarios.databases.first_year.step8_adopt_again import fails
 
 SERVERS = ("redis",)
 CERTIFICATE, KEY = "/etc/redis/tls/redis.crt", "/etc/redis/tls/redis.key"

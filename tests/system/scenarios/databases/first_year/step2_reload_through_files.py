@@ -3,7 +3,7 @@ import re
 
 from tools import wait_for
 
-from scenarios.first_year.step2_mariadb_redis_settings import QUERIES
+from scenarios.databases.first_year.step2_mariadb_redis_settings import QUERIES
 
 SERVERS = ("mariadb", "redis")
 SETTING = {"mariadb": "wait_timeout =", "redis": "timeout"}

@@ -4,7 +4,7 @@ import pytest
 from harness.application import options_for
 from harness.protect_steps import audit, await_all_well, findings, install, move, protect, store
 
-from .notes import Notes, NotesOnMariaDb, NotesOnPostgres, publish
+from scenarios.units.notes import Notes, NotesOnMariaDb, NotesOnPostgres, publish
 
 pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
 KINDS = [pytest.param(each, id=name, marks=pytest.mark.pair(**options_for(each)))

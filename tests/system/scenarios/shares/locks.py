@@ -3,7 +3,7 @@ from harness.kernel_client import KernelClient
 from harness.network import SERVICE
 from harness.probe import expect
 from harness.saved_files import Writer
-from scenarios.office.site import GROUP, TOP, has_resource_capability
+from scenarios.shares.site import GROUP, TOP, has_resource_capability
 from tools import wait_for
 
 EXPORT = f"{TOP}/projects"

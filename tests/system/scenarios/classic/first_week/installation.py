@@ -1,7 +1,7 @@
 """The first day: what an administrator does on both machines, from Debian's default configuration to a running pair."""
 import os
 
-from scenarios.first_week.office import DISKS, boot, wire
+from scenarios.classic.first_week.office import DISKS, boot, wire
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 MARIADB = "[mysqld]\nbind-address=0.0.0.0\nskip-name-resolve\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\n"

@@ -1,1 +1,0 @@
-"""Whether "all well" is true under ordinary faults."""

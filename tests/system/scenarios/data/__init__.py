@@ -1,0 +1,1 @@
+"""Directories that follow their group."""

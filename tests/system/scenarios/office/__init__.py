@@ -1,1 +1,0 @@
-"""A file server's week. week.py plays the days."""

@@ -1,0 +1,1 @@
+"""File servers. week.py plays the days of an office's week."""

@@ -1,0 +1,1 @@
+"""Whether status is right about the services, and about the standby."""
