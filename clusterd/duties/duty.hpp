@@ -12,7 +12,6 @@
 #include "clusterd/duties/job.hpp"
 #include "clusterd/duties/scheduler.hpp"
 #include "clusterd/platform/loop/loop.hpp"
-#include "clusterd/programs/worker/options.hpp"
 
 #include <functional>
 #include <memory>
@@ -59,12 +58,16 @@ public:
     virtual void release_starts() = 0;
 };
 
+struct DutyPaths {
+    std::string state_dir, run_dir, key_file;
+};
+
 // A duty keeps a copy, not a reference. What the members refer to outlives the duty, as does its DutyPost.
 struct DutyContext {
     NodeIndex self;
     Loop& loop;
     Node const& node;
-    WorkerOptions const& options;
+    DutyPaths paths;
     EventRecorder& recorder;
     Hosts& hosts;
     GuardClient& guard;

@@ -44,8 +44,6 @@ EVERYWHERE = "clusterd/revision.hpp"
 # These parts belong to a program, and may use its services.
 PROGRAMS = {"duty": "clusterd/programs/worker", "job": "clusterd/programs/agent", "command": "clusterd/programs/clusterctl"}
 PART = re.compile(rf"clusterd/features/({'|'.join(FEATURES)})/({'|'.join(PROGRAMS)})/")
-# The duty interface refers to the worker's options, whose file stays where the first release has it.
-EXCEPTIONS = {("clusterd/duties/duty.hpp", "clusterd/programs/worker/options.hpp")}
 # Each job has one mechanism. Only the files with these endings may contain what a second one would contain.
 ONE_OF = {
     "runs a tool": (r"os::run_child\(", (
@@ -96,7 +94,7 @@ def violation(path, included):
     own, other = PART.match(path), PART.match(included)
     if own and other and FEATURES.index(other[1]) > FEATURES.index(own[1]):
         return f"{path} includes {included}, but the feature {other[1]} is not below {own[1]}"
-    if user == used or LEVELS[used] < LEVELS[user] or (path, included) in EXCEPTIONS:
+    if user == used or LEVELS[used] < LEVELS[user]:
         return None
     return f"{path} includes {included}, but {used} is not below {user}"
 

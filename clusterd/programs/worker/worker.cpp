@@ -393,7 +393,8 @@ void Worker::create_duties() {
         duties_.before(update);
         api_->server().command_update(update);
     };
-    DutyContext const context{self_,     loop_,     node_,        options_, recorder_,  *hosts_,
+    DutyPaths const paths{options_.state_dir, options_.run_dir, options_.key};
+    DutyContext const context{self_,     loop_,     node_,        paths,    recorder_,  *hosts_,
                               *guard_,   *standby_, *key_change_, jobs_,    scheduler_, [this] { return report_->status(); },
                               readiness, order,     tell};
     for (DutyEntry const& entry : all_duties())

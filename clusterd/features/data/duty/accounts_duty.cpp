@@ -156,7 +156,7 @@ private:
         }
         Spec const& spec = context_.node.spec();
         job_->send(
-            procedures::pack(procedures::AccountsOrder{++last_id_, context_.options.state_dir, name_of(spec, context_.self),
+            procedures::pack(procedures::AccountsOrder{++last_id_, context_.paths.state_dir, name_of(spec, context_.self),
                                                        name_of(spec, other(context_.self)), selections_, std::move(record)}));
         if (then) waiting_[last_id_] = then;
     }

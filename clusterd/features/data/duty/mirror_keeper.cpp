@@ -42,7 +42,7 @@ void MirrorKeeper::start_job() {
 
 void MirrorKeeper::order(MirrorAct act) {
     ordered_ = act;
-    job_->send(mirror_json(MirrorOrder{mirror_, context_.options.state_dir, act}));
+    job_->send(mirror_json(MirrorOrder{mirror_, context_.paths.state_dir, act}));
 }
 
 void MirrorKeeper::take(std::string const& line) {

@@ -49,7 +49,7 @@ MirrorPositions::MirrorPositions(DutyContext const& context, DutyPost& post, std
     : context_(context),
       post_(post),
       distrust_(std::move(distrust)),
-      file_(context.loop, context.options.state_dir + "/mirrors.json", [this] { return recall(); }),
+      file_(context.loop, context.paths.state_dir + "/mirrors.json", [this] { return recall(); }),
       memories_(memories_in(file_.load())) {}
 
 std::string MirrorPositions::recall() const {

@@ -53,7 +53,7 @@ std::optional<Finding> VolumeGrower::follow(FilesystemSpace const& space) {
 
 void VolumeGrower::attempt(std::string const& resource, int percent) {
     std::string const order =
-        procedures::pack(procedures::Texts{context_.options.run_dir + "/clusterd.sock", resource, std::to_string(percent)});
+        procedures::pack(procedures::Texts{context_.paths.run_dir + "/clusterd.sock", resource, std::to_string(percent)});
     job_ = context_.jobs.run("grow", order, longest_growth, [this, resource](Result<std::string> const& line) {
         finish(resource, line ? parse_growth_outcome(*line) : GrowthOutcome{procedures::exit_failed, line.error()});
         job_.reset();

@@ -25,7 +25,7 @@ public:
     HandBackDuty(DutyContext const& context, DutyPost& post)
         : context_(context),
           post_(post),
-          file_(context.loop, context.options.state_dir),
+          file_(context.loop, context.paths.state_dir),
           published_(file_.load()),
           ledger_(name(context.self), published_) {}
 

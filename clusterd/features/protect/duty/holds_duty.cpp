@@ -96,7 +96,7 @@ public:
     }
 
 private:
-    std::filesystem::path directory() const { return unit_files::holds_directory(context_.options.run_dir); }
+    std::filesystem::path directory() const { return unit_files::holds_directory(context_.paths.run_dir); }
     std::string const& own_name() const { return name_of(context_.node.spec(), context_.self); }
 
     IoThread& thread() {

@@ -145,8 +145,7 @@ private:
     bool is_current_ = false, is_leaving_ = false, has_left_ = false;
     Loop::HandlePtr leave_timer_;
     int worked_on_ = 0;
-    StoredDocument file_{context_.loop, context_.options.state_dir + "/data-versions.json",
-                         [this] { return versions_json(known_); }};
+    StoredDocument file_{context_.loop, context_.paths.state_dir + "/data-versions.json", [this] { return versions_json(known_); }};
     std::unique_ptr<Job> job_;
     ScheduledTask task_{context_.scheduler, {}, [this] { survey(); }};
     MachineChanges::Subscription changes_{context_.standby.changes(), {}, [this] { survey_within(Duration{0}); }};

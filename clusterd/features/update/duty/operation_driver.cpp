@@ -110,8 +110,8 @@ void OperationDriver::perform(JobOrder task) {
         job_.reset();
     };
     if (!job_) job_ = context_.jobs.start("operation", {answered, exited});
-    task.run_dir = context_.options.run_dir;
-    task.state_dir = context_.options.state_dir;
+    task.run_dir = context_.paths.run_dir;
+    task.state_dir = context_.paths.state_dir;
     job_is_busy_ = true;
     job_->send(job_order_json(task));
 }

@@ -58,7 +58,7 @@ std::string boot_id_of_machine() {
 class OperationsDuty final : public Duty {
 public:
     OperationsDuty(DutyContext context, DutyPost& post)
-        : context_(std::move(context)), post_(post), file_(context_.loop, context_.options.state_dir, [this] { wake(); }) {
+        : context_(std::move(context)), post_(post), file_(context_.loop, context_.paths.state_dir, [this] { wake(); }) {
         for (Operation& stored : file_.load()) {
             OperationEntry& entry = keep(std::move(stored), true);
             entry.stored = milestone_of(entry.record);

@@ -16,7 +16,7 @@ constexpr Duration warm_start_must_last = std::chrono::seconds(1);
 
 class WarmStarts final : public Duty {
 public:
-    explicit WarmStarts(DutyContext context) : context_(std::move(context)), bind_(context_.options.run_dir) {}
+    explicit WarmStarts(DutyContext context) : context_(std::move(context)), bind_(context_.paths.run_dir) {}
 
     void follow() override {
         std::vector<std::string> overtaken;

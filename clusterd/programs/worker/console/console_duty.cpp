@@ -12,7 +12,7 @@ namespace {
 class ConsoleDuty final : public Duty {
 public:
     ConsoleDuty(DutyContext const& context, DutyPost& post)
-        : node_(context.node), jobs_(context.jobs), state_directory_(context.options.state_dir), standings_(context, post) {}
+        : node_(context.node), jobs_(context.jobs), state_directory_(context.paths.state_dir), standings_(context, post) {}
 
     void peer_connected() override { standings_.tell_peer(); }
     void from_peer(std::string_view payload) override { standings_.take_from_peer(payload); }

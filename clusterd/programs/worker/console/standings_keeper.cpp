@@ -10,7 +10,7 @@
 
 namespace clusterd {
 
-// The regular look is for expiry dates.
+// The task also runs regularly, because an account can expire without any change of its files.
 StandingsKeeper::StandingsKeeper(DutyContext context, DutyPost& post)
     : context_(std::move(context)),
       post_(post),
@@ -31,7 +31,7 @@ void StandingsKeeper::take_from_peer(std::string_view payload) try {
 }
 
 void StandingsKeeper::look() {
-    job_ = context_.jobs.run("console-users", pack(procedures::ConsoleUsersOrder{context_.options.state_dir, peers_}),
+    job_ = context_.jobs.run("console-users", pack(procedures::ConsoleUsersOrder{context_.paths.state_dir, peers_}),
                              std::chrono::minutes(1), [this](Result<std::string> const& line) {
                                  take_report(line);
                                  task_.finish();

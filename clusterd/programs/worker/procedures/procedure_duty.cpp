@@ -32,8 +32,8 @@ struct ActionRoute {
 };
 
 ActionOrder order_procedure_action(DutyContext const& context, std::string const& body) {
-    return {pack(procedures::ProcedureJobOrder{procedures::unpack<procedures::PackedAction>(body), context.options.state_dir,
-                                               context.options.run_dir + "/clusterd.sock"})};
+    return {pack(procedures::ProcedureJobOrder{procedures::unpack<procedures::PackedAction>(body), context.paths.state_dir,
+                                               context.paths.run_dir + "/clusterd.sock"})};
 }
 
 constexpr std::array action_routes{
@@ -49,7 +49,7 @@ DutyRequest find_procedures_request() {
 class ProcedureDuty final : public Duty {
 public:
     ProcedureDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) {
-        if (::access(procedures::journal_directory(context.options.state_dir).c_str(), F_OK) == 0) look_after({});
+        if (::access(procedures::journal_directory(context.paths.state_dir).c_str(), F_OK) == 0) look_after({});
     }
 
     bool answers_for(std::string_view duty) const override {
@@ -152,7 +152,8 @@ private:
         auto const failure =
             procedures::failure_from([&] { found = procedures::unpack<decltype(found)>(procedures::reply_or_stop(line)); });
         if (failure)
-            post_.report({{Cause::unfinished_procedure, fmt::format("On {}, {}.", context_.options.node, failure->message)}});
+            post_.report({{Cause::unfinished_procedure,
+                           fmt::format("On {}, {}.", context_.node.spec().nodes[at(context_.self)].name, failure->message)}});
         if (failure) return true;
         if (found.unfinished.empty()) post_.report({});
         if (!found.unfinished.empty()) report_unless_peer_runs_it(found.unfinished.front());

@@ -168,9 +168,9 @@ private:
     void configure() {
         config_ = context_.node.config();
         Spec const& spec = config_->spec;
-        CopySetup setup{context_.options.run_dir,     std::string(data_copies_directory),
+        CopySetup setup{context_.paths.run_dir,       std::string(data_copies_directory),
                         name_of(spec, context_.self), name_of(spec, peer()),
-                        copied_groups(spec),          context_.options.state_dir};
+                        copied_groups(spec),          context_.paths.state_dir};
         std::map<std::string, TrackedDirectory> kept;
         for (CopiedGroup const& group : setup.groups)
             for (CopiedDirectory const& each : group.directories) {

@@ -174,7 +174,7 @@ private:
         if (sets_.empty()) return;
         job_ = context_.jobs.start(
             "files", {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
-        job_->send(tag::setup + json_of(JobSetup{context_.options.state_dir,
+        job_->send(tag::setup + json_of(JobSetup{context_.paths.state_dir,
                                                  context_.self == NodeIndex::a,
                                                  {node_name(NodeIndex::a), node_name(NodeIndex::b)},
                                                  sets_}));

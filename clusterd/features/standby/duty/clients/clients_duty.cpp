@@ -338,8 +338,7 @@ private:
 
     // It also loads the notes, and has its own process because the disk may hang. After a failure, the next round tries again.
     void store() {
-        Survey const request{
-            .step = Step::store, .notes_file = context_.options.state_dir + notes_file_name, .notes = notes_.all()};
+        Survey const request{.step = Step::store, .notes_file = context_.paths.state_dir + notes_file_name, .notes = notes_.all()};
         storing_ = context_.jobs.run("clients", survey_json(request), step_patience, [this](Result<std::string> const& line) {
             storing_.reset();
             auto const result = parse_survey(line ? *line : "");

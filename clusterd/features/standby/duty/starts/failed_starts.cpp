@@ -99,7 +99,7 @@ private:
 
     DutyContext context_;
     DutyPost& post_;
-    StoredDocument file_{context_.loop, context_.options.state_dir + "/failed-starts.json",
+    StoredDocument file_{context_.loop, context_.paths.state_dir + "/failed-starts.json",
                          [this] { return start_check_json(ledger_.failed()); }};
     StartLedger ledger_{failed_starts_in(file_)};
     ConfigPtr config_;

@@ -102,10 +102,10 @@ private:
         Spec const& spec = context_.node.spec();
         SelfCheckRequest request{.node = own_name(),
                                  .peer = name_of(spec, other(context_.self)),
-                                 .key_file = context_.options.key,
+                                 .key_file = context_.paths.key_file,
                                  .key_hash = to_hex(hash_config(key_file_text(context_.keys.ring()))),
-                                 .state_dir = context_.options.state_dir,
-                                 .run_dir = context_.options.run_dir,
+                                 .state_dir = context_.paths.state_dir,
+                                 .run_dir = context_.paths.run_dir,
                                  .programs_stamp = programs_stamp_,
                                  .peer_ports = peer_ports_.ports};
         for (LinkSpec const& link : spec.nodes[at(context_.self)].links) request.addresses.push_back(link.address);

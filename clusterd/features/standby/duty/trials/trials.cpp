@@ -282,7 +282,7 @@ private:
         task_ = {.order = {.node = name_of(config_->spec, context_.self),
                            .group = name,
                            .resources = resources_to_try(*find_group(config_->spec, name), state),
-                           .state_dir = context_.options.state_dir},
+                           .state_dir = context_.paths.state_dir},
                  .only_looks = state.request <= TrialRequest::if_changed && state.due > now() && !state.is_outdated,
                  .with_copies = state.with_copies,
                  .baselines = records_.of(name).baselines};
@@ -461,7 +461,7 @@ private:
     ConfigPtr config_;
     ScheduledTask trying_{context_.scheduler, {.is_heavy = true}, [this] { begin(); }};
     ScheduledTask review_{context_.scheduler, {.interval = std::chrono::hours(1)}, [this] { keep_records(); }};
-    StoredDocument file_{context_.loop, context_.options.state_dir + "/runs.json",
+    StoredDocument file_{context_.loop, context_.paths.state_dir + "/runs.json",
                          [this] { return trial_document_json(records_.document()); }};
     bool is_unsaved_ = false;
     RunRecords records_{load_records()};
