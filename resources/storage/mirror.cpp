@@ -8,6 +8,7 @@
 #include "resources/storage/mirror_words.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
+#include "clusterd/platform/machine/drbd_module.hpp"
 
 #include <fmt/format.h>
 
@@ -114,7 +115,7 @@ private:
         std::string const command = argv[0] + " " + argv[argv[1] == "-d" ? 2 : 1];
         OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings_, until);
         if (result.succeeded()) return result.output;
-        if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package drbd-utils", command, result.error)};
+        if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package {}", command, result.error, machine::drbd_tools_package())};
         if (result.end != OneShotResult::End::exited) return Error{command + " timed out; see dmesg"};
         return Error{fmt::format("{} {}: {}", command, exit_in_words(result.wait_status), result.output)};
     }

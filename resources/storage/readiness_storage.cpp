@@ -1,4 +1,5 @@
 // The readiness checks of <disk>, <filesystem> and <mirror>.
+#include "clusterd/platform/machine/drbd_module.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "config/resource_types/storage_rules.hpp"
@@ -117,7 +118,7 @@ void check_filesystem_readiness(ReadinessCheck& check) {
 }
 
 void check_mirror_readiness(ReadinessCheck& check) {
-    if (find_program("drbdadm").empty()) return check.require_program("drbdadm", "drbd-utils");
+    if (find_program("drbdadm").empty()) return check.require_program("drbdadm", machine::drbd_tools_package());
     std::string const name = check.attribute("drbd");
     InspectionOutput const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
     if (dump.exit_code != 0) {

@@ -58,6 +58,10 @@ std::string why_drbd_does_not_load(std::string const& failure) {
                        advice_on_drbd_module(text_of_file("/etc/os-release"), kernel));
 }
 
+std::string drbd_tools_package(std::string const& repositories) {
+    return paths_matching(repositories + "/elrepo*.repo").empty() ? "drbd-utils" : "drbd9x-utils";
+}
+
 bool has_drbd_devices() {
     return !paths_matching("/sys/block/drbd*").empty();
 }

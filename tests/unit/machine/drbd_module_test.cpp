@@ -3,6 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
 namespace clusterd::machine {
 namespace {
 
@@ -13,6 +17,16 @@ TEST(DrbdModule, TheAdviceNamesTheSystemsPackage) {
     EXPECT_THAT(advice_on_drbd_module("ID=debian\n", "6.1.0-9-arm64"), HasSubstr("linux-image-arm64"));
     EXPECT_THAT(advice_on_drbd_module("ID=\"rocky\"\nID_LIKE=\"rhel centos fedora\"\n", "5.14.0"), HasSubstr("kmod-drbd9x"));
     EXPECT_THAT(advice_on_drbd_module("NAME=\"Not ubuntu\"\nID=own\n", "6.1.0"), HasSubstr("the package that has the module"));
+}
+
+TEST(DrbdModule, ElrepoHasItsOwnNameForTheTools) {
+    std::string directory = std::filesystem::temp_directory_path() / "clusterd-repos-XXXXXX";
+    ASSERT_NE(::mkdtemp(directory.data()), nullptr);
+    std::ofstream(directory + "/epel.repo").flush();
+    EXPECT_EQ(drbd_tools_package(directory), "drbd-utils");
+    std::ofstream(directory + "/elrepo.repo").flush();
+    EXPECT_EQ(drbd_tools_package(directory), "drbd9x-utils");
+    std::filesystem::remove_all(directory);
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ void plan_mirror_disk(Session& session, NodeReplacement& plan, std::string const
     plan.stored.replacement.has_mirror = true;
     std::string const disk = session.nodes[0]->perform(FindMirrorDisk{mirror});
     // `mirror restore` installs these, unless the mirror is hand-written.
-    for (char const* const package : {"drbd-utils", "e2fsprogs"})
+    for (char const* const package : {"drbd-utils", "drbd9x-utils", "e2fsprogs"})
         if (!disk.empty() && std::erase(plan.stored.replacement.missing_packages, package) > 0)
             plan.mirror_packages.emplace_back(package);
     plan.mirror_disks.push_back(fmt::format("{} for the mirror {}", disk.empty() ? "an unknown disk" : disk, mirror));

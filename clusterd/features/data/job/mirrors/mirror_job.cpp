@@ -35,12 +35,12 @@ void load_drbd(bool is_for_plan = false) {
         if (auto const loaded = try_tool({"modprobe", "drbd"}); !loaded)
             throw std::runtime_error(machine::why_drbd_does_not_load(loaded.error()));
     if (find_program("drbdadm").empty() && (!is_for_plan || machine::has_drbd_devices()))
-        throw std::runtime_error("drbdadm is missing. Install the package drbd-utils");
+        throw std::runtime_error("drbdadm is missing. Install the package " + machine::drbd_tools_package());
 }
 
 std::vector<std::string> missing_mirror_packages() {
     std::vector<std::string> packages;
-    if (find_program("drbdadm").empty()) packages.emplace_back("drbd-utils");
+    if (find_program("drbdadm").empty()) packages.push_back(machine::drbd_tools_package());
     if (find_program("mkfs.ext4").empty()) packages.emplace_back("e2fsprogs");
     return packages;
 }
