@@ -1,4 +1,4 @@
-# CI for each change, the long suites each week, and the packages for each tag.
+# CI for each change, the long suites each week, and a release for each tag.
 #
 # The tests need root, namespaces and loop devices, so the jobs run in a privileged Debian container on a disposable machine.
 name: CI
@@ -67,14 +67,40 @@ jobs:
           path: ~/clusterd-cache
           key: caches-${{ github.sha }}
           restore-keys: caches-
-      # The status 77 means that this machine cannot run the suite.
-      - run: .github/in-debian tests/run "$SUITE" || [ $? = 77 ]
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # A suite that this machine cannot run exits with 77, and so fails too.
+      - run: .github/in-debian tests/run "$SUITE"
         env:
           SUITE: ${{ matrix.suite }}
 
-  release:
+  promises:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: ci
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/cache/restore@v4
+        with:
+          path: ~/clusterd-cache
+          key: caches-${{ github.sha }}
+          restore-keys: caches-
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # It fails unless every promise has passed. A skipped one has not.
+      - run: .github/in-debian tests/run --promises
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: promise-logs
+          path: build/logs
+
+  packages:
+    if: startsWith(github.ref, 'refs/tags/v')
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
@@ -92,3 +118,18 @@ jobs:
         with:
           name: packages-${{ matrix.arch }}
           path: build/packages
+
+  release:
+    needs: [ci, promises, packages]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: packages-*
+          path: build/downloads
+      - run: .github/publish-release "$GITHUB_REF_NAME" build/downloads/*
+        env:
+          GH_TOKEN: ${{ github.token }}
