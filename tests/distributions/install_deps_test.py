@@ -87,6 +87,14 @@ class InstallDeps(unittest.TestCase):
                 self.run_on(os_release, "--demo", CLUSTERD_SKIP_DEPS="1")
                 self.assertEqual(self.calls, [])
 
+    def test_an_old_system_gets_only_the_tools_for_a_debian_root(self):
+        self.run_on(UNSUPPORTED[2], "--package")
+        self.assertEqual(self.installation("apt-get"), {"debootstrap", "debian-archive-keyring"})
+        self.run_on(UNSUPPORTED[3], "--package")
+        self.assertEqual(self.installation("dnf"), {"debootstrap"})
+        self.assertIn("EPEL", self.run_on(UNSUPPORTED[3], "--package", status=1, MOCK_STATUS="1").stderr)
+        self.assertIn("debian-archive-keyring", self.listed(UBUNTU, "--package"))
+
     def test_the_demo_installs_no_test_tools(self):
         build, demo, everything = (self.listed(DEBIAN_13, *option) for option in (["--build"], ["--demo"], []))
         self.assertLess(build, demo)
