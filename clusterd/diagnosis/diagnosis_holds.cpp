@@ -22,10 +22,29 @@ bool has_started_without_data(Status const& status, std::string const& resource,
     return copies[at(owner)].state.role == CopyRole::replica && !copies[at(owner)].current && copies[at(other(owner))].current;
 }
 
+// The hold of a database lasts until its server runs, so it is still there after a restart that has failed.
+bool examine_failed_start(Findings& found, GroupStatus const& group, ResourceStatus const& resource) {
+    auto const replicated = found.status.replicated.find(resource.name);
+    if (replicated == found.status.replicated.end() || resource.hold->state == HoldStatus::State::interrupted) return false;
+    CopyStatus const& copy = replicated->second.copies[at(*group.owner)];
+    if (!copy.state.cannot_start || copy.undecided || copy.kept) return false;
+    std::string const& owner = found.status.nodes[at(*group.owner)].name;
+    Finding& finding = found.add(Cause::resource_failed,
+                                 fmt::format("The server of {} cannot start on {}: {}", resource.name, owner, copy.state.message),
+                                 fmt::format("Remove the cause, and start the database's unit on {}.", owner));
+    finding.summary = fmt::format("the server of {} cannot start", resource.name);
+    finding.group = group.name;
+    finding.resource = resource.name;
+    finding.node = owner;
+    finding.requests_fail = true;
+    return true;
+}
+
 }  // namespace
 
 bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource) {
     if (!resource.hold || !group.owner) return false;
+    if (examine_failed_start(found, group, resource)) return true;
     HoldStatus const& hold = *resource.hold;
     std::string const& owner = found.status.nodes[at(*group.owner)].name;
     std::string const& name = hold.unit.empty() ? resource.name : hold.unit;

@@ -47,6 +47,8 @@ public:
             throw Stop{exit_failed,
                        fmt::format("an operator has taken {} offline. Run 'clusterctl online {}'", resource_, group_.name)};
         bool const starts = !runs() || is_held();
+        // A hold ends the growing pause between the attempts, so that the answer is not that of an earlier start.
+        if (starts && own_copy().state.cannot_start && !needs_choice() && (is_held() || !is_owner())) order(true, true);
         if (starts) order(false, false);
         Instant const began = boot_now();
         await("start", [&] {

@@ -92,6 +92,7 @@ def test_service(pair):
     pair.alpha.write("/etc/systemd/system/shop.service",
                      "[Service]\nExecStart=/opt/shop/server\n[Install]\nWantedBy=multi-user.target\n")
     pair.alpha.sh("systemctl enable --now shop")
+    assert pair.alpha.clusterctl("--complete protect sho").split()[0] == "shop"
     pair.setup("--protect", "shop", "--storage", "copy")
     await_all_well(pair)
     with pair.expecting(*EXPECTED):
@@ -118,3 +119,40 @@ def test_database(pair):
         done = Administrator(pair, {"server-warning": lambda setting=setting: undo(setting)}).heal(pair.alpha)
         assert len(done) == 1 and done[0].startswith("clusterctl reload")
         sql("insert into kept values (1)")
+
+
+@pytest.mark.pair(release="bare", installed=("mariadb-server", "mariadb-backup"))
+def test_failed_restart(pair):
+    """The start after the correction works at once, although clusterd's own attempts have become rare by then."""
+    alpha, typo = pair.alpha, "/etc/mysql/mariadb.conf.d/99-typo.cnf"
+    patiently("MariaDB", lambda: alpha.sh("mariadb -e 'CREATE DATABASE shop; SELECT 1'"))
+    pair.setup("--protect", "mariadb")
+    await_all_well(pair)
+    with pair.expecting("restarts-used-up"):
+        alpha.write(typo, "[mariadbd]\ninnodb_buffer_pool_sise=1G\n")
+        alpha.sh("! systemctl restart mariadb")
+        screen = await_headline(alpha, "cannot start")
+        assert "pool_sise" in screen.replace("-", "_") and "HELD" not in screen and "When your work is done" not in screen
+        for _ in range(3):
+            alpha.sh("! systemctl start mariadb")
+        alpha.sh(f"rm {typo}; systemctl start mariadb; mariadb shop -e 'CREATE TABLE kept (number int)'")
+        assert not Administrator(pair).heal(alpha)
+
+
+@pytest.mark.pair(release="bare", installed=("postgresql",))
+def test_unmounted_disk(pair):
+    """The disk is not there when the standby boots."""
+    beta, place = pair.beta, "/var/lib/postgresql"
+    patiently("PostgreSQL", lambda: beta.sh("pg_isready"))
+    beta.sh(f"""systemctl stop postgresql 'postgresql@*'; mv {place} /srv/disk; mkdir {place}
+                echo '/srv/disk {place} none bind,nofail' >>/etc/fstab; mount {place}; systemctl start postgresql""")
+    pair.setup("--protect", "postgresql")
+    await_all_well(pair)
+    beta.write("/etc/systemd/system/var-lib-postgresql.mount.d/late.conf", "[Unit]\nConditionPathExists=/absent\n")
+    beta.power_off()
+    pair.boot(beta)
+    step = f"mount {place}"
+    wait_for("the advice", lambda: step in first_screen(pair.alpha), limit=120, every=3)
+    assert "chown" not in first_screen(pair.alpha)
+    enter_as_printed(beta, step)
+    await_all_well(pair)
