@@ -1,7 +1,7 @@
 // What `online --alone` shows and gives up.
 #include "clusterd/programs/clusterctl/commands/survivor_plan.hpp"
 #include "clusterd/wire/rfc3339.hpp"
-#include "tests/unit/wire/five_applications.hpp"
+#include "tests/unit/diagnosis/five_applications.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -38,6 +38,9 @@ TEST_F(SurvivorsPlan, WithoutQuorumAnyDataMayBeLost) {
     status.permit = PermitSource::none;
     EXPECT_TRUE(plan().needs_peer_off());
     EXPECT_EQ(plan().losses.size(), 5U);
+    EXPECT_FALSE(plan().peer_outlived_links);
+    status.facts.peer_outlived_links = true;
+    EXPECT_TRUE(plan().peer_outlived_links);
 }
 
 TEST_F(SurvivorsPlan, EachSignOfThePeerCounts) {

@@ -92,6 +92,10 @@ private:
             text += wrapped("Any command or change of the configuration that this node has missed is lost.", width, 0) + "\n";
         if (!agreed_.needs_peer_off())
             return text + fmt::format("If you can start {0} again, do that instead. To give up the data of {0}", peer());
+        if (agreed_.peer_outlived_links)
+            text += wrapped(fmt::format("WARNING: {} was still running after the links failed, so it may be running now.", peer()),
+                            width, 0) +
+                    "\n";
         std::string const warning = fmt::format(
             "First power {0} off, and keep it off. clusterd cannot check that. If {0} runs, or starts without a working link to "
             "{1}, the groups run on both nodes, which can destroy their data.",

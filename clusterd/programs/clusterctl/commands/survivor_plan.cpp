@@ -60,7 +60,8 @@ std::string peers_sign_of_life(Status const& status) {
 
 SurvivorPlan plan_for_survivor(Status const& status, Spec const& spec, TimeText const& time_text) {
     SurvivorPlan plan{.forces_quorum = !holds_permit(status) || status.quorum.peer_may_run,
-                      .confirms_fencing = std::ranges::count(status.typed_warnings, Cause::fencing, &Finding::cause) > 0};
+                      .confirms_fencing = std::ranges::count(status.typed_warnings, Cause::fencing, &Finding::cause) > 0,
+                      .peer_outlived_links = status.facts.peer_outlived_links};
     for (GroupStatus const& group : status.groups) {
         GroupSpec const* const configured = group_for_survivor(status, spec, group);
         if (configured == nullptr || (group.state == GroupState::online && group.owner == status.self)) continue;

@@ -11,6 +11,7 @@ namespace clusterd::tool {
 struct SurvivorPlan {
     bool forces_quorum = false;
     bool confirms_fencing = false;
+    bool peer_outlived_links = false;      // The peer may be running behind failed links.
     std::set<std::string> marks = {};      // The mirrors and copied directories that are outdated on this node.
     std::set<std::string> databases = {};  // Those whose copy on this node is not current.
     std::vector<std::string> losses = {};  // Sentences, each of which begins with its group.

@@ -5,9 +5,10 @@ import pytest
 
 from harness.advice import Administrator, first_screen
 from harness.incidents import KINDS
-from harness.network import SERVICE
+from harness.network import ROUTER, SERVICE, switch_drops
 from harness.output import announce
-from harness.protect_steps import patiently
+from harness.protect_steps import await_all_well, patiently
+from harness.terminal import Terminal
 from scenarios.matrix.judge import await_redundancy, await_service
 from scenarios.matrix.sites import GROUP, SITES
 from tools import wait_for
@@ -100,6 +101,41 @@ def test_disasters(pair, name):
         for disaster in (only_the_outdated_node_returns, a_new_machine_comes, the_vote_is_reinstalled, owner_and_vote_are_lost):
             announce(disaster.__name__.replace("_", " "))
             node = disaster(site, node) or node
+
+
+@pytest.mark.pair(stage="off", **SITES["containers"].options)
+def test_interrupted_survivor(pair):
+    """The time limit ends the command when it has forced the quorum, and before it has chosen the database's copy."""
+    with pair.expecting(*(kind for kind in KINDS if kind not in ("two-owners", "crash"))):
+        site = SITES["containers"](pair)
+        owner = await_redundancy(site, 300)
+        survivor = pair.other(owner)
+        site.lose_vote()
+        owner.power_cut(at_once=True)
+        wait_for("the advice", lambda: "online --alone" in str(survivor.status()), limit=120, every=1)
+        terminal = Terminal(survivor, ["clusterctl", "--timeout", "1ms", "online", "--alone"])
+        terminal.answer(f"type {owner.name}", owner.name)
+        assert "not online" in terminal.finish(4)
+        administrator = Administrator(pair, knows=["peer-off", "peer-lost"])
+        administrator.work_until(survivor, "the group", lambda: is_online_on(survivor))
+        assert changing_commands(administrator.done) == ["clusterctl online --alone"]
+        await_service(site, 60)
+
+
+@pytest.mark.parametrize("vote", [pytest.param(vote, marks=pytest.mark.pair(release="bare", installed=("nginx",), vote=vote))
+                                  for vote in ("fence", "gateway")])
+def test_survivor_without_a_store(pair, vote):
+    """The owner's power supply also feeds its fence device, or the router."""
+    pair.setup("--service", "nginx")
+    owner = pair.await_online("nginx")
+    survivor = pair.other(owner)
+    await_all_well(pair)
+    lost = "tcp dport 443" if vote == "fence" else f"ip daddr {ROUTER}", f"arp daddr ip {ROUTER}"
+    with pair.expecting("takeover", "permit-ended"), switch_drops(*lost, hook="prerouting"):
+        owner.power_cut(at_once=True)
+        done = Administrator(pair, knows=["peer-off"]).work_until(survivor, "the address", lambda: survivor.has_address(SERVICE))
+        assert len(changing_commands(done)) == 1
+        pair.await_online("nginx", on=survivor)
 
 
 @pytest.mark.pair(release="bare", on_alpha=("postgresql",), vote="witness")
