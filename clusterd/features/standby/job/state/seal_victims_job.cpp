@@ -1,12 +1,15 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/seal_mounts.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/profiles/profile.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <fstream>
 
 namespace clusterd {
@@ -21,11 +24,15 @@ bool is_stock_housekeeping(std::string const& unit) {
     return matches_any({"logrotate.service", "phpsessionclean.service", "systemd-tmpfiles-*.service"}, unit);
 }
 
+// A line lacks its invocation ID if the unit had ended when the journal received it, so the run is selected by its time.
 std::string log_of_last_run(std::string const& unit) {
-    auto const run = systemctl::property(unit, "InvocationID", systemctl::query_timeout);
-    if (!run || run->empty()) return {};
-    return os::run_program({"journalctl", "--quiet", "--output=cat", "--lines=200", "_SYSTEMD_INVOCATION_ID=" + *run, "+",
-                            "INVOCATION_ID=" + *run},
+    auto const start = systemctl::property(unit, "InactiveExitTimestampMonotonic", systemctl::query_timeout);
+    auto const start_us = parse_integer(start ? *start : "");
+    if (!start_us) return {};
+    auto const age = std::chrono::steady_clock::now().time_since_epoch() - std::chrono::microseconds(*start_us);
+    auto const since = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch() - age);
+    return os::run_program({"journalctl", "--quiet", "--boot", "--output=cat", "--lines=200",
+                            "--since=@" + std::to_string(since.count()), "_SYSTEMD_UNIT=" + unit, "+", "UNIT=" + unit},
                            os::system_query)
         .out;
 }
@@ -61,6 +68,19 @@ bool stops_sendmail(std::string const& path) {
                          *mounts, [&path](os::MountEntry const& each) { return each.mount_point == path && os::is_seal(each); });
 }
 
+// A start of the service on the standby, as by a package's script, starts only its socket. The first client then makes that fail.
+void clear_sockets_of_blocked_services() {
+    auto const failed = systemctl::list({"list-units", "--type=socket", "--state=failed"}, systemctl::query_timeout);
+    if (!failed) return;
+    for (systemctl::ListedUnit const& socket : *failed) {
+        auto state = systemctl::properties(socket.name, "Result,Triggers", systemctl::query_timeout);
+        if (!state || (*state)["Result"] != "trigger-limit-hit" || !os::is_kept_unit((*state)["Triggers"])) continue;
+        if (auto const met = systemctl::property((*state)["Triggers"], "ConditionResult", systemctl::query_timeout);
+            met && *met == "no")
+            systemctl::run({"reset-failed", "--", socket.name}, systemctl::query_timeout);
+    }
+}
+
 }  // namespace
 
 void run_seal_victims_job(JobChannel& channel) {
@@ -79,6 +99,7 @@ void run_seal_victims_job(JobChannel& channel) {
         else if (!has_other_errors(log, paths))
             systemctl::run({"reset-failed", "--", unit.name}, systemctl::query_timeout);
     }
+    clear_sockets_of_blocked_services();
     channel.send(procedures::pack(victims));
 }
 
