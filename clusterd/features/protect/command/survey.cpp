@@ -413,6 +413,7 @@ private:
                             unit, peer().name, here().name, group_));
         }
         adoption->refusal.clear();
+        found_.database_port = adoption->server.port;
         require_adoptable(*adoption, desired, ask, site_.pair.dialog);
         request.root_password = desired.root_password;
         // The adoption checks the rest when the other node has been equipped.

@@ -27,6 +27,7 @@ struct Protection {
     std::string initial_xml = {};  // The configuration with the address, the files and the remembered choices.
     bool changes_configuration = false;
     std::vector<procedures::ServiceAnswer> answers = {};  // The application gave them before any change.
+    std::string database_port = {};                       // Of the plan's database, if it has one.
 
     bool installs() const { return !surroundings.equipment.installed.empty(); }
     bool equips() const {

@@ -79,6 +79,8 @@ std::optional<protect::Protection> plan_protection(Session& session) {
     protect::Protection protection = survey_application(planned_site(session), request_of(session.answers));
     session.step.clear();
     if (protection.storage.new_mirror_bytes > 0) offer_replication_port(session, first_mirror_port);
+    if (auto const port = parse_service_port(protection.database_port); port && !protection.plan.databases.empty())
+        offer_replication_port(session, *port);
     bool const has_data = !protection.plan.data.empty() || !protection.plan.databases.empty();
     if (has_data && session.plan.vote == ThirdVote::gateway) session.plan.shares_data = true;
     return protection;
