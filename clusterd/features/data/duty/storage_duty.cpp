@@ -1,6 +1,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/model/messages/storage_watch.hpp"
@@ -20,7 +21,20 @@ namespace {
 constexpr Duration storage_suspicion_pause = std::chrono::seconds(5);
 constexpr Duration storage_job_pause = std::chrono::seconds(2);
 
-std::vector<StoragePlace> storage_places_of(ResourceSpec const& resource) {
+// Only a reservation or fencing makes it safe to leave a disk whose writes may still arrive. The watch opens the device, so it
+// must not be one that another resource removes.
+bool is_watched_shared_filesystem(Spec const& spec, GroupSpec const& group, ResourceSpec const& resource) {
+    auto const makes_devices = [](ResourceSpec const& each) {
+        return each.traits.mirrored || each.type == "lvm" || each.type == "luks" || each.type == "ocf";
+    };
+    return spec.defaults >= Defaults::v0_6 && resource.type == "filesystem" &&
+           Attributes(resource.attributes).text("device").starts_with("/dev/") &&
+           (waits_for_fence(resource) || rests_on_reservation(group, resource)) &&
+           std::ranges::none_of(group.resources, makes_devices);
+}
+
+std::vector<StoragePlace> storage_places_of(Spec const& spec, GroupSpec const& group, ResourceSpec const& resource) {
+    if (is_watched_shared_filesystem(spec, group, resource)) return {{.shared_device = resource.attributes.at("device")}};
     if (resource.traits.copied) return {{.directory = std::string(data_copies_directory)}};
     if (resource.traits.mirrored) return {{.drbd = resource.attributes.at("drbd")}};
     if (!resource.traits.replicated || resource.traits.agent_replicates) return {};
@@ -80,7 +94,7 @@ private:
         for (GroupSpec const& group : config_->spec.groups) {
             for (ResourceSpec const& resource : group.resources) {
                 WatchedData data{&group, resource.name};
-                for (StoragePlace& place : storage_places_of(resource)) {
+                for (StoragePlace& place : storage_places_of(config_->spec, group, resource)) {
                     place.must_be_quick = config_->spec.defaults >= Defaults::v0_6;
                     data.places.push_back(static_cast<std::size_t>(std::ranges::find(places, place) - places.begin()));
                     if (data.places.back() == places.size()) places.push_back(place);
@@ -135,9 +149,14 @@ private:
         return worst;
     }
 
+    // A slow array would be as slow for the other node, so that is only reported.
+    bool is_slow_shared_disk(WatchedData const& data) const {
+        return !places_[data.places.front()].shared_device.empty() && worst_state(data).crawls;
+    }
+
     void tell_core() const {
         for (WatchedData const& data : watched_) {
-            StorageState const state = worst_state(data);
+            StorageState const state = is_slow_shared_disk(data) ? StorageState{} : worst_state(data);
             std::string const message = fmt::format("the disk of {} {}", state.path, storage_fault_text(state));
             context_.order(event::StorageObserved{data.resource, state.fault, message, Instant{state.since_ns},
                                                   Instant{state.tested_ns}, Duration{state.test_took_ns}});
@@ -153,6 +172,11 @@ private:
             StorageState const state = worst_state(data);
             if (state.fault == StorageFault::none) continue;
             Finding finding = describe(*data.group, state);
+            if (is_slow_shared_disk(data)) {
+                finding.cause = Cause::storage_stalled;
+                finding.advise(advice_from("Check the array, and the path to it. If only the path of {} is slow: {}",
+                                           {finding.node, ctl_step("move " + data.group->name, First::choice)}));
+            }
             // DRBD goes on with the other node's disk, but nothing stands in for a directory.
             if (state.fault == StorageFault::failed && !finding.definite && places_[data.places.front()].drbd.empty())
                 finding.requests_fail = true;

@@ -62,6 +62,10 @@ public:
         }
         state_.crawls = fault == StorageFault::stalled && crawl_.is_crawling();
         if (state_.crawls) state_.since_ns = std::min(state_.since_ns, crawl_.since().ns);
+        if (!place_.shared_device.empty() && meter_.is_stalled()) {  // Only the time of a full stall counts against it.
+            state_.crawls = false;
+            state_.since_ns = meter_.waiting_since().ns;
+        }
         state_.tested_ns = tested_.ns;
         state_.test_took_ns = test_took_.count();
         return state_;
@@ -94,6 +98,10 @@ private:
     int find_error(bool is_test) {
         test_has_failed_ = false;
         if (location_.path.empty()) return 0;
+        if (!place_.shared_device.empty()) {
+            if (is_test) test_block_device(location_.path);
+            return 0;
+        }
         bool const is_directory = place_.drbd.empty();
         // A frozen machine still reads its mirror's disk. This waits for the thaw, so that no check blames the application.
         if (!is_directory) glance_at_directory(std::string(data_directory), false);

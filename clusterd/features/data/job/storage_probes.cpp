@@ -66,6 +66,8 @@ dev_t disk_below_loop(dev_t loop) {
 }  // namespace
 
 StorageLocation locate_storage(StoragePlace const& place, StorageLocation known) {
+    if (struct stat device{}; !place.shared_device.empty())
+        return ::stat(place.shared_device.c_str(), &device) == 0 ? StorageLocation{place.shared_device, device.st_rdev} : known;
     std::string const base = place.drbd.empty() ? storage_directory_of(place) : mirror_disk_path(place.drbd, known.path);
     if (base.empty()) return known;
     std::string const path = place.folder.empty() ? base : base + "/" + place.folder;
