@@ -153,7 +153,13 @@ void prefer_fault_of_link(Findings& found) {
 
 }  // namespace
 
+bool awaits_first_report(Findings const& found, GroupStatus const& group) {
+    return group.state == GroupState::unknown && group.owner == other(found.status.self) && found.status.role == Role::joined &&
+           (found.has(Cause::sync_blocked) || found.has(Cause::mtu_mismatch));
+}
+
 bool is_down(Findings const& found, GroupStatus const& group) {
+    if (awaits_first_report(found, group)) return false;
     bool const is_pending = group.state == GroupState::online_pending || group.state == GroupState::offline_pending;
     bool const is_halfway = is_pending || (group.draining_to && group.state != GroupState::online);
     return is_amiss(group) || (group.wanted_online && is_halfway && (cannot_decide(found) || found.has(Cause::decision_blocked)));

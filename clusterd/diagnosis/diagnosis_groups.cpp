@@ -33,6 +33,7 @@ public:
     void examine() {
         examine_policy();
         for (auto const& check : group_.checks) examine_check(check);
+        if (awaits_first_report(found_, group_)) return;
         // Without a permit or without the owner, nothing is known of the resources, and another finding explains why.
         bool const owner_lost = group_.owner == other(found_.status.self) && found_.status.role != Role::joined;
         bool const unknowable = owner_lost || !holds_permit(found_.status) || found_.has(Cause::starting);

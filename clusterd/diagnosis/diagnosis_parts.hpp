@@ -53,6 +53,8 @@ bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus cons
 
 // The group should be online, and is not. One that is being started counts too if no decision can reach it.
 bool is_down(Findings const& found, GroupStatus const& group);
+// The owner's reports come by TCP, so a worker that has started while that is blocked knows nothing of the owner's groups.
+bool awaits_first_report(Findings const& found, GroupStatus const& group);
 // These need the findings in their final order.
 std::string headline_of(Findings const& found, Impact impact);
 std::optional<bool> serves_clients(Findings const& found, Impact impact);

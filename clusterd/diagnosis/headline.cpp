@@ -1,4 +1,5 @@
 // The first line of a status. What the clients meet comes before what the cluster can no longer do.
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/failover_verdict.hpp"
 #include "clusterd/diagnosis/problems.hpp"
@@ -62,10 +63,11 @@ std::string headline_for_clients(Findings const& found) {
     return failed == all.end() ? "" : with_group("REQUESTS FAIL", *failed);
 }
 
-std::set<std::string> groups_on_their_way(Status const& status) {
+std::set<std::string> groups_on_their_way(Findings const& found) {
     std::set<std::string> names;
-    for (GroupStatus const& group : status.groups)
-        if (group.wanted_online && group.state != GroupState::online) names.insert(group.name);
+    for (GroupStatus const& group : found.status.groups)
+        if (group.wanted_online && group.state != GroupState::online && !awaits_first_report(found, group))
+            names.insert(group.name);
     return names;
 }
 
@@ -78,12 +80,20 @@ bool has_only_old_reports(Findings const& found) {
            std::ranges::any_of(found.status.groups, is_on_peer);
 }
 
+// A disk's vote needs no network, so the node that has won it may be the one that is cut off.
+bool may_be_cut_off(Findings const& found) {
+    return (found.has(Cause::split) || found.has(Cause::one_way_links)) &&
+           third_vote_of(found.status.quorum.disk, found.status.quorum.tiebreaker) == ThirdVote::disk;
+}
+
 std::string headline_without_failover(Findings const& found, Finding const& root) {
     std::string const clients = headline_for_clients(found);
     if (!clients.empty()) return fmt::format("{}, and nothing can fail over ({})", clients, root.summary);
+    if (may_be_cut_off(found) && found.has(Cause::client_route))
+        return fmt::format("SPLIT: this node runs the groups, but is cut off from {} and from clients", found.peer.name);
     if (root.cause == Cause::split)
         return fmt::format("SPLIT: this node keeps running; {} is running, but all links are down", found.peer.name);
-    if (std::set<std::string> const absent = groups_on_their_way(found.status); !absent.empty())
+    if (std::set<std::string> const absent = groups_on_their_way(found); !absent.empty())
         return fmt::format("not online: {}, and nothing can fail over ({})", some_groups(absent), root.summary);
     if (has_only_old_reports(found))
         return fmt::format("the state on {} is not known, and nothing can fail over ({})", found.peer.name, root.summary);
@@ -91,7 +101,7 @@ std::string headline_without_failover(Findings const& found, Finding const& root
 }
 
 std::string headline_of_changes(Findings const& found) {
-    if (std::set<std::string> const absent = groups_on_their_way(found.status); !absent.empty())
+    if (std::set<std::string> const absent = groups_on_their_way(found); !absent.empty())
         return "changes are in progress; not online: " + some_groups(absent);
     std::string const clients = headline_for_clients(found);
     return clients.empty() ? "changes are in progress" : clients + ", and changes are in progress";
@@ -148,10 +158,12 @@ std::string headline_of(Findings const& found, Impact impact) {
 std::optional<bool> serves_clients(Findings const& found, Impact impact) {
     if (impact == Impact::starting || impact == Impact::no_permit) return std::nullopt;
     if (impact == Impact::none) return true;
-    if (impact == Impact::groups_offline || impact == Impact::waiting || !groups_on_their_way(found.status).empty() ||
+    if (impact == Impact::groups_offline || impact == Impact::waiting || !groups_on_their_way(found).empty() ||
         !headline_for_clients(found).empty())
         return false;
-    return has_only_old_reports(found) ? std::nullopt : std::optional(true);
+    // A check that is degraded or slow shows neither that clients are served nor that they are not.
+    bool const is_in_doubt = has_only_old_reports(found) || may_be_cut_off(found) || found.has(Cause::resource_unhealthy);
+    return is_in_doubt ? std::nullopt : std::optional(true);
 }
 
 }  // namespace clusterd::diagnosing

@@ -113,6 +113,8 @@ TEST(Clusterctl, StatusSaysWhatIsWrongAndWhatToDo) {
         s.groups[0].state = GroupState::failed;
         s.groups[0].resources[1].report.state = ResourceState::failed;
         s.groups[0].resources[1].report.message = "exit status 7\x1b[2J";
+        s.groups[0].resources[0].report.state = ResourceState::offline;  // It has never started on this node.
+        s.groups[0].resources[0].report.since_wall_ms -= 86'400'000;
     });
     std::string const out = run({"status", "--socket", daemon.socket()}).out;
     EXPECT_THAT(out, StartsWith("shop: 1 of 1 group not online (web-server failed), since 2025-11-24 16:00\n"));

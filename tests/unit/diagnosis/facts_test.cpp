@@ -171,6 +171,29 @@ TEST_F(Facts, WaitingWritesComeBeforeTheLostFailover) {
     EXPECT_EQ(diagnosis().serving, false);
 }
 
+TEST_F(Facts, TheWinnerOfADiskMayBeTheNodeThatIsCutOff) {
+    lose_peer();
+    EXPECT_EQ(diagnosis().serving, true);
+    status.facts.peer_writes_slot = true;
+    EXPECT_EQ(diagnosis().serving, std::nullopt);
+    status.warn(Cause::client_route, "The gateway does not respond.");
+    EXPECT_THAT(diagnosis().headline, ::testing::EndsWith("is cut off from beta and from clients"));
+    status.quorum.disk = "https://10.0.0.13:7781/office";
+    EXPECT_EQ(diagnosis().serving, true);
+}
+
+TEST_F(Facts, GroupsWithoutAReportAreNoOutage) {
+    for (GroupStatus& group : status.groups) {
+        group.owner = NodeIndex::b;
+        group.state = GroupState::unknown;
+        for (ResourceStatus& resource : group.resources) resource.report.state = ResourceState::unknown;
+    }
+    status.warn(Cause::sync_blocked, "TCP is blocked.");
+    EXPECT_THAT(diagnosis().headline, StartsWith("the state on beta is not known"));
+    EXPECT_EQ(diagnosis().serving, std::nullopt);
+    EXPECT_EQ(problems().size(), 1U);
+}
+
 TEST_F(Facts, AfterAForcedQuorumNothingAdvisesToJustBringThePeerBack) {
     lose_peer();
     status.old_copies["shop-data"].node = NodeIndex::b;

@@ -24,11 +24,15 @@ std::int64_t last_change(Status const& s) {
     return last;
 }
 
+// A resource that has never started on the new owner has been offline there since the boot, so only a group's last change counts.
 std::int64_t first_amiss(Status const& s) {
     std::int64_t first = 0;
-    for (auto const& g : s.groups)
+    for (auto const& g : s.groups) {
+        std::int64_t last = 0;
         for (auto const& r : g.resources)
-            if (is_amiss(g) && r.report.state != ResourceState::online && r.report.since_wall_ms > 0 && (first == 0 || r.report.since_wall_ms < first)) first = r.report.since_wall_ms;
+            if (is_amiss(g) && r.report.state != ResourceState::online) last = std::max(last, r.report.since_wall_ms);
+        if (last > 0 && (first == 0 || last < first)) first = last;
+    }
     return first;
 }
 
