@@ -210,6 +210,9 @@ class Machine(Commands):
         with open(self.console, "a") as log:  # the journal's end is about to be lost
             log.write("".join(self.whole_log().splitlines(True)[-200:]))
         self.collect_events()
+        self.lose_page_cache()
+
+    def lose_page_cache(self):
         self.disk.stop()
         self.down()
         self.disk.release()

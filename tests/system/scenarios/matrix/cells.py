@@ -19,8 +19,10 @@ REGULAR = {
         sync-port-reload/owner database-port/standby large-packets/both slow-disk/standby hung-disk/standby full-disk/owner
         killed/standby reloaded/owner""",
 }
-# The cells that are played but may fail, each with the reason.
-KNOWN_FAILURES = {}
+# The cells whose clients may go unserved during the fault, each with the reason. They must pass the other checks.
+KNOWN_FAILURES = dict.fromkeys((f"classic/{fault}/owner" for fault in ("drop", "deaf", "mute")),
+                               "An owner whose links all fail silently still wins the quorum disk.")
+KNOWN_FAILURES["classic/slow-disk/owner"] = "A slow path to a shared disk causes no failover, and the SMB client gives up."
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
 SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect")

@@ -8,7 +8,7 @@ from typing import Any
 
 from tools import LabError
 
-AGREEMENT_S, INTERVAL_S, NOTICEABLE_PAUSE_S = 30, 5, 3
+AGREEMENT_S, INTERVAL_S, NOTICEABLE_PAUSE_S, LONGEST_REQUEST_S = 30, 5, 3, 12
 
 
 class HeadlineWatch(threading.Thread):
@@ -34,7 +34,8 @@ class HeadlineWatch(threading.Thread):
             start = asked - AGREEMENT_S
             if start < self.began:
                 continue
-            pauses = [client.pauses(start, answered) for client in self.site.clients]
+            # A client may still wait for a request that it has sent before the service returned.
+            pauses = [client.pauses(start, min(time.time(), answered + LONGEST_REQUEST_S)) for client in self.site.clients]
             if diagnosis["serving"] is True and any(len(each) == 1 for each in pauses):
                 raise LabError(f"a client was not served for {AGREEMENT_S} s, but {node} said: {diagnosis['headline']}")
             # An outage that has just begun shows in the clients' next pause.

@@ -25,7 +25,8 @@ SHARES = pytest.mark.parametrize("name, share", [*HALVES, on("classic", slice(No
 
 
 def summary(cell, result):
-    outcome = "passed" if not result["failures"] else "known failure" if str(cell) in KNOWN_FAILURES else "FAILED"
+    is_known = str(cell) in KNOWN_FAILURES and all(each.startswith("check 2:") for each in result["failures"])
+    outcome = "passed" if not result["failures"] else "known failure" if is_known else "FAILED"
     figures = ", ".join(f"{name} {seconds:.1f} s" for name, seconds in sorted(result["figures"].items(), reverse=True))
     return "\n    ".join([f"CELL {cell}: {outcome} ({figures})", *result["failures"]])
 

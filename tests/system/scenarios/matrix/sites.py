@@ -68,6 +68,8 @@ class Site:
 
     def repair_disk(self, machine):
         """A filesystem that has met errors stays read-only, as on any machine."""
+        if not machine.on() and self.pair.options.machines == "containers":  # The errors have ended its first process.
+            machine.lose_page_cache()
         machine.power_cut(at_once=True)
         self.pair.boot(machine)
 
