@@ -80,7 +80,8 @@ class BareRoot:
         policy.write_text("#!/bin/sh\nexit 101\n")
         policy.chmod(0o755)
         self._run(root, *APT, "update")
-        self._run(root, *APT, "install", *PACKAGES)
+        # Unstable has a later libsodium, so it runs only the portable package, which brings its own.
+        self._run(root, *APT, "install", *(name for name in PACKAGES if (self.release, name) != ("sid", "libsodium23")))
         policy.unlink()
         folder = next(root.glob("usr/lib/*/libc.so.6")).parent
         for library in self.libraries:

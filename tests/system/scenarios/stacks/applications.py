@@ -48,7 +48,7 @@ class Lemp(Stack):
     """A word is read only if it has both its row and its upload."""
     packages, units = ("nginx", "php-fpm", "php-mysql", "mariadb-server", "logrotate"), ("nginx",)
     available = ("mariadb-backup",)
-    neighbour = "/var/www/archive"
+    neighbour, sql = "/var/www/archive", "mariadb"
     page = """<?php $db = new PDO('mysql:host=localhost;dbname=shop', 'shop', 'secret');
 if (isset($_POST['word'])) {
     $db->prepare('insert into words values (?)')->execute([$_POST['word']]);
@@ -63,8 +63,8 @@ foreach ($db->query('select word from words') as $row) echo @file_get_contents("
     def configure(self):
         self.alpha.write("/var/www/shop/index.php", self.page)
         self.alpha.sh(f"""{ADMINISTRATOR}; chown -R sammy: /var/www/shop; install -d -o www-data /var/www/shop/uploads
-            mariadb -e "create database shop; create table shop.words (word text);
-                        grant all on shop.* to shop@localhost identified by 'secret'" """)
+            {self.sql} -e "create database shop; create table shop.words (word text);
+                           create user shop@localhost identified by 'secret'; grant all on shop.* to shop@localhost" """)
         socket = self.alpha.sh("ls /run/php/php?*-fpm.sock").strip()
         self.enable_nginx_site("shop", "  root /var/www/shop;\n  index index.php;\n"
                                f"  location ~ \\.php$ {{ include snippets/fastcgi-php.conf; fastcgi_pass unix:{socket}; }}\n")
