@@ -115,7 +115,8 @@ private:
         std::string const command = argv[0] + " " + argv[argv[1] == "-d" ? 2 : 1];
         OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings_, until);
         if (result.succeeded()) return result.output;
-        if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package {}", command, result.error, machine::drbd_tools_package())};
+        if (result.end == OneShotResult::End::not_run)
+            return Error{fmt::format("{} can't be run: {}; install the package {}", command, result.error, machine::drbd_tools_package())};
         if (result.end != OneShotResult::End::exited) return Error{command + " timed out; see dmesg"};
         return Error{fmt::format("{} {}: {}", command, exit_in_words(result.wait_status), result.output)};
     }
