@@ -2,6 +2,7 @@
 
 #include "agents/moved_port.hpp"
 #include "agents/service_activity.hpp"
+#include "agents/unit_in_transit.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "config/attributes.hpp"
@@ -26,6 +27,7 @@ public:
     PatientAgent(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard)
         : plain_(std::move(plain)),
           moved_(check, resource, guard),
+          transit_(check, resource, patience_of(check)),
           resource_(resource.name),
           guard_(guard),
           patience_(patience_of(check)),
@@ -38,7 +40,7 @@ public:
         if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
     }
 
-    CheckOutcome check(Instant /*deadline*/) override { return moved_.review(port_, check_patiently()); }
+    CheckOutcome check(Instant /*deadline*/) override { return transit_.review(moved_.review(port_, check_patiently())); }
 
 private:
     CheckOutcome check_patiently() {
@@ -119,6 +121,7 @@ private:
 
     AgentPtr const plain_;
     MovedPort moved_;
+    UnitInTransit transit_;
     std::string const resource_;
     GuardClient& guard_;
     Duration const patience_, timeout_;

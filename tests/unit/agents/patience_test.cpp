@@ -1,7 +1,11 @@
 // A check with patience tells a slow server from one that hangs.
 #include "agents/patience.hpp"
+#include "agents/unit_in_transit.hpp"
 #include "clusterd/platform/net/connection.hpp"
+#include "clusterd/wire/unit_rules.hpp"
 #include "tests/unit/agents/servers.hpp"
+#include "tests/unit/os/support.hpp"
+#include "tests/unit/resources/fake_systemd.hpp"
 
 #include <gtest/gtest.h>
 
@@ -53,6 +57,27 @@ TEST_F(Patience, AServerThatLeavesItsClientsWaitingFails) {
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
     EXPECT_NE(outcome.message.find("doing no work"), std::string::npos) << outcome.message;
+}
+
+TEST(UnitInTransit, ExcusesAFailureWhileSystemdStopsOrStartsTheUnit) {
+    test::ScratchDirectory const folder;
+    FakeSystemd systemd(folder / "");
+    HealthSpec check;
+    check.attributes["unit-rules"] = unit_rules_json({});
+    ResourceSpec service;
+    service.attributes["unit"] = "web.service";
+    auto const result_in = [&systemd](UnitInTransit& transit, char const* state) {
+        {
+            std::lock_guard const lock(systemd.mutex);
+            systemd.is["ActiveState"] = state;
+        }
+        return transit.review({Health::failed, "refused"}).result;
+    };
+    UnitInTransit patient(check, service, std::chrono::hours(1)), impatient(check, service, Duration{0});
+    for (char const* state : {"deactivating", "inactive", "activating"}) EXPECT_EQ(result_in(patient, state), Health::unknown);
+    for (char const* state : {"active", "reloading", "failed"}) EXPECT_EQ(result_in(patient, state), Health::failed);
+    EXPECT_EQ(result_in(impatient, "inactive"), Health::unknown);
+    EXPECT_EQ(result_in(impatient, "inactive"), Health::failed);
 }
 
 }  // namespace
