@@ -198,7 +198,7 @@ Result<Done> plan_fence_devices(Answers const& answers, Plan& plan) {
 }
 
 bool tests_a_takeover(Plan const& plan) {
-    // systemd restarts a clusterd that is frozen for 10 s, so a longer permit would not expire during the test.
+    // The test interrupts the clients for a whole permit.
     if (plan.timing.permit > std::chrono::seconds(6)) return false;
     return plan.vote != ThirdVote::fence && !(plan.vote == ThirdVote::gateway && plan.shares_data);
 }

@@ -38,7 +38,7 @@ void survey_disk(Session& session) {
                                              path, disks[0].content)};
     if (session.plan.links.size() == 1)
         session.plan.warnings.emplace_back(
-            "The pair has only one link. If the owner's cable is unplugged, the owner can still win the "
+            "The pair has only one link. Unless the router answers pings, an owner that is cut off can still win the "
             "quorum disk, and clients then reach no node. Connect the machines with a second cable.");
     if (path.starts_with("/dev/sd") || path.starts_with("/dev/vd") || path.starts_with("/dev/xvd") || path.starts_with("/dev/nvme"))
         session.plan.warnings.push_back(path + " can be another disk after a reboot. Prefer the disk's path in /dev/disk/by-id.");
