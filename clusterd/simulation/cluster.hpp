@@ -319,6 +319,7 @@ struct Cluster {
     void resource_sticks(NodeIndex n, std::string const& resource, Ns until);  // fails, and can't be killed
     void network(NodeIndex n, bool well);
     void network(NodeIndex n, std::string const& name, bool well);
+    void router_is_silent(NodeIndex n) { deliver(machine(n), event::RouterSilence{true}); }
     void block(NodeIndex n, std::string const& resource, bool blocked);
     std::string obstacle(NodeIndex n, std::string const& resource) const;
     void resource_breaks(NodeIndex n, std::string const& resource);  // dies, and can't be started there any more

@@ -160,6 +160,7 @@ struct ResourceChanged {
 };
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
+struct RouterSilence { bool is_silent = false; };  // A router that usually answers has not done so since the node began to seek.
 struct PreconditionChanged { std::string resource; };  // The state of its interface has changed.
 // The state of a replicated resource's server, read just after `sampled`. It arrives before the end of the call that changed it.
 struct CopyObserved { std::string resource; Instant sampled; CopyState state; };
@@ -209,7 +210,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
                            event::ReplicaRestartOrdered, event::FailbackObjections,
-                           event::FinishingChanged, event::StorageObserved, event::WritesWait>;
+                           event::FinishingChanged, event::StorageObserved, event::WritesWait, event::RouterSilence>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

@@ -95,7 +95,7 @@ void Node::Impl::surround() {
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
     a.tiebreak = tiebreak.facts(leave.requested());
     a.may_rest = allows_rests(spec(), a.timing);
-    a.unfit = tiebreak.weigh_ability(networks);
+    a.unfit = tiebreak.weigh_ability(networks) || is_router_silent;
     // With a gateway, the node with fewer groups stops after an overlap. Groups that are being killed must not outweigh the peer's.
     bool const still_serves = membership.permitted(last) && !emergency.in_progress();
     if (a.tiebreak.kind == TiebreakerSpec::Kind::gateway && !still_serves) a.fitness.groups_online = 0;

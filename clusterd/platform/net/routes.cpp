@@ -190,6 +190,19 @@ std::optional<Route> find_colliding_route(Route const& route) {
     return {};
 }
 
+std::optional<Route> find_default_route() {
+    for (bool const v6 : {false, true}) {
+        std::optional<Route> best;
+        for (int const protocol : {RTPROT_BOOT, RTPROT_STATIC, RTPROT_RA, RTPROT_DHCP}) {
+            auto const routes = routes_of_protocol({IpAddress{.v6 = v6}, 0}, RT_TABLE_MAIN, static_cast<unsigned char>(protocol));
+            for (Route const& route : routes ? *routes : std::vector<Route>{})
+                if (route.gateway && (!best || route.metric < best->metric)) best = route;
+        }
+        if (best) return best;
+    }
+    return {};
+}
+
 Result<Done> remove_route(Route const& route) {
     auto const message = request_about(RTM_DELROUTE, 0, route);
     if (!message) return Error{message.error()};

@@ -43,6 +43,8 @@ Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table);
 Result<Done> add_route(Route const& route);
 // A route of this node that would make add_route() fail. Routing daemons' routes are not searched, because they may be very many.
 std::optional<Route> find_colliding_route(Route const& route);
+// One of this node's own default routes through a gateway, preferably for IPv4. Routing daemons' routes are not searched.
+std::optional<Route> find_default_route();
 // Whether packets to that address of the link are delivered to this node. It is true if the kernel cannot be asked.
 bool is_delivered_here(IpAddress const& address, int link);
 Result<Done> remove_route(Route const& route);  // gone already is done

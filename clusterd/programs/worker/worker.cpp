@@ -66,6 +66,7 @@ void Worker::step(Event const& event) {
     addresses_->after_step(now.mono);
     hooks_->after_step(event);
     quorum_->after_step();
+    router_.after_step(now.mono);
     live_links_->after_step();
     config_file_->after_step();
     duties_.after_step(node_.config(), node_.decision());

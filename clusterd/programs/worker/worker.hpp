@@ -12,6 +12,7 @@
 #include "clusterd/programs/worker/standby/managed_mounts.hpp"
 #include "clusterd/programs/worker/standby/managed_units.hpp"
 #include "clusterd/programs/worker/api/worker_api.hpp"
+#include "clusterd/programs/worker/votes/router_watch.hpp"
 
 #include <memory>
 #include <utility>
@@ -89,6 +90,7 @@ private:
     ClientConnections connections_{loop_, peer_, recorder_, counts_};
     Loop::HandlePtr trim_memory_;
     Scheduler scheduler_{loop_};
+    RouterWatch router_{loop_, node_, queue_};
     std::unique_ptr<Standby> standby_;
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<GuardState> guard_state_;

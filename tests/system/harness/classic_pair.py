@@ -58,4 +58,5 @@ def start(pair, xml):
 
 
 def smbclient(share, command, seconds=30):
-    return run(["timeout", seconds, "smbclient", "-U", "dora%secret", "-p", "445", f"//{SERVICE}/{share}", "-c", command]).stdout
+    return run(["timeout", seconds, "smbclient", "-U", "dora%secret", "-p", "445", "-t", seconds, f"//{SERVICE}/{share}",
+                "-c", command], timeout=seconds + 30).stdout

@@ -342,6 +342,33 @@ TEST_F(DiskRace, AnOwnerThatLosesItsCarrierWithTheLinksLoses) {
     }
 }
 
+TEST_F(DiskRace, TheOwnerLosesOnlyIfItAloneHasLostTheRouter) {
+    for (int round = 0; round < 30; ++round) {
+        pair = std::make_unique<Cluster>(sim::Setup{.config = sample_config(timing_of("default"), nullptr)});
+        for (NodeIndex const node : {first_node, second_node}) pair->power_on(node);
+        run(5 * one_second + 7 * ms * round);
+        bool const owner_is_cut_off = round % 3 != 1, standby_is_cut_off = round % 3 != 0;
+        pair->conditions.nothing_may_stop = standby_is_cut_off;
+        cut_links(true);
+        if (owner_is_cut_off) pair->router_is_silent(first_node);
+        if (standby_is_cut_off) pair->router_is_silent(second_node);
+        run(3 * one_second);
+        EXPECT_TRUE(runs(standby_is_cut_off ? first_node : second_node, "web-ip")) << round;
+    }
+}
+
+TEST_F(DiskRace, AnOwnerWithoutItsRouterOutlivesItsStandby) {
+    pair = std::make_unique<Cluster>(sim::Setup{.config = sample_config(timing_of("default"), nullptr)});
+    for (NodeIndex const node : {first_node, second_node}) pair->power_on(node);
+    run(5 * one_second);
+    switch_off(second_node);
+    pair->router_is_silent(first_node);
+    for (int step = 0; step < 300; ++step) {
+        run(10 * ms);
+        ASSERT_TRUE(runs(first_node, "web-ip")) << step;
+    }
+}
+
 class GatewayVote : public TiebreakPair {
 protected:
     void start(std::function<void(Spec&)> const& change = {}) { TiebreakPair::start(TiebreakerSpec::Kind::gateway, change); }

@@ -12,17 +12,13 @@ REGULAR = {
         heartbeat-port/standby sync-port/standby mirror-port/standby witness-port/owner large-packets/both slow-disk/standby
         hung-disk/standby hung-disk/owner failing-disk/standby full-disk/standby killed/owner restarted/standby reloaded/both
         open-key-reload/owner drbd-disconnect/owner""",
-    "classic": """power-cut/owner power-cut/both reboot/standby freeze/owner one-cable/owner cable/owner link/both
+    "classic": """power-cut/owner power-cut/both reboot/standby freeze/owner one-cable/owner cable/owner drop/owner link/both
         sync-port/standby large-packets/both hung-disk/vote failing-disk/vote failing-disk/owner hung-disk/standby killed/owner
         full-disk/owner""",
     "containers": """power-cut/owner power-cut/standby reboot/both freeze/standby cable/owner drop/vote mute/standby
         sync-port-reload/owner database-port/standby large-packets/both slow-disk/standby hung-disk/standby full-disk/owner
         killed/standby reloaded/owner""",
 }
-# The cells whose clients may go unserved during the fault, each with the reason. They must pass the other checks.
-KNOWN_FAILURES = dict.fromkeys((f"classic/{fault}/owner" for fault in ("drop", "deaf", "mute")),
-                               "An owner whose links all fail silently still wins the quorum disk.")
-KNOWN_FAILURES["classic/slow-disk/owner"] = "A slow path to a shared disk causes no failover, and the SMB client gives up."
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
 SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect")
@@ -81,8 +77,7 @@ def regular_cells(pair):
 def overlapping_cell(pair, seed):
     """Two faults with different targets."""
     choices = random.Random(f"{pair} {seed}")
-    blows = [cell.blows[0] for cell in all_cells(pair)
-             if str(cell) not in KNOWN_FAILURES and cell.blows[0][0] not in SOLITARY_FAULTS]
+    blows = [cell.blows[0] for cell in all_cells(pair) if cell.blows[0][0] not in SOLITARY_FAULTS]
     return Cell(pair, tuple(choices.choice([blow for blow in blows if blow[1] == target])
                             for target in choices.sample(("owner", "standby", "vote"), 2)))
 

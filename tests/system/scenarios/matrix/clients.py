@@ -120,11 +120,11 @@ class Client(threading.Thread):
 
 
 class ShareClient(Client):
-    interval_s = 1
+    interval_s, patience_s = 1, 10
 
     def write(self, number):
         socket.create_connection((SERVICE, 445), timeout=0.5).close()
-        smbclient(self.name, f"put /etc/debian_version note-{number}", 10)
+        smbclient(self.name, f"put /etc/debian_version note-{number}", self.patience_s)
         return ""
 
     def read(self):

@@ -11,7 +11,7 @@ from harness.output import announce, say
 from harness.pair import Pair
 from plugins.fixtures import logs_of, options_of
 from plugins.ledger import digest_of_programs
-from scenarios.matrix.cells import KNOWN_FAILURES, Cell, all_cells, matching, overlapping_cell, regular_cells
+from scenarios.matrix.cells import Cell, all_cells, matching, overlapping_cell, regular_cells
 from scenarios.matrix.judge import Play, await_redundancy, await_service
 from scenarios.matrix.sites import SITES
 
@@ -25,8 +25,7 @@ SHARES = pytest.mark.parametrize("name, share", [*HALVES, on("classic", slice(No
 
 
 def summary(cell, result):
-    is_known = str(cell) in KNOWN_FAILURES and all(each.startswith("check 2:") for each in result["failures"])
-    outcome = "passed" if not result["failures"] else "known failure" if is_known else "FAILED"
+    outcome = "FAILED" if result["failures"] else "passed"
     figures = ", ".join(f"{name} {seconds:.1f} s" for name, seconds in sorted(result["figures"].items(), reverse=True))
     return "\n    ".join([f"CELL {cell}: {outcome} ({figures})", *result["failures"]])
 
