@@ -43,6 +43,7 @@ void MirrorCourse::observe(Instant now, MirrorSight const& sight, MirrorFacts co
     suspended_since_ = sight.is_primary && sight.is_suspended && !sight.is_connected ? std::min(suspended_since_, now) : forever;
     alone_since_ = sight.stands_alone ? std::min(alone_since_, now) : forever;
     if (sight.is_connected || sight.is_primary || !facts.has_peer) failed_connections_ = 0;
+    has_begun_to_discard_ = has_begun_to_discard_ && sight.has_proof;
     is_split_ = failed_connections_ >= most_failed_connections && (is_split_ || sight.stands_alone);
     if (pace_ != StandbyPace::given_up || !sight.stands_alone || !sight.is_primary)
         pace_ = sight.is_too_slow ? StandbyPace::slow : StandbyPace::normal;
@@ -83,14 +84,18 @@ void MirrorCourse::note_healthy_standby() {
 }
 
 MirrorSteps MirrorCourse::reconnect(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
-    if (alone_since_ > now - (is_split_ ? split_mirror_pause : mirror_step_pause)) return {};
     if (!sight.has_disk || !facts.has_peer || facts.is_in_maintenance) return {};
+    bool const discards = !sight.is_primary && sight.has_proof && facts.is_marked && !facts.is_owner;
+    // DRBD's own attempt would end in a split brain, and only a new attempt can discard.
+    bool const connects_in_vain = discards && facts.is_committed && !sight.stands_alone && !sight.is_connected;
+    if (connects_in_vain && !std::exchange(has_begun_to_discard_, true)) return {MirrorAct::disconnect};
+    if (alone_since_ > now - (is_split_ ? split_mirror_pause : mirror_step_pause)) return {};
     if (pace_ == StandbyPace::given_up && suspended_since_ > now - longest_chosen_suspension)
         return {.tests_standby = !pause_.lasts(now) && takes_turn(last_test_, now, standby_test_pause)};
     if (!facts.is_committed || (sight.is_primary && !facts.is_owner)) return {};
     alone_since_ = now;
     ++failed_connections_;
-    bool const discards = !sight.is_primary && sight.has_proof && facts.is_marked && !facts.is_owner;
+    has_begun_to_discard_ = discards;
     return {discards ? MirrorAct::discard : MirrorAct::connect};
 }
 

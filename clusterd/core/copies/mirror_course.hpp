@@ -85,7 +85,7 @@ private:
     std::string mark_before_look_;
     Instant last_act_ = long_ago, last_command_ = long_ago, last_test_ = long_ago;
     int failed_connections_ = 0;
-    bool is_split_ = false;
+    bool is_split_ = false, has_begun_to_discard_ = false;
     StandbyPace pace_ = StandbyPace::normal;
     RejoinPause pause_;
 };

@@ -115,6 +115,12 @@ TEST_F(MirrorDisks, TheNodeIdsAreThoseThatDrbdadmDerives) {
     }
 }
 
+TEST(MirrorSettings, DrbdNoticesALossBeforeALongPermitEnds) {
+    for (auto const& [permit_ms, tenths] : {std::pair(1000, 10), {3000, 20}, {4000, 20}, {6000, 40}, {60000, 200}})
+        EXPECT_THAT(drbd_file_text(sample_record(), {.permit_ms = permit_ms}, {"alpha", "clusterctl", false}),
+                    testing::HasSubstr("ping-timeout " + std::to_string(tenths) + ";"));
+}
+
 // A released peer has no verify-alg, and DRBD would refuse to connect to it.
 TEST(MirrorSettings, TheResyncRateYieldsToTheAdministratorsAndNoChecksumIsStored) {
     auto const text = [](char const* common) {

@@ -66,6 +66,17 @@ TEST(MirrorCourse, ChangesAreDiscardedOnlyWithProofAndACommittedMark) {
     }
 }
 
+TEST(MirrorCourse, AFormerOwnerDoesNotWaitForDrbdToRefuseIt) {
+    Half half{{.has_disk = true, .has_proof = true}, {.is_committed = true, .has_peer = true}};
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+    half.facts.is_marked = true;
+    EXPECT_EQ(half.step().act, MirrorAct::disconnect);
+    half.sight.stands_alone = true;
+    EXPECT_EQ(half.acts_within(3s), Acts{MirrorAct::discard});
+    half.sight.stands_alone = false;
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+}
+
 TEST(MirrorCourse, AStandbyThatIsRefusedAgainAndAgainAsksForAPerson) {
     Half half{{.has_disk = true, .stands_alone = true}, {.is_committed = true, .is_marked = true, .has_peer = true}};
     EXPECT_EQ(half.acts_within(1min), Acts{MirrorAct::connect});

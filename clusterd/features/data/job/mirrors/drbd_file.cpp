@@ -52,8 +52,10 @@ std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const&
     auto const node_id = [&machine](int id) { return machine.version_9 ? fmt::format(" node-id {};", id) : ""; };
     MirrorLink const link = link_in_use(record, surroundings);
     // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds. It sends its ping
-    // after a second of silence. Without socket-check-timeout, each new connection would also wait that long.
-    std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100 - 10, 10, 200);
+    // after one to two seconds of silence. Without socket-check-timeout, each new connection would also wait that long.
+    std::int64_t const permit_tenths = surroundings.permit_ms / 100;
+    std::int64_t const ping_tenths = std::max(std::clamp<std::int64_t>(permit_tenths - 10, 10, 20),  // A short permit needs slack.
+                                              std::min<std::int64_t>(permit_tenths - 20, 200));
     char const* const fencing = with_fencing ? " fencing resource-and-stonith;" : " fencing dont-care;";
     std::string const rates = resync_settings(machine.common);
     return fmt::format(

@@ -62,12 +62,15 @@ public:
 
     void watch_once() {
         while (auto const line = channel_.try_receive()) obey(value_or_throw(parse_mirror_order(*line)).act);
-        bool const is_unsettled = release_.lasts() || events_.fd() < 0;
+        bool const is_unsettled = release_.lasts() || events_.fd() < 0 || has_just_changed_;
         Instant const look_due = looked_ + (is_unsettled ? unsettled_look_pace : settled_look_pace);
         std::array<pollfd, 2> inputs{{{channel_.fd(), POLLIN, 0}, {events_.fd(), POLLIN, 0}}};
         ::poll(inputs.data(), inputs.size(), ms_left(sends_writes() ? std::min(look_due, sampled_ + write_sample_pace) : look_due));
         if (boot_now() >= look_due) events_.start(mirror_);
-        if ((inputs[1].revents != 0 && events_.has_news()) || boot_now() >= look_due) look();
+        if (bool const has_news = inputs[1].revents != 0 && events_.has_news(); has_news || boot_now() >= look_due) {
+            has_just_changed_ = has_news;
+            look();
+        }
         if (sends_writes() && boot_now() >= sampled_ + write_sample_pace) sample_writes();
         if (MirrorSight const seen = sight(); std::exchange(told_, seen) != seen) channel_.send(mirror_json(seen));
     }
@@ -169,6 +172,7 @@ private:
     MirrorState state_;
     MirrorSight told_;
     Instant looked_ = long_ago;
+    bool has_just_changed_ = false;  // The last of several quick changes may come without a line.
 
     DiskCounters counters_;
     StandbyCost cost_;
