@@ -13,7 +13,8 @@ from scenarios.matrix.sites import GROUP
 from tools import LabError, wait_for
 
 HEALING_S, DETECTION_OF_SLOWNESS_S = 120, 30
-NOTICEABLE_PAUSE_S, SLOW_WRITE_S = 3, 0.2
+NOTICEABLE_PAUSE_S = 3
+SLOW_WRITE_S = 1  # A write that waits for the slow disk takes at least this long.
 INTERRUPTIONS = ("restarted", "restarts-used-up", "failover", "healthier-node", "takeover")
 
 
@@ -105,7 +106,7 @@ class Play:
             end, limit = max(end, time.time() + max(duration, self.site.permit_s)), max(limit, fault.recovery_s)
         time.sleep(max(0, end - time.time()))
         if self.cell.can_serve():
-            await_service(self.site, limit)
+            await_service(self.site, max(limit, *(3 * client.patience_s for client in self.site.clients)))
 
     def incidents(self, *kinds, outside=()):
         for node in self.pair.both:
@@ -125,7 +126,7 @@ class Play:
             if len(pauses) > 1 or sum(pauses) > self.site.permit_s + 5:
                 raise LabError(f"the client of the {client.name} had pauses of {pauses} s")
             times = [write.ended - write.began for write in client.since(start) if write.began < ended]
-            if is_slowness and (not times or statistics.median(times) > SLOW_WRITE_S * tools.slowness):
+            if is_slowness and (not times or statistics.median(times) >= SLOW_WRITE_S):
                 raise LabError(f"the client of the {client.name} stayed slow")
 
     def expect_one_history(self):

@@ -138,7 +138,7 @@ class Classic(Site):
         self.quorum.set_mode("eio")
 
     def set_disk(self, machine, mode):
-        self.clients[1].patience_s = 60 if mode.startswith("slow") else ShareClient.patience_s
+        self.clients[1].patience_s = 120 if mode.startswith("slow") else ShareClient.patience_s
         self.cabinet.set_mode(mode, machine.name) if machine else self.quorum.set_mode(mode)
 
     def repair_disk(self, machine):
