@@ -1,0 +1,79 @@
+"""A pair of the last release has a mirror, copies and a replicated database. It is upgraded while clients write to it."""
+import shutil
+
+import pytest
+
+from harness.network import SERVICE
+from harness.output import announce
+from harness.packages import package_of
+from harness.protect_steps import patiently, settle
+from scenarios.databases.stored import install_notes
+from scenarios.matrix.clients import Client
+from scenarios.matrix.judge import await_redundancy, await_service
+from scenarios.matrix.sites import Site
+
+DRAFTS = "[Service]\nType=exec\nExecStart=/bin/sleep infinity\nStateDirectory=drafts\n[Install]\nWantedBy=multi-user.target\n"
+
+
+class ReleasedPair(Site):
+    def build(self):
+        alpha = self.pair.alpha
+        alpha.write("/etc/systemd/system/drafts.service", DRAFTS)
+        install_notes(alpha)
+        alpha.sh("systemctl enable --now drafts; echo kept >/var/lib/drafts/word")
+        self.pair.flush()
+        self.pair.setup("--protect", "notes", "--storage", "mirror")
+        alpha.clusterctl("protect drafts --address 10.0.0.101 --storage copy --no-test --yes")
+        xml = alpha.clusterctl("show config")
+        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "<postgres ", SERVICE)) and "defaults=" not in xml
+        return [Client("files"), Client("rows")]
+
+    def audit(self, owner):
+        for group in ("notes", "drafts"):
+            self.pair.await_online(group, on=owner, limit=300)
+        await_service(self, 180)
+        for client in self.clients:
+            written = {write.number for write in client.writes}
+            assert written <= patiently(f"the {client.name}", client.read)
+        assert owner.sh("cat /var/lib/drafts/word") == "kept\n"
+
+    def move_all_to(self, node):
+        await_redundancy(self, 300)
+        settle(node)
+        for group in ("notes", "drafts"):
+            node.clusterctl("--timeout", "5min", "move", group, node.name)
+        self.audit(node)
+
+
+def install(node, package):
+    shutil.copy(package, node.shared / "clusterd.deb")
+    node.sh("dpkg --install /host/clusterd.deb; sync")
+
+
+@pytest.mark.load(1)
+@pytest.mark.pair(machines="uml", release="bare", storage="mirror", vote="disk", stage="off",
+                  installed=("python3", "python3-psycopg2", "postgresql"))
+def test_upgrade_and_power_cut(older, pair):
+    alpha, beta = pair.both
+    for node in pair.both:
+        shutil.copy(package_of(older), node.root + "/root/clusterd.deb")
+    pair.install_and_boot()
+    site = ReleasedPair(pair)
+    for standby in (beta, alpha):
+        announce(f"The upgrade of {standby.name}")
+        version = standby.sh("clusterd --version")
+        install(standby, pair.package)
+        assert standby.sh("clusterd --version") != version
+        standby.systemctl("restart", "clusterd", timeout=300)
+        site.move_all_to(standby)
+    announce("The new defaults")
+    await_redundancy(site, 300)
+    alpha.clusterctl("apply --new-defaults")
+    assert 'defaults="0.6"' in beta.clusterctl("show config")
+    await_redundancy(site, 300)
+    settle(alpha)
+    announce("A power cut")
+    alpha.power_cut()
+    site.audit(beta)
+    pair.boot(alpha)
+    site.move_all_to(alpha)
