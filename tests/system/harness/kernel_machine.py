@@ -121,10 +121,11 @@ class KernelMachine(Machine):
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=self.enter_cgroups, start_new_session=True)
         self.init = identity(self.nspawn.pid)
 
+    def has_booted(self):
+        return any('"UNIT":"multi-user.target"' in line for line in self._reported("journal")[self.earlier_entries:])
+
     def await_boot(self):
-        def has_booted():
-            return any('"UNIT":"multi-user.target"' in line for line in self._reported("journal")[self.earlier_entries:])
-        wait_for(f"{self.name} to have booted", lambda: not self.on() or (has_booted() and self._connect()), limit=400, every=0.3)
+        wait_for(f"{self.name} to have booted", lambda: not self.on() or (self.has_booted() and self._connect()), 400, every=0.3)
         if not self.on():
             raise LabError(f"{self.name} did not boot: {self.console_tail(60)}")
         self.systemctl("is-active", "report-mounts")
