@@ -1,5 +1,5 @@
-// With a quorum disk, this tells the core if the default router has fallen silent together with the peer. The disk needs no network,
-// so a node that is cut off would otherwise win it (protocol.md, "Who goes first").
+// With a quorum disk, this tells the core if the default router has fallen silent together with the peer. The disk needs no
+// network, so a node that is cut off would otherwise win it (protocol.md, "Who goes first").
 #pragma once
 
 #include "clusterd/adapters/link/pinger.hpp"
