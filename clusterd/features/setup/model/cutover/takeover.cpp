@@ -3,6 +3,7 @@
 #include "clusterd/features/setup/model/cutover/cutover.hpp"
 #include "clusterd/operations/procedures/machine_steps.hpp"
 #include "clusterd/wire/actions/units.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
