@@ -66,7 +66,7 @@ std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
     std::vector<Concern> out;
     for (auto& finding : diagnosis_at(s, now_ms).findings)
         if (!more_direct_report(s, finding)) out.push_back(concern_of(std::move(finding)));
-    std::ranges::stable_partition(out, [](Concern const& each) { return each.finding.cause == Cause::quorum_forced; });
+    std::ranges::stable_sort(out, {}, [](Concern const& each) { return each.finding.cause != Cause::quorum_forced; });
     return out;
 }
 
