@@ -58,7 +58,8 @@ class Pair(contextlib.ExitStack):
         """Only benchmarks turn `watched` off."""
         super().__init__()
         self.bin_dir, self.options, self.logs, self.watched = os.path.realpath(bin_dir), Options(**options), logs, watched
-        self.package, self.kind = package, MACHINES[self.options.machines]
+        self.package = self.given_package = package
+        self.kind = MACHINES[self.options.machines]
         self.nodes, self.machines, self.disks, self.probes, self.unused_disks = {}, {}, {}, [], []
         self.incidents, self.verdicts, self.has_failed = Incidents(), Verdicts(), False
         self.expecting = self.incidents.expecting

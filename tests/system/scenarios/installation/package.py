@@ -43,11 +43,12 @@ def put(world, package):
 
 
 def bare(world):
-    package = package_of(world.bin_dir, lists_libraries=True)
+    package = world.given_package or package_of(world.bin_dir, lists_libraries=True)
     needs = run(["dpkg-deb", "-f", package, "Depends"]).stdout
     expect("libcurl4" in needs, "a dependency on libcurl4, which is loaded and not linked", needs)
     put(world, package)
-    world.newer_package = package_of(world.bin_dir, 2)
+    revision = run(["dpkg-deb", "-f", package, "Version"]).stdout.rpartition("-")[2]
+    world.newer_package = package_of(world.bin_dir, int(revision) + 1)
     world.boot()
     for node in world.nodes.values():
         known = node.run(["dpkg-query", "-W", "clusterd"], check=False)
