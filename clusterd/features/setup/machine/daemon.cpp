@@ -15,6 +15,7 @@
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/wire/actions/setup/daemon.hpp"
+#include "config/resource_types/data_layout.hpp"
 #include "config/text/values.hpp"
 
 namespace clusterd::procedures {
@@ -23,7 +24,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A stopped clusterd leaves its address firewall and its drop-ins in place on purpose.
+// A stopped clusterd leaves its address firewall, its drop-ins and their companion units in place on purpose.
 void remove_daemon_leftovers() {
     os::ProgramResult const tables = os::run_program({"nft", "list", "tables"}, {.timeout = std::chrono::seconds(30)});
     for (std::string_view const line : split_lines(tables.out)) {
@@ -40,6 +41,8 @@ void remove_daemon_leftovers() {
                     value_or_stop(os::release_kept_unit(unit.stem(), file.filename()));
                     unit_files::remove_drop_in(file);
                 }
+    for (fs::path const& unit : unit_files::entries_of_directory(unit_files::unit_directories()[1]))
+        if (unit.filename().string().starts_with("clusterd-hold-")) fs::remove_all(unit);
     value_or_stop(systemctl::order({"stop", unit_files::shutdown_target}));
     fs::remove_all("/run/clusterd");
     // The package's own files there would otherwise be missing until the next boot.
@@ -53,6 +56,15 @@ void stop_daemon() {
         value_or_stop(systemctl::order({"reset-failed", daemon_unit}));
 }
 
+// A seal that was lifted leaves its lock file.
+void remove_unused_data_directory() {
+    fs::path const folder = data_directory;
+    ::rmdir((folder / "sealed").c_str());
+    if (unit_files::entries_of_directory(folder) != std::vector{folder / "locks"}) return;
+    fs::remove_all(folder / "locks");
+    ::rmdir(folder.c_str());
+}
+
 void erase_state(EraseState const& action) {
     // Somebody may have started the daemon since an earlier undo stopped it.
     stop_daemon();
@@ -62,6 +74,7 @@ void erase_state(EraseState const& action) {
         value_or_stop(os::sync_directory_of(entry));
     }
     if (!action.keep_directory) ::rmdir(usual_state_directory);
+    remove_unused_data_directory();
     remove_daemon_leftovers();
 }
 

@@ -11,6 +11,7 @@
 #include "clusterd/wire/actions/databases.hpp"
 #include "clusterd/wire/actions/packages.hpp"
 #include "clusterd/wire/actions/parts.hpp"
+#include "clusterd/wire/actions/setup/daemon.hpp"
 #include "clusterd/wire/job_lines.hpp"
 
 #include <sys/socket.h>
@@ -61,6 +62,7 @@ void offer_job_actions(procedures::Performer& performer) {
         return machine::perform_database_request(
             {.step = DatabaseStep::audit, .server = given.server, .root_password = given.root_password, .needs = given.needs});
     });
+    performer.offer<UnsealMountPoints>([](auto const& given) { answer_of_job("seals", pack(given.except)); });
     performer.offer<FindLeftState>([](auto const& given) { return protect::state_of_units(given.units); });
 }
 

@@ -45,6 +45,7 @@ CLUSTERD_MESSAGE(InitVote, (vote, cluster, overwrite));
 CLUSTERD_MESSAGE(EraseVote, (vote, uuid, remove_file));
 CLUSTERD_MESSAGE(ClaimState, ());
 CLUSTERD_MESSAGE(EraseState, (keep_directory));
+CLUSTERD_MESSAGE(UnsealMountPoints, (except));
 CLUSTERD_MESSAGE(StartDaemon, ());
 CLUSTERD_MESSAGE(StopDaemon, ());
 CLUSTERD_MESSAGE(AwaitPeerStop, (address));

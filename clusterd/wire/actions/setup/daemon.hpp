@@ -72,6 +72,13 @@ struct EraseState {
     bool keep_directory = false;
 };
 
+// Lifts the seals of the filesystems' mount points.
+struct UnsealMountPoints {
+    static constexpr char const* name = "unseal_mount_points";
+    using Reply = NoReply;
+    Texts except = {};
+};
+
 // ---- The steps note the inverses of these.
 
 // Unless its unit is enabled by then, clusterd stops when the helper ends, even if the helper is killed.

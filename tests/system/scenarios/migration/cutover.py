@@ -69,6 +69,19 @@ def test_reboots(pair, manager):
     expect_only(pair, manager, "clusterd")
 
 
+def test_undo_without_a_pair(pair, manager):
+    """No daemon sees the groups leave the configuration, so the command itself must lift the seals of their mount points."""
+    enter(pair.alpha, command(manager, "--no-test"))
+    for node in reversed(pair.both):
+        node.systemctl("stop", "clusterd")
+    if manager == "pacemaker":
+        expect(" /srv/site proc " in pair.beta.sh("cat /proc/mounts"), "a seal on beta", "none")
+    enter(pair.alpha, UNDO)
+    expect_only(pair, manager, "clusterd")
+    for node in pair.both:
+        expect(" /srv/site proc " not in node.sh("cat /proc/mounts"), f"no seal on {node.name}", "a seal")
+
+
 def test_failed_step(pair, manager):
     alpha, beta = pair.both
     if manager == "keepalived":

@@ -2,6 +2,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/setup/model/cutover/cutover.hpp"
 #include "clusterd/operations/procedures/machine_steps.hpp"
+#include "config/file_sets.hpp"
 #include "config/parse.hpp"
 
 #include <fmt/format.h>
@@ -60,6 +61,24 @@ SealedConfiguration seal_configuration(Cutover const& cutover) {
     return sealed;
 }
 
+Texts mount_points_of(Spec const& spec, GroupNames const& groups) {
+    Texts points;
+    for (ResourceSpec const& resource : in_start_order(spec, groups))
+        if (resource.type == "filesystem") points.push_back(plain_path(resource.attributes.at("mount")));
+    return points;
+}
+
+// The old manager's agent would take a seal for its mounted filesystem.
+bool unseal_mount_points(Cutover const& cutover, Texts const& except) {
+    bool are_open = true;
+    for (auto const& node : cutover.pair.nodes)
+        if (auto const failure = cutover.pair.attempt([&] { node->perform(UnsealMountPoints{except}); })) {
+            cutover.pair.warn(fmt::format("A mount point on {} may still be sealed: {}", node->name, failure->message));
+            are_open = false;
+        }
+    return are_open;
+}
+
 // If the daemons accept no new configuration, for example on a full disk, the rest is left to remove_daemons().
 void give_groups_up(Cutover& cutover) {
     bool const may_bridge = old_manager_is_blocked(cutover);
@@ -77,6 +96,8 @@ void give_groups_up(Cutover& cutover) {
         confirm_on_both_nodes(cutover, batch, false);
         if (!cutover.pair.obstacle_to([&] { apply_stage(cutover, with_only_groups(running.xml, remaining)); }).empty()) return;
         confirm_on_both_nodes(cutover, batch, true);
+        bool const has_mounts = !mount_points_of(running.spec, batch).empty();
+        if (has_mounts && !unseal_mount_points(cutover, mount_points_of(running.spec, remaining))) return;
         if (may_bridge && one_by_one) cutover.old->bridge(batch);
     }
     if (may_bridge && !one_by_one)
@@ -88,6 +109,7 @@ void remove_daemons(Cutover const& cutover) {
     for (auto const& node : cutover.pair.nodes) run_on(*node, {"systemctl", "stop", "clusterd.service"});
     // The unit ignores the result of its own clean-up, which fails if a process, mount or address is left.
     for (auto const& node : cutover.pair.nodes) run_on(*node, {"/usr/sbin/clusterd", "--node", node->name, "--clean-up"});
+    unseal_mount_points(cutover, {});
     for (auto const& node : cutover.pair.nodes) {
         // Without this file, clusterd cannot start the groups from an empty state.
         remove_on(*node, {configuration_path});
