@@ -1,3 +1,4 @@
+#include "clusterd/adapters/hosts/hosts.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"

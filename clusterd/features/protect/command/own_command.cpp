@@ -2,11 +2,12 @@
 #include "config/text/words.hpp"
 
 #include <fstream>
+#include <vector>
 
 namespace clusterd::tool::protect {
 
 std::string own_command_with(std::string const& option, std::string const& value, bool replaces) {
-    Texts words{"clusterctl"};
+    std::vector<std::string> words{"clusterctl"};
     std::ifstream line("/proc/self/cmdline");
     std::string previous;
     std::getline(line, previous, '\0');

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/os/run_program.hpp"
+#include "config/text/values.hpp"
 
 #include <filesystem>
 

@@ -5,6 +5,7 @@
 // descriptor takes up to 20 ms, which would delay the replacement of a killed worker.
 #pragma once
 
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/loop/loop.hpp"

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/node/node.hpp"
 #include "clusterd/features/data/duty/data_requests.hpp"
 #include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
