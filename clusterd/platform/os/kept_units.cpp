@@ -26,13 +26,13 @@ bool has_kept_condition(std::string const& unit) {
                                [](auto const& file) { return file.filename().string().starts_with(unit_files::drop_in_prefix); });
 }
 
-BootLinks boot_links_except(std::vector<std::string> const& names) {
+BootLinks boot_links() {
     BootLinks links;
+    std::error_code error;
     for (auto const& folder : unit_files::entries_of_directory(unit_files::unit_directories().front()))
         if (folder.extension() == ".wants" || folder.extension() == ".requires")
             for (auto const& link : unit_files::entries_of_directory(folder))
-                if (std::error_code error; std::ranges::count(names, link.filename().string()) == 0)
-                    links[link] = std::filesystem::read_symlink(link, error);
+                links[link] = std::filesystem::read_symlink(link, error);
     return links;
 }
 
@@ -59,25 +59,41 @@ std::vector<std::string> install_setting(std::string_view unit_text, std::string
 
 // A new alias of a running unit can make systemd 257 and older forget at its next reload that the unit runs, and then crash
 // (https://github.com/systemd/systemd/issues/14141). Such a unit therefore gets only the links that start it.
-Result<Done> enable_without_new_alias(std::string const& unit) {
+Result<Done> enable_without_new_alias(std::string const& unit, std::string& report) {
     std::string const text = systemctl::run({"cat", "--", unit}).out;
     auto const is_known = [](std::string const& alias) {
         auto const id = systemctl::property(alias, "Id");
         return id && *id != alias;
     };
     if (std::ranges::all_of(install_setting(text, "Alias"), is_known))
-        return systemctl::order({"enable", "--no-reload", "--", unit});
+        return systemctl::reported_order({"enable", "--no-reload", "--", unit}, report);
     if (install_setting(text, "WantedBy").empty() && install_setting(text, "RequiredBy").empty())
         return Error{"only its alias would enable the unit"};
     for (auto const& [setting, verb] : {std::pair("WantedBy", "add-wants"), std::pair("RequiredBy", "add-requires")})
         for (std::string const& target : install_setting(text, setting))
-            if (auto added = systemctl::order({verb, "--no-reload", "--", target, unit}); !added) return added;
+            if (auto added = systemctl::reported_order({verb, "--no-reload", "--", target, unit}, report); !added) return added;
     return Done{};
+}
+
+// systemctl also changes the units in Also=. A link that it has not reported was changed by somebody else meanwhile, such as apt.
+void restore_links_of_other_units(std::vector<std::string> const& names, BootLinks const& before, std::string const& report) {
+    auto const is_side_effect = [&](std::filesystem::path const& link) {
+        return std::ranges::count(names, link.filename().string()) == 0 && report.find(link.string()) != std::string::npos;
+    };
+    std::error_code error;
+    for (auto const& [link, target] : boot_links())
+        if (!before.contains(link) && is_side_effect(link)) std::filesystem::remove(link, error);
+    for (auto const& [link, target] : before) {
+        if (!is_side_effect(link)) continue;
+        std::filesystem::create_directory(link.parent_path(), error);
+        std::filesystem::create_symlink(target, link, error);
+    }
 }
 
 Result<Done> change_boot_links(std::vector<std::string> const& names, bool enables) {
     if (has_units_of_a_test()) return Done{};
-    BootLinks const others = boot_links_except(names);
+    BootLinks const before = boot_links();
+    std::string report;
     Result<Done> result = Done{};
     for (std::string const& name : names) {
         ProgramResult const asked = systemctl::run({"is-enabled", "--", name});
@@ -86,16 +102,14 @@ Result<Done> change_boot_links(std::vector<std::string> const& names, bool enabl
         if (asked.code < 0 && needs_systemctl) result = Error{"systemctl is-enabled: " + asked.failure};
         if (enables ? trim(asked.out) != "disabled" && trim(asked.out) != "linked" : trim(asked.out) != "enabled") continue;
         if (!enables) unit_files::keep_aliases(name);
-        auto const done = enables ? enable_without_new_alias(name) : systemctl::order({"disable", "--no-reload", "--", name});
+        auto const done = enables ? enable_without_new_alias(name, report)
+                                  : systemctl::reported_order({"disable", "--no-reload", "--", name}, report);
         if (!done && needs_systemctl) result = done;
     }
-    std::error_code error;
-    for (auto const& [link, target] : boot_links_except(enables ? names : std::vector<std::string>()))
-        if (!others.contains(link)) std::filesystem::remove(link, error);
-    for (auto const& [link, target] : others) {
-        std::filesystem::create_directory(link.parent_path(), error);
-        std::filesystem::create_symlink(target, link, error);
-    }
+    for (auto const& [link, target] : boot_links())
+        if (std::error_code error; !enables && std::ranges::count(names, link.filename().string()) > 0)
+            std::filesystem::remove(link, error);
+    restore_links_of_other_units(names, before, report);
     flush_boot_links();
     return result;
 }

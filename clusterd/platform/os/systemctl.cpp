@@ -12,8 +12,9 @@ namespace clusterd::systemctl {
 namespace {
 
 // The first line of systemctl's errors has the cause, and the others have advice.
-Result<std::string> checked_output(std::vector<std::string> arguments, Duration timeout) {
+Result<std::string> checked_output(std::vector<std::string> arguments, Duration timeout, std::string* report = nullptr) {
     os::ProgramResult result = run(arguments, timeout);
+    if (report != nullptr) *report += result.err;
     if (result.code == 0) return std::move(result.out);
     std::string_view errors = result.err;
     std::erase(arguments, "--");
@@ -50,6 +51,11 @@ os::ProgramResult run(std::vector<std::string> arguments, Duration timeout) {
 
 Result<Done> order(std::vector<std::string> const& arguments, Duration timeout) {
     if (auto const output = checked_output(arguments, timeout); !output) return output.failure();
+    return Done{};
+}
+
+Result<Done> reported_order(std::vector<std::string> const& arguments, std::string& report) {
+    if (auto const output = checked_output(arguments, order_timeout, &report); !output) return output.failure();
     return Done{};
 }
 

@@ -21,6 +21,8 @@ os::ProgramResult run(std::vector<std::string> arguments, Duration timeout = ord
 
 // Gives an order such as {"enable", "--now", "--", unit}. The error is "'systemctl enable --now UNIT' failed: REASON".
 Result<Done> order(std::vector<std::string> const& arguments, Duration timeout = order_timeout);
+// The same, and appends systemctl's messages to `report`. They have the path of each link that it has made or removed.
+Result<Done> reported_order(std::vector<std::string> const& arguments, std::string& report);
 
 bool is_active(std::string const& unit, Duration timeout = order_timeout);
 

@@ -149,3 +149,35 @@ def test_fault_is_corrected_where_it_began(pair):
         pair.alpha.clusterctl("status")
         pair.alpha.sh("rm /root/fault; systemctl restart shop")
         pair.await_online("shop", on=pair.alpha)
+
+
+MEANWHILE = """#!/bin/sh
+swap() { /bin/systemctl --quiet --no-reload enable "$1"; /bin/systemctl --quiet --no-reload disable "$2"; }
+case "$*" in
+  "enable --no-reload -- shop.service") swap first second ;;
+  "disable --no-reload -- shop.service") swap second first ;;
+esac
+exec /bin/systemctl "$@"
+"""
+
+
+@on_each_release
+def test_other_units_keep_their_state(pair, release):
+    """While clusterd enables or disables a unit that has Also=, somebody enables one further unit and disables another."""
+    beta, others, folder = pair.beta, ("helper", "first", "second"), "/etc/systemd/system.attached/shop.service.d"
+    for node in pair.both:
+        for name in others:
+            node.write(f"/usr/lib/systemd/system/{name}.service", f"[Service]\n{SLEEPER}[Install]\nWantedBy=multi-user.target\n")
+    beta.write("/usr/local/bin/systemctl", MEANWHILE)
+    beta.sh("chmod +x /usr/local/bin/systemctl; systemctl enable second")
+
+    def enabled():
+        return [name for name in ("shop", *others) if beta.systemctl("is-enabled", name, check=False).returncode == 0]
+
+    configure(pair, shop=SLEEPER + "[Install]\nAlso=helper.service")
+    wait_for("the record", lambda: beta.sh(f"cat {folder}/zzz-clusterd-enabled"))
+    assert enabled() == ["shop", "first"], release
+    beta.systemctl("enable", "helper")
+    pair.alpha.clusterctl("remove", "shop", "--yes")
+    wait_for("the release", lambda: beta.sh(f"test ! -e {folder}; echo"))
+    assert enabled() == ["helper", "second"]
