@@ -35,7 +35,7 @@ public:
     void follow() override {
         DecisionPtr const decision = context_.node.decision();
         if (!is_active_ || !decision) return;
-        if (std::exchange(config_, context_.node.config()) != context_.node.config()) read_configuration();
+        if (auto const old = std::exchange(config_, context_.node.config()); old != config_) read_configuration(old != nullptr);
         int worked_on = 0;
         for (std::string const& group : groups_) {
             auto const placed = decision->groups.find(group);
@@ -91,12 +91,13 @@ public:
     }
 
 private:
-    void read_configuration() {
+    // A new application's version is recorded at once, because a failover before that would hide a skipped migration.
+    void read_configuration(bool has_changed) {
         groups_ = applications_with_state(config_->spec);
         std::string const applications = describe_applications(config_->spec, groups_);
         if (std::exchange(survey_.applications, applications) == applications) return;
         survey_.database.clear();
-        survey_within(version_survey_delay);
+        survey_within(has_changed ? Duration{0} : version_survey_delay);
     }
 
     void survey_within(Duration delay) {

@@ -1,6 +1,5 @@
 """Changes of real servers that an administrator makes on purpose, and orders of upgrades that could skip a migration."""
 import dataclasses
-import json
 import re
 
 import pytest
@@ -67,7 +66,6 @@ def test_upgrade_with_older_defaults(pair, release):
 @pytest.mark.pair(**options_for(Notes))
 def test_skipped_migration(pair):
     app, (alpha, beta) = protected(pair, Notes), pair.both
-    wait_for("the data's version", lambda: json.loads(beta.sh("cat /var/lib/clusterd/data-versions.json"))["marks"])
     upgrade = "apt-get update; apt-get install -y notes"
     publish(pair.both, 2)
     beta.sh(upgrade)
