@@ -8,7 +8,8 @@ namespace {
 constexpr Duration mirror_step_pause = std::chrono::seconds(2);
 constexpr Duration fence_handler_patience = std::chrono::seconds(1);
 constexpr Duration shortest_hang_of_standby = std::chrono::seconds(3);
-constexpr Duration standby_test_pause = std::chrono::seconds(5);
+// A test that gets no answer may have blocked the sync channel with its large packets, so it is repeated less often.
+constexpr Duration standby_test_pause = std::chrono::seconds(5), pause_after_failed_test = std::chrono::seconds(1);
 // If its mark cannot be committed for so long, even a slow standby is better than none.
 constexpr Duration longest_chosen_suspension = std::chrono::seconds(15);
 // DRBD logs each refusal, and may send a mail.
@@ -81,6 +82,10 @@ bool MirrorCourse::gives_up_standby(Instant now, MirrorSight const& sight, Mirro
 
 void MirrorCourse::note_healthy_standby() {
     if (pace_ == StandbyPace::given_up) pace_ = StandbyPace::normal;
+}
+
+void MirrorCourse::note_failed_test(Instant now) {
+    last_test_ = now - (standby_test_pause - pause_after_failed_test);
 }
 
 MirrorSteps MirrorCourse::reconnect(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {

@@ -68,6 +68,7 @@ public:
     // Call it only while no act is in progress, with a sight that is newer than the last act.
     MirrorSteps next(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
     void note_healthy_standby();
+    void note_failed_test(Instant now);  // The standby has answered in time, but its disk has not.
 
     [[nodiscard]] StandbyPace pace() const { return pace_; }
     // DRBD keeps refusing to connect this standby, so a person has to decide.

@@ -123,6 +123,24 @@ TEST(MirrorCourse, ASlowStandbyIsGivenUpWithTheNewDefaultsAndRejoinsAfterATest) 
     EXPECT_EQ(half.acts_within(1s), Acts{MirrorAct::connect});
 }
 
+TEST(MirrorCourse, AFailedTestIsRepeatedSoonerThanAnUnansweredOne) {
+    Half half;
+    half.sight.waited = 6s;
+    half.sight.is_standbys_fault = true;
+    ASSERT_EQ(half.step().act, MirrorAct::disconnect);
+    half.sight = {.is_primary = true, .has_disk = true, .has_current_disk = true, .stands_alone = true};
+    auto const until_next_test = [&half] {
+        Instant const began = half.now;
+        while (!half.step().tests_standby && half.now < began + 1min) continue;
+        return half.now - began;
+    };
+    EXPECT_EQ(until_next_test(), 30s);
+    EXPECT_EQ(until_next_test(), 5s);
+    half.course.note_failed_test(half.now);
+    EXPECT_EQ(until_next_test(), 1s);
+    EXPECT_EQ(until_next_test(), 5s);
+}
+
 TEST(MirrorCourse, AHungStandbyIsGivenUpUnlessTheOwnDiskIsSlowToo) {
     Half half;
     half.sight.waited = 6s;

@@ -7,6 +7,7 @@
 #include "clusterd/features/data/model/slow_standby.hpp"
 #include "clusterd/features/update/duty/operation_driver.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/programs/worker/standby/standby.hpp"
 
 #include <algorithm>
 
@@ -48,6 +49,8 @@ void MirrorKeeper::order(MirrorAct act) {
 void MirrorKeeper::take(std::string const& line) {
     auto const sight = parse_mirror_sight(line);
     if (!sight) return;
+    // An inspection during the resynchronisation has found this node unready.
+    if (sight_.has_disk && !sight_.has_current_disk && sight->has_current_disk) context_.standby.look();
     sight_ = *sight;
     std::optional<MirrorAct> const done = sight_.is_answer ? std::exchange(ordered_, std::nullopt) : std::nullopt;
     auto const note = [this](Severity severity, std::string const& text) {
@@ -121,6 +124,8 @@ void MirrorKeeper::test_standby() {
         // Version 0.5.0 answers with an error, because it has no such test.
         if (auto const sight = parse_mirror_sight(answer ? *answer : ""); !sight || sight->error.empty())
             self->course_.note_healthy_standby();
+        else
+            self->course_.note_failed_test(self->context_.loop.now().mono);
     };
     post_.ask(other(context_.self), {"mirror", "test", in_large_packets(mirror_json(MirrorOrder{mirror_}))}, standby_test_patience,
               judge);
