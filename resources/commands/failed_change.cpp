@@ -13,12 +13,15 @@ namespace {
 constexpr Duration shortest_good_run = std::chrono::minutes(1), time_to_trust_a_correction = std::chrono::seconds(3);
 constexpr Duration time_for_correction = std::chrono::hours(1), longest_retry_pause = std::chrono::seconds(30);
 
-// A link at the top of the data chooses a release. The rest of the data changes all the time.
-std::string change_by_a_person(UnitRules const& rules, os::WallTime first, os::WallTime last) {
+// A link at the top of the data chooses a release. Data below /etc is settings, which a server that keeps crashing may have
+// rewritten itself. The rest of the data changes all the time.
+std::string change_by_a_person(UnitRules const& rules, bool has_crashed, os::WallTime first, os::WallTime last) {
     std::vector<std::string> paths = rules.tested_files;
-    for (std::string const& directory : rules.data)
+    for (std::string const& directory : rules.data) {
+        if (!has_crashed && directory.starts_with("/etc/")) paths.push_back(directory);
         for (auto const& entry : unit_files::entries_of_directory(directory))
             if (std::error_code error; std::filesystem::is_symlink(entry, error)) paths.push_back(entry);
+    }
     std::string const path = os::path_changed_between(paths, first, last);
     return path.empty() && os::time_of_change(machine::package_manager().traits.database) > first ? "packages" : path;
 }
@@ -78,7 +81,8 @@ bool FailedChange::explains(UnitState const& state, std::string const& how) {
     os::WallTime const first = std::max<os::WallTime>(good.since, std::chrono::system_clock::now() - time_for_correction);
     os::WallTime const last = std::max(os::WallTime(std::chrono::microseconds(state.ordered)), good.crashed.value_or(first));
     std::string changed = os::path_changed_between(rules.files, first, last);
-    if (changed.empty()) changed = change_by_a_person(rules, std::max(first, good.crashed.value_or(first)), last);
+    if (changed.empty())
+        changed = change_by_a_person(rules, good.crashed.has_value(), std::max(first, good.crashed.value_or(first)), last);
     if (changed.empty()) return false;
     lock.lock();
     complaint_ = how + ", after a change of " + changed;
