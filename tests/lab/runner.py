@@ -13,6 +13,7 @@ import config
 from audit import audit, take_baseline
 from node import DAEMONS
 from tools import LabError, Skip, boot_ms, run, wait_for
+from var_lib import STORE
 from world import Lab, clean
 
 SCENARIOS = {}
@@ -230,6 +231,7 @@ def play(of, number, arguments, lab, next_of):
     wrong = []
     logs = os.path.join(arguments.logs, f"{of.name}-{number}") if arguments.logs else None
     left = None
+    had_store = os.path.exists(STORE)
     try:
         lab = lab or new_world(of, arguments)
         play_of = Run(lab, of, arguments.minutes, arguments.older, PERMITS_MS[arguments.timing], arguments.faults, arguments.seed)
@@ -237,6 +239,8 @@ def play(of, number, arguments, lab, next_of):
         of.function(play_of)
         if of.needs_daemons:
             wrong += [f"audit: {each}" for each in audit(play_of)]
+        if os.path.exists(STORE) and not had_store:
+            wrong.append(f"a node has created this machine's {STORE}: delete it, and call give_own_var_lib() in the scenario")
         result["ok"] = not wrong
     except Skip:
         raise

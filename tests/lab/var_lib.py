@@ -1,8 +1,9 @@
-"""Gives a node its own /var/lib, so that <data> stores nothing on the machine that runs the lab."""
+"""Gives a node its own /var/lib, so that <data> and <filesystem> store nothing on the machine that runs the lab."""
 import os
 import pathlib
 
 MACHINES = "/run/machine-var-lib"
+STORE = "/var/lib/clusterd-data"
 SHARED = ("dpkg", "rpm", "dnf", "apt")  # The nodes compare their packages.
 
 

@@ -3,9 +3,7 @@ import os
 
 from copied_data.pair import COPIES, LIMIT_S, ROOT
 from replication.pair import Violation
-from var_lib import inside
-
-STORE = "/var/lib/clusterd-data"
+from var_lib import STORE, inside
 
 
 def back_up(node):

@@ -12,6 +12,7 @@ import config
 from recipe import Recipe, write_file
 from runner import scenario
 from tools import LabError, Skip
+from var_lib import give_own_var_lib
 
 JAVA_OPTIONS = "-Xms256m\n-Xmx256m\n-XX:TieredStopAtLevel=1\n"
 SETTINGS = "path.logs: /run/search-logs\ncluster.routing.allocation.disk.threshold_enabled: false\n"
@@ -42,6 +43,7 @@ class Search(Recipe):
     def install(self):
         os.makedirs(f"{self.home}/plugins", exist_ok=True)  # The package lacks it, and the server may not create it.
         for node in self.nodes:
+            give_own_var_lib(node, "/run/lab/var-lib")
             settings = f"{node.directory}/opensearch"
             shutil.copytree(f"{self.home}/config", settings)
             with open(f"{settings}/jvm.options") as file:
