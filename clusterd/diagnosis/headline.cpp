@@ -80,6 +80,16 @@ bool has_only_old_reports(Findings const& found) {
            std::ranges::any_of(found.status.groups, is_on_peer);
 }
 
+// Until this node has won the third vote, the peer may win it and keep its groups.
+bool only_lacks_contact(Findings const& found) {
+    auto const is_known_absent = [&found](GroupStatus const& group) {
+        bool const is_unknown = group.state == GroupState::unknown && group.owner == other(found.status.self);
+        return group.wanted_online && group.state != GroupState::online && !is_unknown;
+    };
+    return found.status.role == Role::seeking && std::ranges::none_of(found.status.groups, is_known_absent) &&
+           headline_for_clients(found).empty();
+}
+
 // A disk's vote needs no network, so the node that has won it may be the one that is cut off.
 bool may_be_cut_off(Findings const& found) {
     return (found.has(Cause::split) || found.has(Cause::one_way_links)) &&
@@ -137,6 +147,7 @@ std::string headline_of(Findings const& found, Impact impact) {
         case Impact::no_permit:
             return headline_without_permit(found, root);
         case Impact::groups_offline:
+            if (only_lacks_contact(found)) return fmt::format("the state on {} is not known ({})", found.peer.name, root.summary);
             return fmt::format("{} of {} not online ({})",
                                std::ranges::count_if(groups, [&found](GroupStatus const& each) { return is_down(found, each); }),
                                counted(groups.size(), "group"), root.summary);
@@ -158,6 +169,7 @@ std::string headline_of(Findings const& found, Impact impact) {
 std::optional<bool> serves_clients(Findings const& found, Impact impact) {
     if (impact == Impact::starting || impact == Impact::no_permit) return std::nullopt;
     if (impact == Impact::none) return true;
+    if (impact == Impact::groups_offline && only_lacks_contact(found)) return std::nullopt;
     if (impact == Impact::groups_offline || impact == Impact::waiting || !groups_on_their_way(found).empty() ||
         !headline_for_clients(found).empty())
         return false;

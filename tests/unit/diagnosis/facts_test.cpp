@@ -194,6 +194,30 @@ TEST_F(Facts, GroupsWithoutAReportAreNoOutage) {
     EXPECT_EQ(problems().size(), 1U);
 }
 
+TEST_F(Facts, AStandbyThatLosesContactKnowsOfNoOutage) {
+    lose_peer();
+    status.role = Role::seeking;
+    status.permit = PermitSource::joined;
+    for (GroupStatus& group : status.groups) {
+        group.owner = NodeIndex::b;
+        group.state = GroupState::unknown;
+        for (ResourceStatus& resource : group.resources) resource.report.state = ResourceState::unknown;
+    }
+    EXPECT_THAT(diagnosis().headline, StartsWith("the state on beta is not known"));
+    EXPECT_EQ(diagnosis().serving, std::nullopt);
+    EXPECT_EQ(diagnosis().severity, Severity::error);
+
+    status.groups[0].owner = NodeIndex::a;
+    status.groups[0].state = GroupState::failed;
+    EXPECT_EQ(diagnosis().serving, false) << "its own group has failed";
+
+    status.groups[0] = status.groups[1];
+    status.role = Role::alone;
+    status.permit = PermitSource::alone;
+    EXPECT_THAT(diagnosis().headline, StartsWith("5 of 5 groups not online"));
+    EXPECT_EQ(diagnosis().serving, false) << "beta has lost the vote";
+}
+
 TEST_F(Facts, AfterAForcedQuorumNothingAdvisesToJustBringThePeerBack) {
     lose_peer();
     status.old_copies["shop-data"].node = NodeIndex::b;
