@@ -1,6 +1,6 @@
 # One target per room (docs/internals/map.md says what each room is for). A room is a folder; its sources are all *.cpp in it.
 cmake_minimum_required(VERSION 3.25)
-project(clusterd VERSION 0.6.0 LANGUAGES CXX C)
+project(clusterd VERSION 0.7.0 LANGUAGES CXX C)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
