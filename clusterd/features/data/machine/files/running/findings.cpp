@@ -24,11 +24,23 @@ Finding behind_finding(Exchange const& exchange, std::size_t source, Paths const
                                 files_step("revert", exchange.set(), First::choice, exchange.nodes()[source])}));
 }
 
-Finding progress_finding(FileSet const& set, std::string const& reason, Paths const& paths) {
+// A change on the standby may be the correction of a fault that has moved the group.
+Advice with_way_to_use_it(Advice const& advice, Exchange const& exchange, Difference const& difference) {
+    if (difference.why != Obstruction::not_by_owner) return advice;
+    auto const push_from = [&exchange](std::size_t node) {
+        return ctl_step(join_words({"files", "push", exchange.set().files.name, "--from", exchange.nodes()[node]}), First::choice);
+    };
+    return advice_from("{} To discard the change, run '{}'. To use it on both nodes: {}",
+                       {advice, push_from(1 - difference.node), push_from(difference.node)});
+}
+
+Finding progress_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
+    FileSet const& set = exchange.set();
+    Advice const advice = advice_from("It is not copied, and becomes a conflict unless both nodes get the same change. See '{}'.",
+                                      {files_step("diff", set)});
     return advised(
         {Cause::files_pending, fmt::format("a change of {} may be in progress: {}", paths_in_words(set.files.path, paths), reason)},
-        advice_from("It is not copied, and becomes a conflict unless both nodes get the same change. See '{}'.",
-                    {files_step("diff", set)}));
+        with_way_to_use_it(advice, exchange, exchange.plan().remaining.at(*paths.begin())));
 }
 
 Finding conflict_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
@@ -49,6 +61,8 @@ Finding conflict_finding(Exchange const& exchange, std::string const& reason, Pa
                  First::choice);
     if (!is_gone) push.steps.clear();  // The user fills in the node.
     finding.advise(advice_from("See '{}'. Then keep one node's files: {}", {files_step("diff", set), push}));
+    if (first.why == Obstruction::not_by_owner)
+        finding.advise(with_way_to_use_it(advice_from("See '{}'.", {files_step("diff", set)}), exchange, first));
     if (first.why == Obstruction::packaged)
         return advised({Cause::files_pending, finding.message},
                        "Install the same package versions on both nodes; '" + ctl_step("compare") + "' lists them.");
@@ -109,7 +123,7 @@ std::vector<Finding> findings_of(Exchange const& exchange, Paths const& in_progr
     }
     std::vector<Finding> findings;
     for (auto const& [reason, paths] : lasting) findings.push_back(conflict_finding(exchange, reason.second, paths));
-    for (auto const& [reason, paths] : recent) findings.push_back(progress_finding(exchange.set(), reason.second, paths));
+    for (auto const& [reason, paths] : recent) findings.push_back(progress_finding(exchange, reason.second, paths));
     return findings;
 }
 
