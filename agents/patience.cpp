@@ -2,6 +2,7 @@
 
 #include "agents/moved_port.hpp"
 #include "agents/service_activity.hpp"
+#include "agents/start_activity.hpp"
 #include "agents/unit_in_transit.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -17,21 +18,30 @@ namespace clusterd {
 namespace {
 
 constexpr int patience_for_work = 20;  // A service that works without answering gets this many times the patience.
+constexpr int share_after_hang = 6;    // The patience is divided by this for a service that has hung recently.
 constexpr Duration activity_sample = std::chrono::seconds(2), own_answer_timeout = std::chrono::seconds(2);
 constexpr Duration least_work = std::chrono::milliseconds(20);     // Within one sample.
 constexpr Duration time_to_accept = std::chrono::milliseconds(2);  // For the check's own connection.
 constexpr Duration timeout_tolerance = std::chrono::milliseconds(200);
 
+struct WorkReading {
+    std::vector<std::string> cgroups;
+    Duration worked{};
+    Instant taken;
+};
+
 class PatientAgent final : public Agent {
 public:
-    PatientAgent(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard)
+    PatientAgent(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard, Instant suspect_until)
         : plain_(std::move(plain)),
           moved_(check, resource, guard),
           transit_(check, resource, patience_of(check)),
           resource_(resource.name),
           guard_(guard),
-          patience_(patience_of(check)),
-          timeout_(check.timeout) {
+          full_patience_(patience_of(check)),
+          timeout_(check.timeout),
+          suspect_until_(suspect_until),
+          tells_activity_(tells_activity(check)) {
         Attributes const given(check.attributes);
         port_ = given.number("port", 0);
         only_knocks_ = check.type == "tcp" && given.text("expect").empty();
@@ -40,7 +50,13 @@ public:
         if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
     }
 
-    CheckOutcome check(Instant /*deadline*/) override { return transit_.review(moved_.review(port_, check_patiently())); }
+    CheckOutcome check(Instant /*deadline*/) override {
+        patience_ = boot_now() < suspect_until_ ? full_patience_ / share_after_hang : full_patience_;
+        CheckOutcome outcome = check_patiently();
+        if (tells_activity_ && outcome.result != Health::ok) outcome.activity = activity_;
+        if (outcome.activity == Activity::hangs) outcome.silent_for = boot_now() - silent_since_;
+        return transit_.review(moved_.review(port_, std::move(outcome)));
+    }
 
 private:
     CheckOutcome check_patiently() {
@@ -56,6 +72,7 @@ private:
         }
         silent_since_ = forever;
         has_failed_ = false;
+        activity_ = Activity::unknown;
         // The first request after a start may have waited for that start.
         if (outcome.result != Health::ok || !std::exchange(has_passed_, true) || took <= timeout_) return outcome;
         return {Health::degraded, fmt::format("slow: the answer took {:.1f} s", static_cast<double>(to_ms(took)) / 1000)};
@@ -79,12 +96,14 @@ private:
     // A service that has never answered is still starting, which only the start period may judge.
     CheckOutcome judge_silence(Instant began, bool timed_out, std::string const& message) {
         silent_since_ = std::min(silent_since_, began);
+        activity_ = Activity::unknown;
         auto const tolerated = [this](std::string const& why) {
             return CheckOutcome{has_passed_ ? Health::degraded : Health::unknown, why};
         };
         if (!timed_out && !has_passed_) return {Health::failed, message};
         if (!timed_out && boot_now() - silent_since_ < patience_) return tolerated("overloaded: " + message);
         PortActivity const before = port_ == 0 ? PortActivity() : activity_at_port(port_, patience_);
+        WorkReading const first = read_work();
         bool const serves = before.has_sent || (timed_out && before.has_closed);
         if (serves || (timed_out && answers_by_itself())) {
             silent_since_ = forever;
@@ -92,8 +111,9 @@ private:
                                     : "slow: the server answers, but what is behind it does not");
         }
         std::int64_t const seconds = to_ms(boot_now() - silent_since_) / 1000;
-        bool const works = is_working(before);
-        if (works && boot_now() - silent_since_ < patience_for_work * patience_)
+        bool const works = is_working(before, first);
+        activity_ = works ? Activity::works : Activity::hangs;
+        if (works && boot_now() - silent_since_ < patience_for_work * full_patience_)
             return tolerated(fmt::format("busy: it is working, but has answered nobody for {} s", seconds));
         has_failed_ = true;
         return {Health::failed, fmt::format("it has answered nobody for {} s, and is {} ({})", seconds,
@@ -111,11 +131,15 @@ private:
                server.hear(answer, deadline) == Connection::Heard::more;
     }
 
-    bool is_working(PortActivity const& before) const {
-        std::vector<std::string> const cgroups = cgroups_of_resource(resource_, guard_);
+    WorkReading read_work() const {
+        std::vector<std::string> cgroups = cgroups_of_resource(resource_, guard_);
         Duration const worked = time_at_work(cgroups);
-        std::this_thread::sleep_for(activity_sample);
-        if (time_at_work(cgroups) - worked >= least_work) return true;
+        return {.cgroups = std::move(cgroups), .worked = worked, .taken = boot_now()};
+    }
+
+    bool is_working(PortActivity const& before, WorkReading const& first) const {
+        std::this_thread::sleep_for(first.taken + activity_sample - boot_now());
+        if (time_at_work(first.cgroups) - first.worked >= least_work) return true;
         return !before.waiting.empty() && !std::ranges::includes(activity_at_port(port_, patience_).waiting, before.waiting);
     }
 
@@ -124,7 +148,11 @@ private:
     UnitInTransit transit_;
     std::string const resource_;
     GuardClient& guard_;
-    Duration const patience_, timeout_;
+    Duration const full_patience_, timeout_;
+    Instant const suspect_until_;
+    bool const tells_activity_;
+    Duration patience_{};
+    Activity activity_ = Activity::unknown;  // From the last silence that was judged.
     int port_ = 0;
     std::optional<Endpoint> web_server_;
     Instant silent_since_ = forever;
@@ -146,9 +174,10 @@ Duration longest_run_of(HealthSpec const& check) {
     return patience == Duration{0} ? check.timeout : std::max(patience, check.timeout) + 2 * (activity_sample + own_answer_timeout);
 }
 
-AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard) {
+AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard,
+                       Instant suspect_until) {
     if (patience_of(check) == Duration{0}) return plain;
-    return std::make_unique<PatientAgent>(std::move(plain), check, resource, guard);
+    return std::make_unique<PatientAgent>(std::move(plain), check, resource, guard, suspect_until);
 }
 
 }  // namespace clusterd

@@ -11,7 +11,8 @@ Duration patience_of(HealthSpec const& check);
 // The longest time that one run of the check may take.
 Duration longest_run_of(HealthSpec const& check);
 
-// Returns `plain` itself if the check has no patience.
-AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard);
+// Returns `plain` itself if the check has no patience. Until `suspect_until`, an idle server gets only a part of the patience.
+AgentPtr with_patience(AgentPtr plain, HealthSpec const& check, ResourceSpec const& resource, GuardClient& guard,
+                       Instant suspect_until = long_ago);
 
 }  // namespace clusterd

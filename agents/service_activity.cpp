@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/net/sockets.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/container_cgroups.hpp"
 #include "clusterd/platform/os/files.hpp"
 
@@ -10,6 +11,7 @@
 
 #include <unistd.h>
 #include <cstdlib>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -77,6 +79,18 @@ Duration time_at_work(std::vector<std::string> const& cgroups) {
             sum += microseconds_after(text_of_file(cgroup + name), "total=") / 10;
     }
     return sum;
+}
+
+Activity WorkMeter::sample() {
+    constexpr int least_share_of_work = 100;  // A hundredth of the time.
+    Instant const now = boot_now();
+    if (sampled_at_ != forever && now < next_sample()) return activity_;
+    Duration const worked = time_at_work(cgroups_of_resource(resource_, guard_)), before = std::exchange(worked_, worked);
+    Instant const since = std::exchange(sampled_at_, now);
+    if (since == forever || worked == Duration{0}) return activity_ = Activity::unknown;
+    // A new run has a new cgroup, which counts from zero.
+    Duration const added = worked < before ? worked : worked - before;
+    return activity_ = added >= (now - since) / least_share_of_work ? Activity::works : Activity::idle;
 }
 
 }  // namespace clusterd

@@ -73,6 +73,8 @@ public:
     virtual void adjust(ResourceSpec const& /*resource*/) {}
     // Whether the next action may outlast its deadline, with DriverContext::extend.
     virtual void be_patient(bool /*patient*/) {}
+    // Likewise: that patience lasts only while the resource uses the processor or a disk.
+    virtual void demand_progress(bool /*is_demanded*/) {}
     // For replicated resources (replication/replicated_driver.hpp). Like probe(), it reports the server's state before it returns.
     virtual Result<Done> copy_call(ActionKind /*kind*/, Instant /*deadline*/) { return Error{"the resource is not replicated"}; }
 };

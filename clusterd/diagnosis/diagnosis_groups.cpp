@@ -192,7 +192,10 @@ private:
     }
 
     void examine_resource(ResourceStatus const& resource) {
+        std::size_t const earlier = found_.all.size();
         examine_state(resource);
+        explain_stay(found_, group_, resource, earlier);
+        if (resource.report.crashes > resource.report.restarts_in_window) return report_crashes(found_, group_, resource);
         if (resource.report.restarts_in_window > 0 && !resource.report.fault_follows &&
             found_.has_room_for(Cause::resource_restarted)) {
             auto const restarts = static_cast<std::size_t>(resource.report.restarts_in_window);

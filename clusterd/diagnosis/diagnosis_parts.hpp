@@ -50,6 +50,9 @@ void examine_groups(Findings& found);
 bool examine_copies(Findings& found, std::string const& resource);
 // Likewise. Returns true if a hold is all that there is to say about the resource.
 bool examine_hold(Findings& found, GroupStatus const& group, ResourceStatus const& resource);
+// Likewise. Says why the group stays, in the resource's finding at `place`, or in a new one if there is none.
+void explain_stay(Findings& found, GroupStatus const& group, ResourceStatus const& resource, std::size_t place);
+void report_crashes(Findings& found, GroupStatus const& group, ResourceStatus const& resource);
 
 // The group should be online, and is not. One that is being started counts too if no decision can reach it.
 bool is_down(Findings const& found, GroupStatus const& group);

@@ -7,6 +7,7 @@
 #include "clusterd/diagnosis/diagnosis_json.hpp"
 #include "clusterd/diagnosis/group_checks_json.hpp"
 #include "clusterd/diagnosis/hold_json.hpp"
+#include "clusterd/diagnosis/stay_text.hpp"
 #include "clusterd/wire/json_fields.hpp"
 #include "clusterd/diagnosis/takeover_evidence.hpp"
 #include "clusterd/diagnosis/replication_json.hpp"
@@ -211,6 +212,9 @@ void write_resource(Text& out, Status const& s, GroupStatus const& g, ResourceSt
     if (r.held_offline) out.field(",\"held_offline\":", true);
     if (r.report.fault_follows) out.field(",\"fault_follows\":", true);
     if (r.report.shared_fault) out.field(",\"shared_fault\":", true);
+    if (r.report.crashes != 0) out.field(",\"crashes\":", std::int64_t{r.report.crashes});
+    if (r.report.stay != Stay::none) out.field(",\"stay\":", stay_name(r.report.stay));
+    if (r.report.stays_until_wall_ms != 0) out.time_or_null(",\"stays_until\":", r.report.stays_until_wall_ms, true);
     if (r.hold) out.raw(",\"hold\":" + hold_json(*r.hold));
     if (r.on_standby && g.owner) write_standby(out, s, other(*g.owner), *r.on_standby);
     if (s.replicated.contains(r.name)) out.raw(",\"replication\":" + write(replication_json(s, r.name)));
@@ -358,6 +362,9 @@ ResourceStatus read_resource(Fields const& in) {
     r.held_offline = in.has("held_offline") && in.flag("held_offline");
     r.report.fault_follows = in.has("fault_follows") && in.flag("fault_follows");
     r.report.shared_fault = in.has("shared_fault") && in.flag("shared_fault");
+    if (in.has("crashes")) r.report.crashes = in.small("crashes");
+    if (in.has("stay")) r.report.stay = stay_named(in.text("stay"));
+    if (in.has("stays_until")) r.report.stays_until_wall_ms = instant_of(in, "stays_until");
     if (in.has("hold")) r.hold = read_hold(in.object("hold"));
     if (in.has("standby")) r.on_standby = read_resource_report(in.object("standby"));
     return r;

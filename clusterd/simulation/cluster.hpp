@@ -92,6 +92,7 @@ struct Conditions {
     bool lan_split = false;                     // Both nodes may reach the gateway, but not each other's addresses.
     std::array<std::set<std::string>, 2> networks_down;  // some of them, by name
     std::array<std::set<std::string>, 2> cannot_run;     // resources that fail at each start
+    std::array<std::set<std::string>, 2> start_stalls, stop_stalls;  // These actions of these resources last until their timeout.
     std::array<std::set<std::string>, 2> blocked;        // Resources whose precondition is missing.
     std::array<bool, 2> healthy{true, true};    // what health agents find
     std::array<Agents, 2> agents{};             // and what they say of it
@@ -325,6 +326,7 @@ struct Cluster {
     void resource_breaks(NodeIndex n, std::string const& resource);  // dies, and can't be started there any more
     void upgrade(NodeIndex n, Ns takes);             // the worker ends cleanly, and a new one goes on
     void step_wall_clock(NodeIndex n, Ns by);
+    void observe(NodeIndex n, Event event) { if (machine(n).up()) deliver(machine(n), std::move(event)); }  // A driver, check or duty reports it.
     void check_result(NodeIndex n, event::HealthResult result) { if (machine(n).up()) deliver(machine(n), std::move(result)); }  // of a group's check
     void resource_dies_unseen(NodeIndex n, std::string const& resource);
     void command(NodeIndex n, Command const& command);

@@ -98,7 +98,8 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
         r.current = q;
         return services.at(name)->act(m, r, q);
     }
-    bool const hangs = random.chance(q.action.kind == ActionKind::start ? conditions.start_hangs : conditions.stop_hangs);
+    bool const hangs = random.chance(q.action.kind == ActionKind::start ? conditions.start_hangs : conditions.stop_hangs) ||
+                       (q.action.kind == ActionKind::start ? conditions.start_stalls : conditions.stop_stalls)[at(m.self)].contains(name);
     Ns const timeout = q.action.timeout.count() > 0 ? q.action.timeout.count() : 60'000 * ms;
     auto const end = [&](Ns takes, std::function<void(Running&)> what) {
         after(takes, [this, &m, name, serial, what = std::move(what)] { finish(m, name, serial, what); });

@@ -42,7 +42,7 @@ State state(Reader& r) {
     if (r.left() == 0) return s;
     s.obstacle = r.string(max_text);
     bool const has_intervention = r.left() != 0;
-    if (has_intervention) s.intervention = r.enumeration(Intervention::unusable);
+    if (has_intervention) s.intervention = r.enumeration(Intervention::broken_after_upgrade);
     if (has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
     return s;
 }
@@ -85,6 +85,7 @@ void body(Writer& w, Action const& m) {
     w.u64(m.ticket), w.enumeration(m.kind), w.string(m.resource), put(w, m.timeout);
     if (m.held || m.patient) w.boolean(m.held);
     if (m.patient) w.boolean(true);
+    if (m.patient && m.needs_progress) w.boolean(true);
 }
 void body(Writer& w, Checks const& m) {
     w.string(m.resource), w.boolean(m.run);
@@ -111,6 +112,7 @@ void body(Writer& w, Changed const& m) {
 void body(Writer& w, HealthSeen const& m) {
     w.string(m.resource), w.u32(m.check), w.enumeration(m.result), put(w, m.latency),
         w.string(std::string_view(m.message).substr(0, max_text));
+    if (m.activity != Activity::unknown) w.enumeration(m.activity);
 }
 void body(Writer& w, Pong const& m) {
     w.u64(m.id);
@@ -214,6 +216,8 @@ void read(Reader& r, Action& m) {
     m.held = r.boolean();
     m.patient = r.left() != 0;
     if (m.patient ? !r.boolean() : !m.held) r.fail("an optional field is present but empty");
+    m.needs_progress = r.left() != 0;
+    if (m.needs_progress && !r.boolean()) r.fail("an optional field is present but empty");
 }
 void read(Reader& r, Checks& m) {
     m.resource = r.string(max_name);
@@ -251,6 +255,9 @@ void read(Reader& r, HealthSeen& m) {
     m.result = r.enumeration(Health::unknown);
     m.latency = duration(r);
     m.message = r.string(max_text);
+    if (r.left() == 0) return;
+    m.activity = r.enumeration(Activity::hangs);
+    if (m.activity == Activity::unknown) r.fail("an optional field is present but empty");
     if (m.check >= max_checks) r.fail("check " + std::to_string(m.check) + " is unknown");
 }
 void read(Reader& r, Pong& m) {

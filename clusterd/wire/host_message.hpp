@@ -52,6 +52,7 @@ struct Action {
     Duration timeout{};
     bool held = false;  // See effect::ResourceAction. It is written only if it is set.
     bool patient = false;  // Likewise.
+    bool needs_progress = false;  // Likewise, and only with `patient`.
 };
 struct Checks {
     std::string resource;
@@ -90,6 +91,7 @@ struct HealthSeen {
     Health result = Health::unknown;
     Duration latency{};
     std::string message;
+    Activity activity = Activity::unknown;  // It is written only if it is known, which needs the check's attribute `tells-activity`.
 };
 struct Pong {
     std::uint64_t id = 0;
@@ -98,6 +100,7 @@ struct Pong {
 inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
 inline constexpr std::uint64_t knows_fifth_format = 0xffff'ffff'0000'0005;  // Likewise, for holds, seals and patient checks.
 inline constexpr std::uint64_t knows_sixth_format = 0xffff'ffff'0000'0006;  // Likewise, for the defaults of version 0.6.
+inline constexpr std::uint64_t knows_seventh_format = 0xffff'ffff'0000'0007;  // Likewise, for Action::needs_progress.
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

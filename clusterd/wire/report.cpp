@@ -3,6 +3,7 @@
 
 #include "clusterd/wire/bytes.hpp"
 #include "clusterd/wire/copies.hpp"
+#include "clusterd/wire/outage_key.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -21,7 +22,7 @@ constexpr std::size_t most_group_checks = 64, all_check_messages = 1u << 20;
 constexpr std::size_t all_messages = 4u << 20;  // bytes of them together: a report must fit into one frame, also when thousands have failed
 
 void write_resource(wire::Writer& w, ResourceReport const& r, std::size_t longest_message) {
-    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked, probation, held, fault_follows, disabled, shared_fault] = r;  // a new field doesn't compile
+    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked, probation, held, fault_follows, disabled, shared_fault, crashes, stay, stays_until_wall_ms] = r;  // a new field doesn't compile
     w.enumeration(state);
     w.boolean(stopped);
     w.enumeration(health);
@@ -90,7 +91,7 @@ std::string encode_report(Report const& report) {
     w.count(resources.size());
     std::size_t const longest = std::min(wire::max_message, all_messages / std::max<std::size_t>(resources.size(), 1));
     for (auto const& [name, resource] : resources) w.string(name), write_resource(w, resource, longest);
-    std::vector<std::pair<std::string_view, std::string_view>> flags;
+    std::vector<std::pair<std::string, std::string_view>> flags;
     auto const flag = [&](std::string_view key, std::string_view name) {
         if (report.failed_groups.size() + flags.size() < wire::max_groups) flags.emplace_back(key, name);
     };
@@ -100,6 +101,7 @@ std::string encode_report(Report const& report) {
         if (resource.held) flag(held_key, name);
         if (resource.disabled) flag(disabled_key, name);
         if (resource.shared_fault) flag(shared_fault_key, name);
+        if (resource.crashes != 0 || resource.stay != Stay::none) flag(wire::outage_key(resource), name);
         if (resource.fault_follows) flag(fault_follows_key, name);
         if (resource.probation != Probation::none) flag(resource.probation == Probation::failed ? failed_probation_key : probation_key, name);
     }
@@ -134,10 +136,11 @@ Result<Report> decode_report(std::string_view bytes) {
         std::string group = r.string(wire::max_name);
         std::string resource = r.string(wire::max_name);
         auto const flagged = report.resources.find(resource);
-        bool const is_flag = group == blocked_key || group == probation_key || group == failed_probation_key || group == held_key || group == fault_follows_key || group == disabled_key || group == shared_fault_key;
+        bool const is_flag = group == blocked_key || group == probation_key || group == failed_probation_key || group == held_key || group == fault_follows_key || group == disabled_key || group == shared_fault_key || wire::is_outage_key(group);
         if (group == shutdown_key) report.shuts_down = true;
         else if (!is_flag) report.failed_groups[std::move(group)] = std::move(resource);
         else if (flagged == report.resources.end()) continue;
+        else if (wire::is_outage_key(group)) wire::read_outage_key(group, flagged->second);
         else if (group == held_key) flagged->second.held = true;
         else if (group == disabled_key) flagged->second.disabled = true;
         else if (group == shared_fault_key) flagged->second.shared_fault = true;

@@ -16,6 +16,7 @@
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_daemons.hpp"
 #include "resources/commands/unit_enablement.hpp"
+#include "resources/commands/unit_exit.hpp"
 #include "resources/commands/unit_patience.hpp"
 #include "resources/commands/unit_problems.hpp"
 
@@ -126,6 +127,7 @@ public:
     }
 
     void be_patient(bool patient) override { patient_ = patient; }
+    void demand_progress(bool is_demanded) override { needs_progress_ = is_demanded; }
 
     DriverOutcome admit(Instant deadline, bool held) {
         unwatch();
@@ -161,7 +163,7 @@ public:
         if ((*bus)->last_job_result() == "canceled" && is_stopped_by_hand(**bus, *after)) return watch_held(**bus, *after);
         if (!started || !after->runs()) {
             std::string const how = after->ended() || after->awaits_restart() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
-            std::string const logged = os::last_messages_of_unit(after->id, began);
+            std::string const logged = messages_since(*after, began);
             std::string const message = fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
                                                     os::remark_on_denial_since(began), unit_);
             if (!after->job && change_.explains(*after, message)) return watch_between_runs(**bus, *after);
@@ -182,7 +184,7 @@ public:
         if (!bus) return unknown(bus.error());
         if (stray_) [[maybe_unused]] auto const restored = take_control(**bus);  // its drop-in may have been removed
         bool const was_down = has_failed_ || !change_.complaint().empty();
-        change_.stopped(patient_);
+        change_.stopped(patient_ && !needs_progress_);
         // A reboot can follow `disable --now` before the watch has seen it.
         bool is_disabled = false;
         if (obeys_ && holds_ && was_online)
@@ -234,6 +236,7 @@ private:
 
     // It moves `deadline` for as long as the unit's own settings give it more time.
     Result<Done> order_patiently(std::unique_ptr<SystemdManager>& bus, Instant& deadline, Result<Done> (Service::*what)(SystemdManager&) const) {
+        if (needs_progress_ && context_.extend) return order_while_working(bus, deadline, what);
         Duration const slice = std::clamp<Duration>(deadline - boot_now(), 4 * to_clean_up, UnitPatience::slice);
         UnitPatience patience(resource_.name, context_.guard);
         for (stop_signal_ = stop_signal_of(resource_);; stop_signal_ = 0) {
@@ -244,6 +247,24 @@ private:
             auto const state = bus->state(unit_);
             if (!state || (state->job && !patience.lasts(*bus, *state))) return done;
             if (!state->job) return Done{};  // The caller judges the unit's state.
+        }
+    }
+
+    // Clients are waiting, so it moves `deadline` only for as long as the unit works.
+    Result<Done> order_while_working(std::unique_ptr<SystemdManager>& bus, Instant& deadline, Result<Done> (Service::*what)(SystemdManager&) const) {
+        Instant const latest = what == &Service::stop_units ? boot_now() + ResourceSpec().offline_timeout : forever;
+        WorkMeter meter(resource_.name, context_.guard);
+        meter.sample();
+        for (stop_signal_ = stop_signal_of(resource_);; stop_signal_ = 0) {
+            Result<Done> done = order(bus, std::min(deadline, meter.next_sample() + 2 * to_clean_up), what);
+            bus->deadline(deadline);
+            if (done || !bus->last_job_result().empty()) return done;
+            Instant const later = std::min(latest, boot_now() + 2 * WorkMeter::period);
+            if (meter.sample() == Activity::works && later > deadline) context_.extend(deadline = later);
+            bus->deadline(deadline);
+            auto const state = bus->state(unit_);
+            if (state && !state->job) return Done{};  // The caller judges the unit's state.
+            if (!state || ms_left(deadline - 2 * to_clean_up) <= 0) return done;
         }
     }
 
@@ -313,7 +334,7 @@ private:
     DriverOutcome watch_between_runs(SystemdManager& bus, UnitState const& state) {
         if (auto const named = name_to_guard(bus, state); !named) return unknown(named.error());
         std::string const complaint = change_.complaint();
-        Intervention const seen = !complaint.empty() ? Intervention::broken : is_resting(state) ? Intervention::none : Intervention::restarting;
+        Intervention const seen = !complaint.empty() ? change_.kind() : is_resting(state) ? Intervention::none : Intervention::restarting;
         own_restarts_ = state.own_restarts;
         begin_watch(watched_, {}, seen);
         return {.state = ResourceState::online, .message = complaint, .intervention = seen};
@@ -367,7 +388,7 @@ private:
         auto left = context_.guard.count(resource_.name);
         if (!left) return unknown(left.error());
         bool const is_forced = !state->ended() || (state->result == "timeout" && !was_down);
-        char const* const limit = state->ended() ? "TimeoutStopSec=" : "offline-timeout";
+        char const* const limit = state->ended() ? "its TimeoutStopSec=" : needs_progress_ ? "the time that it gets after a hang" : "its offline-timeout";
         if (!state->ended() || *left > 0) {
             left = context_.guard.kill_all(resource_.name);
             if (!left) return unknown(left.error());
@@ -380,15 +401,12 @@ private:
         if (!state->ended()) return failed(fmt::format("systemd still reports the unit as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
         if (state->active == "failed") [[maybe_unused]] auto const forgotten = bus.reset_failed(unit_);
         DriverOutcome outcome = disowned();
-        if (is_forced && outcome.message.empty()) outcome.message = say(fmt::format("the unit did not stop within its {}, and was killed, so it may not have saved its state", limit));
+        if (is_forced && outcome.message.empty()) outcome.message = say(fmt::format("the unit did not stop within {}, and was killed, so it may not have saved its state", limit));
         return outcome;
     }
 
     static std::string how_it_ended(UnitState const& s) {
-        bool const killed = s.main_code == CLD_KILLED || s.main_code == CLD_DUMPED;
-        // Result= doesn't tell all: a unit that may fail (ExecStart=-, as PostgreSQL's) calls any end a success, and an ExecStop= that fails
-        // after it an exit code. A signal that a stop may send is an order.
-        bool const by_force = killed && s.main_status != SIGTERM && s.main_status != SIGINT && s.main_status != SIGHUP && s.main_status != SIGPIPE;
+        bool const killed = s.main_code == CLD_KILLED || s.main_code == CLD_DUMPED, by_force = was_killed_by_force(s);
         if (s.result == "signal" || s.result == "core-dump" || (by_force && (s.result == "success" || s.result == "exit-code")))
             return fmt::format("the unit's main process was killed by signal {} ({})", s.main_status, strsignal(s.main_status));
         if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of the unit's commands (such as ExecStartPre=) failed";
@@ -519,15 +537,17 @@ private:
         context_.changed({ResourceState::online, failure.message, true});
         context_.changed(failure);
     }
+    static std::string messages_since(UnitState const& state, os::WallTime since) {
+        std::string const logged = os::last_messages_of_unit(state.id, since);
+        if (!logged.empty()) return logged;
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));  // The journal may be a moment behind systemd.
+        return os::last_messages_of_unit(state.id, since);
+    }
     // A unit of Type=simple has started before its program can complain. The log of a unit that was killed explains nothing.
     static std::string last_words(UnitState const& state) {
         if (state.result != "exit-code" && state.result != "core-dump") return {};
         auto const since = std::chrono::system_clock::now() - std::chrono::seconds(5);
-        std::string logged = os::last_messages_of_unit(state.id, since);
-        if (logged.empty()) {  // The journal may be a moment behind systemd.
-            std::this_thread::sleep_for(std::chrono::milliseconds(20));
-            logged = os::last_messages_of_unit(state.id, since);
-        }
+        std::string const logged = messages_since(state, since);
         return (logged.empty() ? logged : " (the unit logged: " + logged + ")") + os::remark_on_denial_since(since);
     }
     void ended_outside(UnitState const& state, unsigned which, std::string const& how) {
@@ -554,30 +574,44 @@ private:
             if (!is_held) undeliberate_ = which;
         }
         change_.see(state, is_held);
-        bool const has_crashed = own_restarts_.exchange(state.own_restarts) < state.own_restarts && !is_held && !is_resting(state);
+        bool const has_restarted = own_restarts_.exchange(state.own_restarts) < state.own_restarts && !is_held;
+        bool const is_clean = has_restarted && has_exited_cleanly(state);
+        bool const has_crashed = has_restarted && !(is_clean && is_resting(state));
         bool const has_ended = state.ended() && !state.job && !is_held && undeliberate_ != which && (holds_ || state.result != "success");
         std::string how;
         if (has_crashed || (has_ended && change_.may_explain(state))) {
-            how = say(state.result == "success" ? "the unit's main process has ended" : how_it_ended(state)) + last_words(state);
+            how = say(is_clean ? clean_exit() : state.result == "success" ? "the unit's main process has ended" : how_it_ended(state)) + last_words(state);
             change_.explains(state, how);
         }
         std::string const complaint = change_.complaint();
         bool const is_on_its_way = state.job_type == "restart" || state.job_type == "start" ||
                                    (!state.ended() && !state.runs() && ((state.restarts && state.active == "activating") || (before == Intervention::restarting && obeys_)));
         Intervention const next = is_held                                          ? kind_of_hold(bus, state)
-                                  : !complaint.empty()                             ? Intervention::broken
+                                  : !complaint.empty()                             ? change_.kind()
                                   : !is_up && is_on_its_way && !is_resting(state) ? Intervention::restarting
                                                                                    : Intervention::none;
         lock.lock();
         if (watched_ != which) return next;
         auto const tell = [this](Intervention now, std::string const& text) { context_.changed({.state = ResourceState::online, .message = text, .intervention = intervention_ = now}); };
         if (is_hold(next) != is_hold(before) && condition_.start_allowed()) (void)condition_.allow_start(is_hold(next));
-        if (has_crashed && next != Intervention::broken) tell(Intervention::crashed, how);
-        if (intervention_ == Intervention::crashed || (was_restarted && is_up && before == Intervention::none && !is_resting(state))) tell(Intervention::restarting, warnings_);
+        bool const tells_crash = has_crashed && !is_failed_restart(next);
+        if (tells_crash) tell(is_clean ? Intervention::exited : Intervention::crashed, how);
+        // The core takes the end of a run that has served for a crash.
+        bool const has_missed_restart = is_failed_restart(next) && before == Intervention::none && state.ordered != order_of_run_;
+        if (is_up) order_of_run_ = state.ordered;
+        if (tells_crash || has_missed_restart || (was_restarted && is_up && before == Intervention::none && !is_resting(state))) tell(Intervention::restarting, warnings_);
         // The core would excuse a failure that directly follows a restart.
         if (next != intervention_ && (is_up || next != Intervention::none || obeys_)) tell(next, complaint.empty() ? warnings_ : complaint);
         if (is_up) started_ = state.started;
         return next;
+    }
+    std::string clean_exit() const {
+        return "the unit exited cleanly, or was stopped outside the cluster" + (holds_ ? "; to keep it stopped, use 'systemctl stop " + unit_ + "'" : std::string());
+    }
+    void tell_progress(bool works, unsigned which) {
+        std::lock_guard const lock(watch_mutex_);
+        if (watched_ != which || intervention_ != Intervention::restarting) return;
+        context_.changed({.state = ResourceState::online, .message = warnings_, .intervention = works ? Intervention::recovering : Intervention::restarting});
     }
     void renew_drop_ins(SystemdManager& bus, bool only_if_kept) {
         bus.deadline(boot_now() + std::chrono::seconds(30));
@@ -630,18 +664,20 @@ private:
             Intervention const intervention = state && which != 0 ? follow_administrator(*bus, *state, which) : Intervention::none;
             bool const is_between_runs = state && which != 0 && !state->runs() && (intervention == Intervention::restarting || (intervention == Intervention::none && state->restarts && !state->ended()));
             if (state && patience.has_run_out(*bus, *state, is_between_runs && obeys_)) ended_outside(*state, which, "the unit's restart does not end");
-            if (intervention == Intervention::broken && change_.retry_is_due() && state->ended() && !state->job && !condition_.in_maintenance()) {
+            if (state)
+                if (auto const works = patience.progress(*state, intervention == Intervention::restarting && obeys_)) tell_progress(*works, which);
+            if (is_failed_restart(intervention) && change_.retry_is_due() && state->ended() && !state->job && !condition_.in_maintenance()) {
                 (void)bus->reset_failed(unit_);
                 bus->order_alone(unit_, true);
             }
             if (intervention != Intervention::none || is_between_runs) which = 0;
             if (state && reconfiguration.follow(*bus, unit_, intervention == Intervention::stopped && !obeys_)) continue;
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
-            if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, how_it_ended(*state));
+            if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, has_exited_cleanly(*state) ? clean_exit() : how_it_ended(*state));
             if (state)
                 if (std::string const gone = daemons.follow(*state, which); !gone.empty()) ended_outside(*state, which, fmt::format("the unit's daemon {} has exited", gone));
             if (state && state->runs() && which != 0 && has_warnings()) review_warnings(*bus, *state, which);
-            bus->deadline(std::min({daemons.next_look(), reconfiguration.next_look(), patience.next_look(), intervention == Intervention::broken ? boot_now() + std::chrono::seconds(1) : forever, has_warnings() ? boot_now() + unit_warning_pace : forever}));
+            bus->deadline(std::min({daemons.next_look(), reconfiguration.next_look(), patience.next_look(), is_failed_restart(intervention) ? boot_now() + std::chrono::seconds(1) : forever, has_warnings() ? boot_now() + unit_warning_pace : forever}));
             if (!state || !bus->wait_for_change(unit_, daemons.wake_fd())) {
                 bus.reset();
                 rest();
@@ -668,7 +704,7 @@ private:
     mutable bool only_if_kept_ = false;  // The worker may be removing the drop-ins. Guarded by drop_ins_mutex_.
     std::atomic<std::uint32_t> own_restarts_{0};  // As last seen.
     FailedChange change_;
-    bool patient_ = false;
+    bool patient_ = false, needs_progress_ = false;
     int stop_signal_ = stop_signal_of(resource_);  // It is sent only once in a long stop.
     std::atomic<bool> has_failed_{false};        // The next stop is the clean-up after a failure.
     Instant armed_until_ = long_ago;             // Until then, the next start looks whether the unit was stopped since that clean-up.
@@ -681,6 +717,7 @@ private:
     std::string warnings_;                      // as last reported; guarded by watch_mutex_
     Intervention intervention_ = Intervention::none;  // Likewise.
     std::uint64_t started_ = 0;                 // Likewise: UnitState::started of the run that is watched.
+    std::uint64_t order_of_run_ = 0;            // Likewise: UnitState::ordered of the last run that the watch has seen.
     unsigned watches_ = 0;
     std::atomic<bool> stopping_{false};
     std::thread watcher_;

@@ -1,6 +1,5 @@
 #include "resources/commands/unit_patience.hpp"
 
-#include "agents/service_activity.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -37,6 +36,13 @@ bool UnitPatience::has_run_out(SystemdManager& bus, UnitState const& state, bool
         return follows_failure || !lasts(bus, state);
     }
     return false;
+}
+
+std::optional<bool> UnitPatience::progress(UnitState const& state, bool is_restarting) {
+    bool const starts = is_restarting && state.active == "activating" && !state.awaits_restart();
+    if (!starts) meter_.restart();
+    bool const works = starts && meter_.sample() == Activity::works;
+    return std::exchange(works_, works) || works ? std::optional(works) : std::nullopt;
 }
 
 std::string least_timeout_lines(SystemdManager& bus, UnitState const& state, std::string const& own_file) {

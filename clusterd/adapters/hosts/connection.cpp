@@ -174,9 +174,9 @@ void Connection::one_frame(std::string_view frame, bool whole) {
     }
     if (auto const* welcome = std::get_if<host::Welcome>(&*message)) {
         welcomed_ = welcome->session == session_;
-        if (welcome->current && format_ == 6) return;
+        if (welcome->current && format_ >= 6) return;
     }
-    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id >= host::knows_fourth_format && pong->id <= host::knows_sixth_format) {
+    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id >= host::knows_fourth_format && pong->id <= host::knows_seventh_format) {
         format_ = 4 + static_cast<int>(pong->id - host::knows_fourth_format);
         return;
     }
@@ -220,7 +220,7 @@ void Connection::ask(std::uint64_t ticket, InFlight action) {
 
 void Connection::ask_now(std::uint64_t ticket, InFlight& action) {
     action.sent = true;
-    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held, action.patient && format_ >= 6});
+    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held, action.patient && format_ >= 6, action.needs_progress && format_ >= 7});
 }
 
 void Connection::awaits(std::uint64_t ticket, InFlight action) {

@@ -29,7 +29,7 @@ struct InFlight {
     Instant deadline;  // then the host is killed
     bool sent = false;
     bool again = false;  // asked once before, in a host that ended
-    bool held = false, patient = false;
+    bool held = false, patient = false, needs_progress = false;
 };
 
 class Connection {

@@ -6,6 +6,7 @@
 #include "clusterd/core/model/change.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
+#include "clusterd/adapters/hosts/lack_of_space.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/reservation_key.hpp"
@@ -67,7 +68,7 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
 }
 
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
-    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention};
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention, names_lack_of_space(s.message)};
 }
 
 }  // namespace
@@ -149,6 +150,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             for (HealthSpec& check : r.health)
                 if (check.attributes.contains("patience")) check.attributes["unit-rules"] = it->second;
         }
+        if (configuration && configuration->defaults >= Defaults::v0_6)
+            for (HealthSpec& check : r.health) check.attributes["tells-activity"] = "yes";
         choose_values_of_node(r, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
             if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
@@ -319,8 +322,9 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (c.name() == group_checks_host) {
                 if (!group_checks.contains(health->resource)) return c.send(host::Forget{health->resource});  // of a worker before this one
             } else if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size()) return;
+            bool const lacks_space = names_lack_of_space(health->message);
             deliver(event::HealthResult{health->resource, static_cast<int>(health->check), health->result, health->latency,
-                                        std::move(health->message)});
+                                        std::move(health->message), health->activity, lacks_space});
         }
     }
 
@@ -353,7 +357,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
         Duration const left = a.deadline - loop.now().mono - worth_another_host;
         if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} && !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
-            c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true, false, a.patient});
+            c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true, false, a.patient, a.needs_progress});
             return;
         }
         if (it != resources.end())
@@ -521,7 +525,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             c.announcing_until = forever;
             c.send(host::Permit{permit_end});
         }
-        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false, false, a.held, a.patient});
+        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false, false, a.held, a.patient, a.needs_progress});
     }
 
     void perform(effect::Checks const& c) {

@@ -157,8 +157,9 @@ struct ResourceChanged {
     bool restart_here = true;  // false: a restart on this node can't help (the network is down, not installed, ...)
     std::string obstacle = {};  // The precondition that is missing on this node (Driver::obstacle), or empty.
     Intervention intervention = Intervention::none;  // Only of a resource that is online.
+    bool names_lack_of_space = false;
 };
-struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
+struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; Activity activity = Activity::unknown; bool names_lack_of_space = false; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
 struct RouterSilence { bool is_silent = false; };  // A router that usually answers has not done so since the node began to seek.
 struct PreconditionChanged { std::string resource; };  // The state of its interface has changed.
@@ -183,6 +184,13 @@ struct ChangeFacts {
 struct FailbackObjections {
     std::array<std::map<std::string, std::string>, 2> by_node;
     bool operator==(FailbackObjections const&) const = default;
+};
+// What the owner of a group has found out about its standby. The files are compared while a unit is down after a change.
+struct StandbyCompared {
+    enum class Fact : std::uint8_t { has_equal_files, is_older_than_data };
+    std::string group;
+    Fact fact = Fact::has_equal_files;
+    bool is_true = false;
 };
 struct Measured { std::uint32_t scheduling_delay_us = 0; };
 struct FenceDone { std::uint64_t id = 0; std::string device; bool ok = false; std::string message; };  // ok: the node is certainly off
@@ -209,7 +217,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
-                           event::ReplicaRestartOrdered, event::FailbackObjections,
+                           event::ReplicaRestartOrdered, event::FailbackObjections, event::StandbyCompared,
                            event::FinishingChanged, event::StorageObserved, event::WritesWait, event::RouterSilence>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
@@ -239,8 +247,8 @@ struct DiskLoadDecisions { std::uint64_t id = 0; DecisionId known; };  // only w
 // The right to have resources online, told to guard and gate before anything else is done. end in the past = none.
 struct Permit { Instant end; };
 // A start that is `held` only allows an administrator to start the unit.
-// patient: the driver may ask for more time than the timeout.
-struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; bool held = false; bool patient = false; };
+// patient: the driver may ask for more time than the timeout. needs_progress: but only while the resource uses the processor or a disk.
+struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resource; std::uint64_t action = 0; Duration timeout{}; bool held = false; bool patient = false; bool needs_progress = false; };
 struct Checks { std::string resource; bool run = false; };            // start or stop its health agents
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };

@@ -14,10 +14,18 @@ enum class Intervention : std::uint8_t {
     restarting,
     disabled,  // It is stopped, and was also disabled or masked.
     crashed,   // systemd restarts it by its Restart=. This is reported once for each restart, and `restarting` follows.
-    broken,    // It does not start after a change that would follow it to the other node.
+    broken,    // A restart that somebody has ordered has failed, just after a change of its settings.
     full,      // A filesystem has no room, on whichever node it is mounted.
     unusable,  // Something is missing from the group's storage, such as a share's directory. The driver waits for it.
+    // The core turns each of these into one of the values above, and remembers the difference.
+    exited,                // As `crashed`, but the program has exited cleanly.
+    recovering,            // As `restarting`, and the start uses the processor or a disk.
+    broken_after_upgrade,  // As `broken`, but a package has changed too.
 };
+
+inline bool is_failed_restart(Intervention seen) {
+    return seen == Intervention::broken || seen == Intervention::broken_after_upgrade;
+}
 
 struct Hold {
     enum class Phase : std::uint8_t {

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/copies.hpp"
 #include "clusterd/core/model/ids.hpp"
+#include "clusterd/core/model/outage.hpp"
 
 #include <map>
 #include <string>
@@ -21,6 +22,8 @@ struct CheckOutcome {
     int http_status = 0;    // Of an http check that passed. It does not leave the process that ran the check.
     bool empty_page = false;  // Likewise: the response has the header "Content-Length: 0".
     bool dropped = false;     // Of a failure: the server has closed the connection without an answer, as it may under load.
+    Activity activity = Activity::unknown;
+    Duration silent_for{};  // Of a server that hangs.
 };
 
 // See probation.hpp. `failed`: the resource is on probation, and has failed on this node at least once.
@@ -40,6 +43,9 @@ struct ResourceReport {
     bool fault_follows = false;  // It has failed on both nodes, and is restarted in place.
     bool disabled = false;       // Its unit is held, and was disabled or masked on this node.
     bool shared_fault = false;   // It counts as online but cannot serve, and could not on the other node. `message` says why.
+    int crashes = 0;             // Those within outage_window that systemd has repaired.
+    Stay stay = Stay::none;
+    std::int64_t stays_until_wall_ms = 0;  // 0: the stay has no deadline.
     bool operator==(ResourceReport const&) const = default;
 };
 

@@ -430,7 +430,7 @@ private:
             drain(g, d, to, Severity::warning, {Why::node_stepping_down, name(owner)});
         } else if (seen.maintenance_until != 0) {
             return;
-        } else if (is_held_in_place(g, seen) && !fails_here(g, seen)) {
+        } else if (is_held_in_place(g, seen) && !fails_here(g, seen) && !is_stopped_for_outdated_copy(g, seen)) {
             return;
         } else if (std::string const* const mirror = old_copy(g, decision(), owner)) {
             drain(g, edit(g), to, Severity::warning, {Why::replica_outdated, name(owner), *mirror});
@@ -473,6 +473,12 @@ private:
     bool belongs(GroupSpec const& g, NodeIndex here, NodeIndex there) const {
         if (crowded(g, there) && !crowded(g, here)) return false;
         return g.preferred ? *g.preferred == there : crowded(g, here) && !crowded(g, there);
+    }
+
+    // Its owner runs nothing of it then, so a hold protects nobody's work. A held database keeps the rest of its group running.
+    bool is_stopped_for_outdated_copy(GroupSpec const& g, GroupDecision const& d) const {
+        ResourceSpec const* const database = replicated_resource(g);
+        return database && !d.holds.contains(database->name) && old_copy(g, decision(), d.owner);
     }
 
     bool fails_here(GroupSpec const& g, GroupDecision const& d) const {
@@ -523,6 +529,8 @@ private:
 
     void fail_over(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
         std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
+        bool const is_way_back = view_.spec.defaults >= Defaults::v0_6 && !d.failovers.empty() && d.failovers.back().from == to &&
+                                 d.failovers.back().resource == resource && view_.now.wall_ms - d.failovers.back().wall_ms < to_ms(outage_window);
         d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
         d.away_by_failure = d.away_by_failure || home(g, d.owner);
         if (g.failover_backoff && d.failovers.size() > backoff_ledger_size) d.failovers.erase(d.failovers.begin());
@@ -531,7 +539,7 @@ private:
                                .subject = resource,
                                .failovers = static_cast<int>(d.failovers.size()),
                                .failover_limit = g.failover_limit};
-        drain(g, d, to, Severity::error, cause, EventKind::failover,
+        drain(g, d, to, is_way_back ? Severity::info : Severity::error, cause, EventKind::failover,
               failed_report(d.owner, resource) + text_of(reasons::failover_target_available(name(to))));
     }
 

@@ -36,6 +36,23 @@ void HealthCounter::record(Instant now, std::size_t index, Health result, bool c
     }
 }
 
+void HealthCounter::note_activity(std::size_t index, Health result, Activity activity, Instant began) {
+    Check& check = checks_[index];
+    check.activity = passes(result) ? Activity::unknown : activity;
+    if (passes(result) || began == forever || activity == Activity::works)
+        check.failing_since = forever;
+    else if (result == Health::failed)
+        check.failing_since = std::min(check.failing_since, began);
+}
+
+Activity HealthCounter::start_activity() const {
+    Activity found = Activity::unknown;
+    for (Check const& check : checks_)
+        if (check.start_period.never_passed() && check.activity != Activity::unknown && found != Activity::works)
+            found = check.activity;
+    return found;
+}
+
 HealthCounter::Verdict HealthCounter::verdict(std::size_t index, HealthSpec const& spec) const {
     Check const& check = checks_[index];
     bool const failed = check.failed_in_row >= spec.failures;

@@ -75,6 +75,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
 void Reconciler::forgive(Local& l) {
     l.restarts.forgive();
     l.fault.in_place_until = long_ago;
+    l.outage = {.follows_failure = l.outage.follows_failure, .follows_upgrade = l.outage.follows_upgrade, .broken_since = l.outage.broken_since, .last_failure = l.outage.last_failure};
     l.repair.recent.clear();
     l.waiting.confirmed = l.waiting.holds_start = false;
 }
@@ -203,6 +204,7 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         if (!postpones(i))
             for (Local* l : g.members) drive(now, *l, rights, out);
         slices_.count(out.size() - before);
+        follow_outages(now, groups_[i], rights, decision, out);
         look_over(now, i);
         if (out.size() != before) again.insert(i);
     }
@@ -303,7 +305,8 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     l.action = next_action_++;
     l.start_due = false;
     l.kind = kind;
-    bool const patient = is_patient(l, kind);
+    std::optional<Duration> const limit = limit_after_failure(now, l, kind);
+    bool const needs_progress = limit && !storage_trouble(l, &StorageTrouble::hurries_stops), patient = needs_progress || is_patient(l, kind);
     Duration timeout{};
     switch (kind) {
     case ActionKind::start:
@@ -326,7 +329,7 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     default: timeout = l.spec->online_timeout; break;
     }
     l.hold.starts_held = kind == ActionKind::start && l.hold.unit_stays_stopped;
-    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout, l.hold.starts_held, patient});
+    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, std::min(timeout, limit.value_or(timeout)), l.hold.starts_held, patient, needs_progress});
 }
 
 void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
@@ -338,6 +341,8 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
     if (s == ResourceState::online || s == ResourceState::offline) l.attempts.forget_failed_stops();  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
     l.start_due = l.start_due && s == ResourceState::offline;
+    if (s != ResourceState::online) l.outage.makes_progress = false;
+    if (l.hold.seen == Intervention::none && has_served(now, l)) l.outage.broken_since = forever;
     if (s != ResourceState::online) l.hold.seen = Intervention::none, l.hold.runs_since = forever;
     l.state = s;
     l.message = std::move(message);

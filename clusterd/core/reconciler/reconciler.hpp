@@ -16,6 +16,7 @@
 #include "clusterd/core/reconciler/health_counter.hpp"
 #include "clusterd/core/reconciler/hold_state.hpp"
 #include "clusterd/core/reconciler/operator_orders.hpp"
+#include "clusterd/core/reconciler/outage_clock.hpp"
 #include "clusterd/core/reconciler/recovery.hpp"
 #include "clusterd/core/reconciler/report_builder.hpp"
 #include "clusterd/core/reconciler/restart_policy.hpp"
@@ -68,6 +69,7 @@ public:
 
     void on_changed(Now now, event::ResourceChanged const& e, Effects& out);
     void on_health(Now now, event::HealthResult const& e, Effects& out);
+    void on_compared(Now now, event::StandbyCompared const& compared);
     void on_finishing(Now now, event::FinishingChanged const& changed);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
@@ -144,6 +146,7 @@ private:
         Repair repair;
         HoldState hold;
         FollowedFault fault;
+        Outage outage;
         bool failed_during_hold = false;
         Probation probation = Probation::none;
         bool listed_as_new = false;  // By the decision, which may not know yet that the probation has ended.
@@ -183,6 +186,7 @@ private:
         bool is_mine = false, moves_here = false;
         Finishing finishing = {};
         bool is_disturbed = false;  // A unit that the group needs is stopped or being restarted with systemctl.
+        bool has_standby = false;   // As far as the owner can tell, a failover is possible.
     };
     struct CheckedGroup {
         std::size_t place = 0;  // in groups_
@@ -258,12 +262,31 @@ private:
     static void give_fresh_start(Now now, Local& local);
     static void take_intervention(Now now, Local& local, Intervention seen);
     static bool has_served(Now now, Local const& local);
-    void take_crash(Now now, Local& local, std::string const& why, Effects& out);
+    void take_crash(Now now, Local& local, event::ResourceChanged const& ended, Effects& out);
+    bool take_failed_restart(Now now, Local& local, event::ResourceChanged const& broken, Effects& out);
+    static bool lacks_space(Local const& local);
     bool is_patient(Local const& local, ActionKind kind) const;
     void start_held_unit(Local& local, Rights const& rights, Effects& out);
     bool is_excused(Local const& local) const;
     bool restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const;
     void note_followed_fault(Now now, Local& local, std::string const& why, Effects& out) const;
+
+    // reconciler_outages.cpp
+    bool has_outages(Local const& local) const;
+    bool is_bound_by_data(Group const& group) const;
+    bool is_out_of_service(Local const& local) const;
+    static bool makes_progress(Local const& local);
+    static bool follows_written_limit(Local const& local);
+    Stay excuse_for_outage(Now now, Local const& local) const;
+    void follow_outages(Now now, Group& group, Rights const& rights, Decision const* decision, Effects& out);
+    void follow_outage(Now now, Local& local, Effects& out) const;
+    void ask_for_failover(Now now, Local& local, bool is_overdue, Effects& out) const;
+    Severity severity_of_failure(Now now, Local& local, Severity usual) const;
+    static void begin_outage(Now now, Local& local, std::string const& why);
+    void count_crash(Now now, Local& local) const;
+    void count_failed_check(Now now, Local& local, HealthCounter::Check const& check) const;
+    void count_start(Now now, Local& local, bool has_succeeded) const;
+    std::optional<Duration> limit_after_failure(Now now, Local& local, ActionKind kind) const;
 
     // reconciler_probation.cpp
     static void follow_probation(Now now, Group const& group, GroupDecision const& decided);
@@ -337,6 +360,7 @@ private:
     ActionSlices slices_;           // likewise
     Under under_;
     std::set<std::string> let_go_;  // by the peer
+    std::set<std::string> have_equal_files_, have_older_standby_;  // Groups, see event::StandbyCompared.
     Effects finishing_ends_;        // For the groups that a new configuration has changed, until the next reconcile().
     ReportBuilder report_;
     std::uint64_t next_action_ = 1;

@@ -32,6 +32,8 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     std::string const& why = e.message;
     bool const rechecked = std::exchange(l.waiting.rechecking, false);
     note_obstacle(now, l, e);
+    if (!e.message.empty() && !(asked && kind == ActionKind::stop)) l.outage.names_lack_of_space = e.names_lack_of_space;
+    if (asked && kind == ActionKind::start) count_start(now, l, e.state == ResourceState::online);
     if (rechecked && e.state != ResourceState::online && (e.state == ResourceState::offline || !e.obstacle.empty())) return;
     if (asked && l.repair.pending()) return take_repair_result(now, l, e, out);
     bool const lost = !asked && l.state == ResourceState::online && (e.state == ResourceState::failed || e.state == ResourceState::offline);
@@ -80,10 +82,9 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     switch (e.state) {
     case ResourceState::online:
         l.warm.start_ended();
-        if (e.intervention == Intervention::crashed) return take_crash(now, l, why, out);
-        if (e.intervention == Intervention::broken && l.hold.seen != Intervention::broken)
-            out.push_back(caused_by(why, record_of(Severity::error, EventKind::restarts_used_up, reasons::start_failed_after_change(why), subject(l))));
-        if (e.intervention == Intervention::broken || l.hold.seen == Intervention::broken || l.hold.seen == Intervention::unusable) l.message.clear(), l.but = why;
+        if (e.intervention == Intervention::crashed || e.intervention == Intervention::exited) return take_crash(now, l, e, out);
+        if (is_failed_restart(e.intervention) && !take_failed_restart(now, l, e, out)) return failed(now, l, why, true, out);
+        if (is_failed_restart(e.intervention) || l.hold.seen == Intervention::broken || l.hold.seen == Intervention::unusable) l.message.clear(), l.but = why;
         take_intervention(now, l, e.intervention);
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
         // A driver's remark replaces the one from the start or the probe.
@@ -112,14 +113,18 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     if (!l.health.running() || l.state != ResourceState::online) return;
     auto const i = static_cast<std::size_t>(e.check);
     HealthSpec const& check = l.spec->health[i];
-    l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && (is_cut_off(l) || is_excused(l)));
-    if (HealthCounter::passes(e.result) && l.health.confirms_start(l.spec->health)) l.hold.has_passed_checks = true;
+    if (!HealthCounter::passes(e.result)) l.outage.names_lack_of_space = e.names_lack_of_space;
+    bool const is_excusable = !HealthCounter::passes(e.result) && (is_cut_off(l) || is_excused(l));
+    l.health.record(now.mono, i, e.result, is_excusable);
+    l.health.note_activity(i, e.result, e.activity, is_excusable ? forever : now.mono - e.latency);
+    if (HealthCounter::passes(e.result) && l.health.confirms_start(l.spec->health)) l.hold.has_passed_checks = true, l.outage.has_hung = false;
     HealthCounter::Check const& counted = l.health.checks()[i];
     bool const starting = counted.start_period.lasts(now.mono);
     if (l.health.has_no_complaint()) l.message.clear();
     else if (e.result != Health::ok) l.message = text_of((starting ? reasons::health_check_starting : reasons::health_check_result)(check.type, e.message));
     if (l.hands_off) return;  // shown
     HealthCounter::Verdict const verdict = l.health.verdict(i, check);
+    if (verdict != HealthCounter::Verdict::tolerated || (starting && counted.activity == Activity::hangs)) count_failed_check(now, l, counted);
     if (verdict == HealthCounter::Verdict::tolerated) return;
     bool const too_often = verdict == HealthCounter::Verdict::failed_too_often;
     // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
@@ -134,6 +139,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
 void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out) {
     std::string const seen = failure_evidence(now.mono, *l.spec, l.state, l.health, l.restarts);
     l.fault.has_served = l.fault.has_served || (l.hold.has_passed_checks && l.hold.runs_since != forever) || has_served(now, l);
+    if (l.wanted) begin_outage(now, l, why);
     run_checks(l, false, out);
     bool const news = l.state != ResourceState::failed, was_online = l.state == ResourceState::online;
     set_state(now, l, ResourceState::failed, why, out);
@@ -147,14 +153,14 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
         out.push_back(record_of(Severity::info, EventKind::note, reasons::warm_start_failed(why), subject(l, seen)));
         return;
     }
-    if (!restart_here || !l.restarts.has_restart_left(l.spec->restart)) note_followed_fault(now, l, why, out);
+    if ((!restart_here || !l.restarts.has_restart_left(l.spec->restart)) && !is_excused(l)) note_followed_fault(now, l, why, out);
     if (restarts_without_counting(now, l, why, was_online, out)) return;
     if (l.on_probation()) l.probation = Probation::failed;
     RestartSpec const& r = l.spec->restart;
     if (restart_here && l.restarts.has_restart_left(r) && !l.fault.lasts()) {
         l.restarts.restart(now.mono, r);
         Reason const reason = reasons::resource_restarted(why, l.restarts.used(), r.limit);
-        out.push_back(caused_by(why, record_of(l.severity_of(Severity::warning), EventKind::restarted, reason, subject(l, seen))));
+        out.push_back(caused_by(why, record_of(severity_of_failure(now, l, Severity::warning), EventKind::restarted, reason, subject(l, seen))));
         return;
     }
     give_up(now, l, why, restart_here, seen, out);
@@ -164,7 +170,7 @@ void Reconciler::give_up(Now now, Local& l, std::string const& why, bool restart
     if (!l.restarts.give_up(now, *l.spec) || l.fault.lasts()) return;
     auto const reason = l.on_probation() ? reasons::resource_failed_on_probation : restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
     std::int64_t const seconds = to_ms(l.restarts.retry_delay()) / 1000;
-    out.push_back(caused_by(why, record_of(l.severity_of(Severity::error), EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
+    out.push_back(caused_by(why, record_of(severity_of_failure(now, l, Severity::error), EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {
@@ -179,6 +185,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.waiting.rechecking = l.was_used = l.start_due = false;
         l.repair.cause.clear();
         l.hold.seen = Intervention::none;
+        l.outage = {};
     }
     look_at_all();
     for (std::size_t i = 0; i < groups_.size(); ++i) look_over(now, i);

@@ -75,7 +75,25 @@ void Reconciler::give_fresh_start(Now now, Local& local) {
     if (std::exchange(local.failed_during_hold, false)) local.restarts.delay_start(long_ago);
 }
 
+// False for a crash, which has no excuse. An agent host of version 0.6.0 reports one as `broken` if any file has changed.
+bool Reconciler::take_failed_restart(Now now, Local& local, event::ResourceChanged const& broken, Effects& out) {
+    local.outage.follows_upgrade = broken.intervention == Intervention::broken_after_upgrade;
+    if (local.hold.seen == Intervention::broken) return true;
+    if (local.outage.follows_failure || (local.hold.seen == Intervention::none && has_served(now, local))) return false;
+    local.outage.broken_since = std::min(local.outage.broken_since, now.mono);
+    local.outage.last_failure = broken.message;
+    have_equal_files_.erase(local.group->name);
+    out.push_back(caused_by(broken.message, record_of(Severity::error, EventKind::restarts_used_up,
+                                                      reasons::start_failed_after_change(broken.message), subject(local))));
+    return true;
+}
+
 void Reconciler::take_intervention(Now now, Local& local, Intervention seen) {
+    if (local.hold.seen == Intervention::none && has_served(now, local)) local.outage.broken_since = forever;
+    local.outage.makes_progress = seen == Intervention::recovering;
+    if (local.outage.makes_progress) seen = Intervention::restarting;
+    if (is_failed_restart(seen)) seen = Intervention::broken;
+    if (seen != Intervention::restarting) local.outage.follows_failure = false;
     local.hold.is_disabled = seen == Intervention::disabled;
     if (local.hold.is_disabled) seen = Intervention::stopped;
     local.hold.retry_is_due = false;
@@ -93,9 +111,10 @@ bool Reconciler::has_served(Now now, Local const& local) {
     return local.hold.runs_since <= now.mono - shortest_serving_run && (local.hold.has_passed_checks || local.spec->health.empty());
 }
 
-// systemd's restarts are free while the service serves between them. The others use up the same restarts as our own.
-void Reconciler::take_crash(Now now, Local& local, std::string const& why, Effects& out) {
+// While the service serves between systemd's restarts, they only count as crashes. The others also use up our own restarts.
+void Reconciler::take_crash(Now now, Local& local, event::ResourceChanged const& ended, Effects& out) {
     if (local.state != ResourceState::online) return;
+    std::string const& why = ended.message;
     auto const is_worked_on = [&local](Local const* other) {
         bool const has_crashed = other->hold.seen == Intervention::restarting && other->hold.runs_since == forever;
         return other != &local && other->spec->affects_group && other->hold.disturbs_group() && !has_crashed;
@@ -104,12 +123,14 @@ void Reconciler::take_crash(Now now, Local& local, std::string const& why, Effec
     group.is_disturbed = std::ranges::any_of(group.members, is_worked_on);
     bool const is_free = has_served(now, local);
     local.fault.has_served = local.fault.has_served || is_free || local.hold.has_passed_checks;
+    begin_outage(now, local, why);
     local.hold.runs_since = forever;
     if (local.fault.lasts()) local.fault.in_place_until = now.mono + local.spec->restart.period;
     if (local.hands_off || local.fault.lasts() || is_excused(local)) return;
+    if (ended.intervention == Intervention::crashed) count_crash(now, local);
     if (!is_free && !local.restarts.has_restart_left(local.spec->restart)) return failed(now, local, why, true, out);
     if (!is_free) local.restarts.restart(now.mono, local.spec->restart);
-    out.push_back(caused_by(why, record_of(local.severity_of(Severity::warning), EventKind::restarted,
+    out.push_back(caused_by(why, record_of(severity_of_failure(now, local, Severity::warning), EventKind::restarted,
                                            reasons::restarted_by_systemd(why), subject(local))));
 }
 
@@ -119,7 +140,8 @@ bool Reconciler::is_patient(Local const& local, ActionKind kind) const {
     if (kind == ActionKind::start) return !local.spec->written.start;
     Group const& group = groups_[local.place];
     auto const is_in_trouble = [](Local const* member) {
-        return member->is_needed() && (member->restarts.gave_up() || shown_obstacle(*member) != nullptr);
+        return member->is_needed() &&
+               (member->restarts.gave_up() || member->outage.asks_for_failover || shown_obstacle(*member) != nullptr);
     };
     return kind == ActionKind::stop && !local.spec->written.stop && local.state == ResourceState::online && local.founded &&
            under_.may_run && !storage_trouble(local, &StorageTrouble::hurries_stops) &&
@@ -136,18 +158,21 @@ void Reconciler::start_held_unit(Local& local, Rights const& rights, Effects& ou
                                          is_patient(local, ActionKind::start)});
 }
 
+bool Reconciler::lacks_space(Local const& local) {
+    return local.hold.rests_on_full_filesystem && local.outage.names_lack_of_space;
+}
+
 bool Reconciler::is_excused(Local const& local) const {
     if (is_foundation(*local.spec)) return local.hold.is_vacant;
     Group const& group = groups_[local.place];
     auto const is_disturbed = [this](std::optional<std::size_t> place) { return place && groups_[*place].is_disturbed; };
-    return local.hold.rests_on_full_filesystem || group.is_disturbed || is_disturbed(group.after) || is_disturbed(group.with);
+    return lacks_space(local) || group.is_disturbed || is_disturbed(group.after) || is_disturbed(group.with);
 }
 
 bool Reconciler::restarts_without_counting(Now now, Local& local, std::string const& why, bool was_online, Effects& out) const {
     if (is_excused(local)) {
         local.restarts.delay_start(now.mono + restart_pace_during_hold);
-        auto const reason =
-            local.hold.rests_on_full_filesystem ? reasons::failure_on_full_filesystem : reasons::failure_during_hold;
+        auto const reason = lacks_space(local) ? reasons::failure_on_full_filesystem : reasons::failure_during_hold;
         if (!std::exchange(local.failed_during_hold, true))
             out.push_back(record_of(Severity::info, EventKind::note, reason(why), subject(local)));
         return true;
@@ -161,13 +186,17 @@ bool Reconciler::restarts_without_counting(Now now, Local& local, std::string co
 void Reconciler::note_followed_fault(Now now, Local& local, std::string const& why, Effects& out) const {
     ResourceSpec const& spec = *local.spec;
     std::int64_t const since = local.fault.failover_wall_ms;
-    if (since == 0 || local.fault.lasts() || !stays_with_its_fault(spec) || is_excused(local)) return;
+    bool const has_new_rules = spec_->defaults >= Defaults::v0_6;
+    // A path to a disk or a network is a matter of one node, which may be repaired at any time.
+    bool const stays_by_default = has_new_rules && !spec.attributes.contains("fault-follows") && !spec.traits.floating_address &&
+                                  !spec.traits.uses_block_device() && !spec.traits.copied;
+    if (since == 0 || local.fault.lasts() || !(stays_with_its_fault(spec) || stays_by_default)) return;
     if (now.wall_ms - since > to_ms(spec.restart.period + spec.online_timeout)) return;
     // A service that is down on both nodes goes back to where somebody may be correcting it.
-    if (obeys_unit(*spec_, spec) && !local.fault.began_here && !local.fault.has_served) return;
+    if (has_new_rules && !local.fault.began_here && !local.fault.has_served) return;
     local.fault.in_place_until = now.mono + spec.restart.period;
-    out.push_back(caused_by(
-        why, record_of(Severity::error, EventKind::restarts_used_up, reasons::fault_followed_group(why), subject(local))));
+    out.push_back(caused_by(why, record_of(severity_of_failure(now, local, Severity::error), EventKind::restarts_used_up,
+                                           reasons::fault_followed_group(why), subject(local))));
 }
 
 }  // namespace clusterd

@@ -47,6 +47,7 @@ Instant Reconciler::wakeup(Now now, Group const& g) {
         if (Instant const proven = earliest_end_of_probation(*l); proven > now.mono) at = std::min(at, proven);
         if (l->repair.pending() && l->action == 0 && l->repair.due > now.mono) at = std::min(at, l->repair.due);
         if (l->restarts.retry_at() > now.mono) at = std::min(at, l->restarts.retry_at());
+        if (l->outage.next_look > now.mono) at = std::min(at, l->outage.next_look);
         if (l->fault.in_place_until > now.mono) at = std::min(at, l->fault.in_place_until);
         bool const waits = l->action == 0 && l->attempts.not_before() > long_ago &&
                            (l->state == ResourceState::unknown || l->state == ResourceState::failed || (l->hands_off && l->state == ResourceState::offline));
@@ -104,7 +105,10 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .held = l.hold.unit_stays_stopped && l.hold.was_owner,
             .fault_follows = l.fault.lasts(),
             .disabled = l.hold.is_disabled && l.hold.unit_stays_stopped,
-            .shared_fault = l.hold.seen == Intervention::unusable};
+            .shared_fault = l.hold.seen == Intervention::unusable,
+            .crashes = l.outage.clock.crashes(),
+            .stay = l.outage.stay,
+            .stays_until_wall_ms = l.outage.stays_until_wall_ms};
 }
 
 bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool giving_up) {
@@ -114,7 +118,8 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
         std::string const* gave_up = nullptr;  // the first by name
         for (Local const* l : g.members) {
             report_.set_resource(l->told, l->spec->name, report_of(*l));
-            if (l->restarts.gave_up() && l->is_needed() && !l->fault.lasts() && !is_excused(*l) && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
+            bool const has_no_restart_left = l->restarts.gave_up() && l->is_needed() && !l->fault.lasts() && !is_excused(*l) && !is_bound_by_data(g);
+            if ((has_no_restart_left || l->outage.asks_for_failover) && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
         if (g.leaves_for && g.leaves_for->told.value().blocked) gave_up = &g.leaves_for->spec->name;
         report_.set_failed_group(g.spec->name, gave_up);

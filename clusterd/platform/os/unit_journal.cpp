@@ -65,6 +65,25 @@ std::string last_messages_in_journal(std::string const& unit, std::chrono::syste
 
 }  // namespace
 
+bool last_run_has_failed(std::string const& unit) {
+    constexpr std::string_view success = "MESSAGE_ID=7ad2d189f7e94e70a38c781354912448",
+                               failure = "MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c";
+    sd_journal* opened = nullptr;
+    if (sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY | SD_JOURNAL_SYSTEM) < 0) return false;
+    std::unique_ptr<sd_journal, void (*)(sd_journal*)> const journal(opened, [](sd_journal* each) { sd_journal_close(each); });
+    std::string const of_unit = "UNIT=" + unit;
+    for (std::string_view const match : {std::string_view("_PID=1"), std::string_view(of_unit), success, failure})
+        if (sd_journal_add_match(opened, match.data(), match.size()) < 0) return false;
+    std::uint64_t logged_us = 0;
+    if (sd_journal_seek_tail(opened) < 0 || sd_journal_previous(opened) <= 0 ||
+        sd_journal_get_realtime_usec(opened, &logged_us) < 0)
+        return false;
+    void const* data = nullptr;
+    std::size_t size = 0;
+    return std::chrono::system_clock::now().time_since_epoch() - std::chrono::microseconds(logged_us) < std::chrono::minutes(1) &&
+           sd_journal_get_data(opened, "UNIT_RESULT", &data, &size) >= 0;
+}
+
 std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since) {
     std::string const journal = last_messages_in_journal(unit, since);
     std::string const logged = most_telling_line(journal).empty() ? error_in_log_files(unit, since) : "";

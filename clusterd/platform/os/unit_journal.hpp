@@ -10,4 +10,7 @@ namespace clusterd::os {
 // logged nothing, or if the journal cannot be read.
 std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since);
 
+// Whether systemd's last record of the unit's end, within the last minute, is that of a failure.
+bool last_run_has_failed(std::string const& unit);
+
 }  // namespace clusterd::os

@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/host.hpp"
 
 #include "agents/patience.hpp"
+#include "agents/start_activity.hpp"
 #include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -59,7 +60,8 @@ void AgentHost::start_checks(Resource const& r) {
         c.resource = r.spec->name;
         c.index = i;
         c.spec = h;
-        c.agent = with_patience(makers_.agent(h, *r.spec, guard_, events_), h, *r.spec, guard_);
+        c.suspect_until = r.hung_at + outage_window;
+        c.agent = with_start_activity(with_patience(makers_.agent(h, *r.spec, guard_, events_), h, *r.spec, guard_, c.suspect_until), h, *r.spec, guard_);
         c.longest_run = longest_run_of(h);
         c.due = now + first_delay(r.spec->name, i, h.every);
         c.starting_until = now + Attributes(h.attributes).duration("start-period", Duration{0});  // the worker sets it to online-timeout
@@ -153,12 +155,14 @@ void AgentHost::check_done(std::uint64_t id, CheckOutcome outcome, Duration late
     if (outcome.starting && boot_now() < c.starting_until) outcome.result = Health::degraded;
     if (outcome.result == Health::ok) c.starting_until = long_ago;
     c.has_passed = outcome.result == Health::ok || (c.has_passed && outcome.result == Health::degraded);
-    if (c.is_patient() && !c.has_passed) c.due = std::min(c.due, boot_now() + retry_of_patient_check);
-    if (!c.told) tell(c, outcome.result, latency, std::move(outcome.message));
+    if (c.is_patient() && (!c.has_passed || boot_now() < c.suspect_until)) c.due = std::min(c.due, boot_now() + retry_of_patient_check);
+    if (outcome.activity == Activity::hangs && latency >= c.spec.timeout) c.due = boot_now();
+    if (auto const r = resources_.find(c.resource); r != resources_.end() && outcome.activity == Activity::hangs) r->second.hung_at = boot_now();
+    if (!c.told) tell(c, outcome.result, std::max(latency, outcome.silent_for), std::move(outcome.message), outcome.activity);
 }
 
-void AgentHost::tell(Check const& c, Health result, Duration latency, std::string message) {
-    outbox_.send(worker_fd_, host::HealthSeen{c.resource, c.index, result, latency, std::move(message)});
+void AgentHost::tell(Check const& c, Health result, Duration latency, std::string message, Activity activity) {
+    outbox_.send(worker_fd_, host::HealthSeen{c.resource, c.index, result, latency, std::move(message), activity});
 }
 
 }  // namespace clusterd

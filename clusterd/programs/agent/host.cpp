@@ -147,6 +147,7 @@ void AgentHost::on(host::Hello const& m) {
     outbox_.send(worker_fd_, host::Pong{host::knows_fourth_format});
     outbox_.send(worker_fd_, host::Pong{host::knows_fifth_format});
     outbox_.send(worker_fd_, host::Pong{host::knows_sixth_format});
+    outbox_.send(worker_fd_, host::Pong{host::knows_seventh_format});
     outbox_.send(worker_fd_, host::Welcome{m.session});
     Instant const now = boot_now();
     for (auto& [name, r] : resources_) {
@@ -317,6 +318,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
         try {
             if (!driver) driver = makers_.driver(*spec, context(spec->name, generation));
             driver->be_patient(action.patient);
+            driver->demand_progress(action.needs_progress);
             switch (action.kind) {
                 case ActionKind::probe:
                     outcome = with_obstacle(driver->probe(deadline), *driver, *spec, deadline);

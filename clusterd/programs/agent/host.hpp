@@ -62,6 +62,7 @@ private:
         std::unique_ptr<host::State> overtook;  // what changed before the action under way was told to be done
         bool checked = false;
         bool doubted = false;  // It has failed or had an obstacle since it last ran well.
+        Instant hung_at = long_ago;  // When a check last found that it hangs.
     };
     struct Check {
         std::string resource;
@@ -77,6 +78,7 @@ private:
         Duration longest_run{};              // More than the timeout, if the check has patience.
         Instant slow_at = forever;           // Then a patient check that is still waiting is reported as slow.
         bool has_passed = false;             // It has not failed since.
+        Instant suspect_until = long_ago;    // The resource has hung shortly before its start.
         bool is_patient() const { return longest_run != spec.timeout; }
     };
 
@@ -113,7 +115,7 @@ private:
     void begin_check(std::uint64_t id, Check& c, Instant now);
     Instant look_at_stuck(Check& c, Instant now);  // when to look again
     void check_done(std::uint64_t id, CheckOutcome outcome, Duration latency);
-    void tell(Check const& c, Health result, Duration latency, std::string message);
+    void tell(Check const& c, Health result, Duration latency, std::string message, Activity activity = Activity::unknown);
 
     void post(std::function<void()> work);  // from any thread: run it on run()'s
     void run_posted();

@@ -14,14 +14,16 @@ mutant("failover-ignores-a-pin", "A program starts on the data of another versio
 mutant("held-replica-runs", "A replica that was stopped with systemctl is started again.",
        ("node_copies.cpp", "«group->held_replica == self_»", "false"))
 mutant("fault-keeps-moving-its-group", "A fault that has followed the group causes further failovers.",
-       ("reconciler_holds.cpp", "«!stays_with_its_fault(spec)»", "true"))
+       ("reconciler_holds.cpp", "«!(stays_with_its_fault(spec) || stays_by_default)»", "true"))
 mutant("reboot-starts-a-disabled-unit", "A unit that was disabled on its owner starts on the peer.",
        (RULES, "Hold::Phase::interrupted || «entry.second.disabled_on»", "std::optional<NodeIndex>()"))
 mutant("systemd-restarts-for-ever", "A service that systemd restarts without success never fails over.",
        ("reconciler_holds.cpp", "bool const is_free = «has_served(now, local)»", "true"))
 mutant("full-filesystem-moves-its-group", "The failures on a full filesystem cause failovers.",
-       ("reconciler_holds.cpp", "return «local.hold.rests_on_full_filesystem» ||", "false"))
+       ("reconciler_holds.cpp", "return «lacks_space(local)» ||", "false"))
 mutant("shared-fault-excuses-the-group", "While a share lacks its directory, a failing server never fails over.",
        ("hold_state.hpp", "Intervention::none && «!has_shared_fault()»", "true"))
 mutant("address-outlasts-its-shares-in-a-move", "Clients meet the address after their share has gone.",
        ("reconciler.cpp", "return !(«dependent.wanted && dependent.founded» ?", "true"))
+mutant("hold-keeps-an-outdated-owner", "A held unit keeps its group offline beside the only current copy.",
+       ("planner.cpp", "&& «!is_stopped_for_outdated_copy(g, seen)»", "true"))

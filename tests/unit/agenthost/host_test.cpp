@@ -335,6 +335,9 @@ TEST_F(Host, ANewWorkerIsToldWhereAllStandsAndNothingOfBefore) {
     ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
     EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_sixth_format);
     m = hear();
+    ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
+    EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_seventh_format);
+    m = hear();
     ASSERT_TRUE(m && std::holds_alternative<host::Welcome>(*m));
     EXPECT_EQ(std::get<host::Welcome>(*m).session, 77u);
     auto const state = next<host::Changed>();

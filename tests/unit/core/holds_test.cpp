@@ -29,7 +29,7 @@ struct HoldingPair : Pair {
         : Pair(holding_config(has_data, defaults), seed) {}
 
     void systemd_restarts() {
-        for (Intervention const seen : {Intervention::crashed, Intervention::restarting, Intervention::none})
+        for (Intervention const seen : {Intervention::exited, Intervention::restarting, Intervention::none})
             c.intervene(a, server, seen);
     }
 
@@ -171,6 +171,7 @@ TEST(Holds, SystemdsRestartsCountOnlyIfTheServiceDoesNotServe) {
 
 TEST(Holds, ABadChangeKeepsItsGroupButALostNodeDoesNot) {
     HoldingPair pair(true, 1, Defaults::v0_6);
+    pair.c.intervene(a, server, Intervention::restarting);
     pair.c.intervene(a, server, Intervention::broken);
     pair.run(120 * s);
     EXPECT_TRUE(pair.nothing_on(b));
@@ -222,6 +223,19 @@ TEST(Holds, AGroupStaysUpWhileItsDatabaseIsRestoredAndNothingIsPromotedUnasked) 
     EXPECT_EQ(pair.cluster.machine(a).running.at("db-ip").truth, Truth::on);
     EXPECT_FALSE(pair.is_primary(a) || pair.is_primary(b));
     pair.give(a, Verb::use, "store", "beta");
+    EXPECT_TRUE(pair.run_until([&pair] { return pair.is_primary(b); }));
+}
+
+TEST(Holds, AHeldNeighbourDoesNotKeepItsGroupBesideAnOutdatedCopy) {
+    auto made = std::make_shared<Config>(*replicated_config({}, false));
+    ResourceSpec worker{.name = "worker", .type = "service", .attributes = {{"manual-stop", "hold"}}};
+    made->spec.groups[0].resources.push_back(worker);
+    ReplicatedPair pair(made);
+    pair.start();
+    ASSERT_TRUE(pair.run_until([&pair] { return pair.is_in_sync(); }));
+    pair.cluster.systemctl(a, "worker", true);
+    pair.run(s);
+    pair.service.crash_server(a, true);
     EXPECT_TRUE(pair.run_until([&pair] { return pair.is_primary(b); }));
 }
 

@@ -32,6 +32,12 @@ struct FileServerPair : Pair {
         return std::ranges::find(all, name, &ResourceStatus::name)->report;
     }
 
+    void runs_out_of_space(std::string const& name) {
+        c.observe(a, event::ResourceChanged{
+                         .resource = name, .state = ResourceState::failed, .message = "ENOSPC", .names_lack_of_space = true});
+        run(3 * s);
+    }
+
     bool is_stopping(std::string const& name) {
         auto const all = web_resources(a);
         return std::ranges::find(all, name, &ResourceStatus::name)->report.state == ResourceState::offline_pending;
@@ -42,11 +48,19 @@ TEST(SharedFaults, AFullFilesystemKeepsItsGroupUntilItHasRoom) {
     FileServerPair pair;
     pair.c.intervene(a, "web-data", Intervention::full);
     pair.run(s);
-    for (int crash = 0; crash < 20; ++crash) pair.dies(a, "web-server");
+    for (int crash = 0; crash < 20; ++crash) pair.runs_out_of_space("web-server");
     pair.run(5 * s);
     EXPECT_TRUE(pair.web_on(a));
     EXPECT_EQ(pair.report("web-data").state, ResourceState::online);
     pair.c.intervene(a, "web-data", Intervention::none);
+    for (int crash = 0; crash < 4; ++crash) pair.runs_out_of_space("web-server");
+    pair.run(5 * s);
+    EXPECT_TRUE(pair.web_on(b));
+}
+
+TEST(SharedFaults, AFullFilesystemDoesNotExcuseOtherErrors) {
+    FileServerPair pair;
+    pair.c.intervene(a, "web-data", Intervention::full);
     for (int crash = 0; crash < 4; ++crash) pair.dies(a, "web-server");
     pair.run(5 * s);
     EXPECT_TRUE(pair.web_on(b));

@@ -17,6 +17,14 @@ TEST(ReportBytes, ComeBackAsTheyWere) {
     }
 }
 
+TEST(ReportBytes, AnOutageComesBackAndIsNoFailedGroup) {
+    Report report;
+    report.resources["r"] = {.crashes = 4, .stay = Stay::shared_change, .stays_until_wall_ms = 1'800'000'000'000};
+    auto const back = decode_report(encode_report(report));
+    ASSERT_TRUE(back) << back.error();
+    EXPECT_EQ(*back, report);
+}
+
 TEST(ReportBytes, EveryPrefixAndASuffixIsRefused) {
     std::string const bytes = encode_report(test::sample_report());
     for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(decode_report(bytes.substr(0, n))) << n;

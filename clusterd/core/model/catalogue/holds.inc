@@ -58,20 +58,31 @@ REASON(failure_during_hold, "cause",
 
 REASON(failure_on_full_filesystem, "cause",
        "{cause}. Its filesystem is full, so this does not count as a failure",
-       "The filesystem would be just as full on the other node. The resource is started again every few seconds.",
+       "The error names the lack of space, and the filesystem would be just as full on the other node. The resource is started again every few seconds.",
        "Delete some data, or enlarge the filesystem.")
 
 REASON(fault_followed_group, "cause",
        "{cause}. It has failed on both nodes, so it is restarted on this node from now on",
-       "The resource has `fault-follows=\"restart\"`. Another failover would not help, and would interrupt the whole group.",
+       "The fault has followed the group. Another failover would not help, and would interrupt the whole group.",
        "Read the service's log. `clusterctl reset GROUP` allows failovers again.")
 
 REASON(restarted_by_systemd, "cause",
        "{cause}. systemd restarts it, as the unit asks",
-       "The unit has `Restart=`. The restart counts towards a failover only if the service had not served since its last start.",
+       "The unit has `Restart=`. The group fails over at the fifth crash in 15 minutes, or sooner if the service does not serve.",
        "Read the service's log.")
 
+REASON(outages_reached_limit, "cause",
+       "has been down for a minute within the last 15 minutes: {cause}",
+       "Restarts on this node have not restored the service, so its group is tried on the other node as soon as that is possible.",
+       "Read the service's log on this node.")
+
+REASON(crashes_reached_limit, "cause",
+       "has crashed five times within 15 minutes: {cause}",
+       "systemd has restarted the unit each time. The cause may be in this node, so the group is tried on the other one.",
+       "Read the service's log on this node.")
+
 REASON(start_failed_after_change, "cause",
-       "{cause}. The group stays on this node",
-       "The other node has the same change, or is about to get it, so a failover would not help.",
+       "{cause}. The group stays on this node for now",
+       "If the other node has the same change and no package has changed, the group stays for 15 minutes. Otherwise it fails over "
+       "after one minute.",
        "Correct the change on the owner, and restart the unit.")

@@ -94,12 +94,14 @@ def full_disk(pair, owner):
     print(owner.clusterctl("status", code=None))
     assert is_served() and "saved.txt" in smbclient("docs", "ls")
     began = time.strftime("%F %T", time.gmtime())
-    owner.systemctl("kill", "--signal=KILL", "notes")
-    wait_for("more failed starts than the limit allows",
-             lambda: owner.journal("-u", "notes", "--since", began + " UTC").count("Failed to start") > 5, 60, 1)
+    with pair.expecting("restarted"):  # The kill itself does not name the lack of space.
+        owner.systemctl("kill", "--signal=KILL", "notes")
+        wait_for("more failed starts than the limit allows",
+                 lambda: owner.journal("-u", "notes", "--since", began + " UTC").count("Failed to start") > 5, 60, 1)
     assert owner.group("notes")["owner"] == owner.name
     owner.sh("rm /srv/office/ballast-*")
     patiently("the service", is_served)
+    owner.clusterctl("reset notes")
     owner.sh("rm -r /etc/systemd/system/notes.service.d/room.conf; systemctl daemon-reload")
 
 

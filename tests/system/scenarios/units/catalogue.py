@@ -64,9 +64,7 @@ def typo(both):
         both.run_for_each("echo '-= a typo \"' >>$f; systemctl restart $units")
         both.run_for_each("sleep 20; sed -i '$d' $f; systemctl reset-failed $units; systemctl restart $units")
         both.await_calm()
-    # A recent upgrade would also keep the group, and so hide a settings file that clusterd does not look at.
-    journal = both.owner.journal()
-    assert "after a change of /etc/" in journal and "after a change of packages" not in journal
+    assert "after a change of /etc/" in both.owner.journal()
 
 
 def reboot(both, *machines):

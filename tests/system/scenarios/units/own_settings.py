@@ -76,9 +76,10 @@ def test_restarts(pair, release):
     edit(alpha, "later", "Restart=always")
     wait_for("the unit's own timeout", lambda: shown(alpha, "later", "TimeoutStopUSec") == "15min")
     with pair.expecting("restarted"):
-        for _ in range(5):
+        for _ in range(4):
             alpha.sh("sleep 6; systemctl kill --signal KILL later")
-        wait_for("systemd's restarts", lambda: shown(alpha, "later", "NRestarts") == "5")
+        wait_for("systemd's restarts", lambda: shown(alpha, "later", "NRestarts") == "4")
+        wait_for("the count", lambda: "crashed 4 times" in str(findings(alpha, "resource-restarted")))
         assert "systemd restarts it" in " ".join(alpha.clusterctl("why later").split())
     with pair.expecting("restarted", "restarts-used-up", "failover"):
         alpha.sh("touch /root/fault; systemctl kill --signal KILL crasher")

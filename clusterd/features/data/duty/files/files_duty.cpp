@@ -4,6 +4,7 @@
 #include "clusterd/features/data/duty/files/file_users.hpp"
 #include "clusterd/features/data/duty/files/handovers.hpp"
 #include "clusterd/features/data/duty/files/recent_copies.hpp"
+#include "clusterd/features/data/duty/files/shared_changes.hpp"
 #include "clusterd/features/data/model/messages/files_messages.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "config/file_sets.hpp"
@@ -40,7 +41,7 @@ void add_what_a_standby_lacks(Spec const& spec, std::string const& node, SetSetu
 class FilesDuty final : public Duty {
 public:
     FilesDuty(DutyContext const& context, DutyPost& post)
-        : context_(context), post_(post), users_(context, post), handovers_(context.loop, post) {}
+        : context_(context), post_(post), users_(context, post), handovers_(context.loop, post), shared_(context, post) {}
 
     void follow() override {
         if (config_ != context_.node.config()) configure();
@@ -70,7 +71,10 @@ public:
 
     void complete(Status& status) const override { recent_.complete(status, in({})); }
 
-    void see(Event const& event) override { users_.see(event); }
+    void see(Event const& event) override {
+        users_.see(event);
+        shared_.see(event);
+    }
 
     // A move can be over before follow() is called.
     void before(Effect const& /*effect*/) override {
@@ -277,6 +281,7 @@ private:
     DutyPost& post_;
     FileUsers users_;
     Handovers handovers_;
+    SharedChanges shared_;
     RecentCopies recent_;
     DecisionPtr decision_;
     ConfigPtr config_;
