@@ -1,0 +1,39 @@
+"""Mutants of the rule that outages add up, and of its list of excuses."""
+from rules.listing import mutant
+
+RULES = "reconciler_outages.cpp"
+
+mutant("outages-do-not-add-up", "A group stays down beside a standby that could serve it.",
+       (RULES, "bool const is_overdue = «outage.clock.is_running()» &&", "false"))
+mutant("outages-never-expire", "Rare outages move a group.",
+       ("outage_clock.hpp", "void count_crash(Instant now) { crashes_.push_back(«now»); }", "now + outage_window"))
+mutant("crashes-earn-no-try", "A unit that systemd keeps repairing never fails over.",
+       (RULES, "if («local.outage.clock.crashes() >= crash_limit» &&", "false"))
+mutant("clean-exit-is-a-crash", "A server that recycles itself fails over.",
+       ("reconciler_holds.cpp", "if («ended.intervention == Intervention::crashed»)", "true"))
+mutant("hung-server-gets-its-whole-timeout", "Clients wait three minutes for a stop that does nothing.",
+       (RULES, "bool const is_urgent = «has_hung» ||", "false"))
+mutant("stalled-start-gets-its-whole-timeout", "Clients wait three minutes for a start that does nothing.",
+       (RULES, "if («!could_move» ||", "true"))
+mutant("recovery-counts-as-outage", "A recovery that works is interrupted.",
+       (RULES, "if («std::ranges::any_of(group.members, recovers)»)", "false"))
+mutant("written-limit-counts-as-outage", "A limit in the XML is overruled.",
+       (RULES, "if («follows_written_limit(local)»)", "false"))
+mutant("hold-counts-as-outage", "A group leaves while somebody works on it.",
+       (RULES, "(«std::ranges::any_of(group.members, is_worked_on)» ||", "false"))
+mutant("change-is-an-excuse-for-ever", "A bad change keeps its group without a deadline.",
+       (RULES, "«now.mono - local.outage.broken_since < time_to_correct_a_change»", "true"))
+mutant("unshared-change-is-an-excuse", "A group stays down beside a standby with working files.",
+       (RULES, "Intervention::broken && «standby_has_change» &&", "true"))
+mutant("upgrade-is-an-excuse", "A bad upgrade of one node keeps its group.",
+       (RULES, "&& «!local.outage.follows_upgrade» &&", "true"))
+mutant("change-excuses-a-crash", "A crash after any edit keeps its group.",
+       ("reconciler_holds.cpp", "|| «(local.hold.seen == Intervention::none && has_served(now, local))») return", "false"))
+mutant("full-filesystem-excuses-any-error", "A fault of one node keeps its group while the filesystem is full.",
+       ("reconciler_holds.cpp", "rests_on_full_filesystem && «local.outage.names_lack_of_space»", "true"))
+mutant("older-programs-get-newer-data", "A failure starts an older program on migrated data.",
+       (RULES, "&& «have_older_standby_.contains(group.spec->name)»", "false"))
+mutant("second-node-keeps-a-dead-group", "A group stays down on the second node, although the first may work again.",
+       (RULES, "if («is_overdue && local.fault.lasts()» &&", "false"))
+mutant("fault-moves-a-third-time", "A fault of both nodes keeps moving its group.",
+       ("reconciler_holds.cpp", "if (has_new_rules && «!local.fault.began_here» &&", "true"))

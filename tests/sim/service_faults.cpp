@@ -1,0 +1,133 @@
+#include "tests/sim/service_faults.hpp"
+
+#include <algorithm>
+
+namespace clusterd::sim {
+namespace {
+
+constexpr Ns service_second = 1000 * ms, service_step = 250 * ms;
+constexpr Ns time_to_notice_hang = 33 * service_second, time_to_notice_next_hang = 8 * service_second;
+constexpr Ns longest_accepted_outage = 90 * service_second;
+
+}  // namespace
+
+std::shared_ptr<Config> FaultyService::configuration() {
+    auto made = std::make_shared<Config>(*sample_config(timing_of("wan"), nullptr));
+    made->spec.defaults = Defaults::v0_6;
+    made->spec.groups.resize(1);
+    GroupSpec& group = made->spec.groups[0];
+    group.failover_backoff = true;
+    group.failover_period = GroupSpec().failover_period;
+    ResourceSpec& unit = group.resources[2];
+    unit.attributes = {{"unit", "web.service"}, {"manual-stop", "hold"}, {"fault-follows", "restart"}};
+    unit.online_timeout = unit.offline_timeout = ResourceSpec().online_timeout;
+    unit.restart = {};
+    unit.retry_after = std::chrono::seconds(2);
+    unit.retry_at_most = std::chrono::seconds(15);
+    unit.health = {{.start_period = unit.online_timeout, .start_period_adapts = true}};
+    return made;
+}
+
+FaultyService::FaultyService(ConfigPtr config, std::uint64_t seed) : cluster({std::move(config), seed}) {
+    cluster.conditions.agents = {Agents::silent, Agents::silent};
+    cluster.power_on(NodeIndex::a);
+    cluster.power_on(NodeIndex::b);
+    run(30 * service_second);
+    outage_ = 0;
+}
+
+void FaultyService::strike(NodeIndex node, ServiceFault fault) {
+    using Kind = ServiceFault::Kind;
+    Server& own = servers_[at(node)];
+    own.fault = fault;
+    auto const only_if = [&fault](Kind kind) {
+        return fault.kind == kind ? std::set<std::string>{server} : std::set<std::string>();
+    };
+    cluster.conditions.cannot_run[at(node)] = only_if(Kind::cannot_start);
+    cluster.conditions.start_stalls[at(node)] = only_if(Kind::start_stalls);
+    if (own.phase == Phase::serving) own.since = cluster.now;
+    if (own.phase == Phase::serving && fault.kind >= Kind::cannot_start) cluster.resource_dies(node, server);
+}
+
+void FaultyService::report(Intervention seen, std::string const& resource) {
+    cluster.intervene(owner_, resource, seen);
+    if (resource == server) enter(owner_, seen == Intervention::none ? Phase::starting : Phase::reported);
+}
+
+void FaultyService::enter(NodeIndex node, Phase phase) {
+    servers_[at(node)].phase = phase;
+    servers_[at(node)].since = cluster.now;
+    if (phase == Phase::hung) cluster.conditions.stop_stalls[at(node)].insert(server);
+    if (phase == Phase::starting) cluster.conditions.stop_stalls[at(node)].clear();
+}
+
+void FaultyService::end_run(NodeIndex node, Intervention how) {
+    if (!servers_[at(node)].fault.restart_delay) return cluster.resource_dies(node, server);
+    cluster.intervene(node, server, how);
+    cluster.intervene(node, server, Intervention::restarting);
+    enter(node, Phase::awaits_restart);
+}
+
+void FaultyService::advance(NodeIndex node) {
+    using Kind = ServiceFault::Kind;
+    Server& own = servers_[at(node)];
+    Running const& real = cluster.machine(node).running.at(server);
+    if (real.truth != Truth::on || real.busy) return enter(node, Phase::off);
+    if (std::exchange(own.action, real.serial) != real.serial || own.phase == Phase::off) enter(node, Phase::starting);
+    Kind const kind = own.fault.kind;
+    bool const is_due = cluster.now - own.since >= own.fault.after;
+    if (own.phase == Phase::awaits_restart && cluster.now - own.since >= own.fault.restart_delay.value_or(0)) {
+        cluster.intervene(node, server, Intervention::none);
+        enter(node, Phase::starting);
+    } else if (own.phase == Phase::starting && kind != Kind::never_answers && (kind != Kind::recovers || is_due)) {
+        enter(node, Phase::serving);
+    } else if (own.phase == Phase::serving && is_due) {
+        if (kind == Kind::hangs) enter(node, Phase::hung);
+        if (kind == Kind::crashes || kind == Kind::exits)
+            end_run(node, kind == Kind::exits ? Intervention::exited : Intervention::crashed);
+    }
+}
+
+// As a patient check does. It waits less long for a server that has hung before.
+void FaultyService::answer_check(NodeIndex node) {
+    Server const& own = servers_[at(node)];
+    event::HealthResult result{.resource = server, .result = own.phase == Phase::serving ? Health::ok : Health::failed};
+    if (own.phase == Phase::starting)
+        result.activity = own.fault.kind == ServiceFault::Kind::recovers ? Activity::works : Activity::idle;
+    if (own.phase == Phase::hung) {
+        Ns const silence = cluster.now - own.since;
+        if (silence < (outage_ > silence + service_second ? time_to_notice_next_hang : time_to_notice_hang)) return;
+        result.activity = Activity::hangs;
+        result.latency = Duration{silence};
+    }
+    if (cluster.machine(node).running.at(server).checks) cluster.observe(node, result);
+}
+
+bool FaultyService::is_served() const {
+    return std::ranges::count(servers_, Phase::serving, &Server::phase) > 0;
+}
+
+ResourceReport FaultyService::shown(NodeIndex seen_by) {
+    return cluster.machine(seen_by).node->status({cluster.clock(seen_by), 0, 0}).groups[0].resources[2].report;
+}
+
+void FaultyService::run(Ns duration) {
+    for (Ns const end = cluster.now + duration; cluster.now < end;) {
+        cluster.run_until(cluster.now + service_step);
+        for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+            if (!cluster.machine(node).up()) continue;
+            advance(node);
+            if (cluster.now / service_step % 4 == 0) answer_check(node);
+        }
+        if (DecisionPtr const decision = cluster.machine(NodeIndex::a).node->decision()) {
+            owner_ = decision->groups.at("web").owner;
+            moves_ = static_cast<int>(decision->groups.at("web").failovers.size());
+        }
+        if (!is_served()) outage_ += service_step;
+        if (moves_ > 2) throw Violation("outage", "one fault has caused a third move");
+        if (expects_service && outage_ > longest_accepted_outage)
+            throw Violation("outage", "the group has been down for 90 s beside a standby that could serve it");
+    }
+}
+
+}  // namespace clusterd::sim
