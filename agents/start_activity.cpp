@@ -15,8 +15,9 @@ public:
     CheckOutcome check(Instant deadline) override {
         CheckOutcome outcome = plain_->check(deadline);
         has_passed_ = has_passed_ || outcome.result == Health::ok;
-        if (!has_passed_ && outcome.result == Health::failed && outcome.activity == Activity::unknown)
-            outcome.activity = meter_.sample();
+        // The end of a hold begins a new start period. A server that has passed before is not starting, however busy it is.
+        if (outcome.result == Health::failed && outcome.activity == Activity::unknown)
+            outcome.activity = has_passed_ ? Activity::idle : meter_.sample();
         return outcome;
     }
 

@@ -56,7 +56,7 @@ def crash_after_an_edit(pair):
 
 
 def upgrade_breaks_one_node(pair):
-    pair.alpha.sh("apt-get -qq update; " + AGEING.format("libaprutil1") + "; apt-get -y upgrade")
+    pair.alpha.sh("apt-get -qq update; " + AGEING.format("'libaprutil1*'") + "; apt-get -y upgrade")
     wait_for("the end of the maintenance", lambda: not findings(pair.alpha, "maintenance"))
     fails_over(pair, pair.alpha, f"mv {LIBRARY} /root/library; ! systemctl restart apache2")
     pair.alpha.sh(f"mv /root/library {LIBRARY}")
