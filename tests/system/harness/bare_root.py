@@ -72,6 +72,7 @@ class BareRoot:
                 draft.rename(base)
             run(["cp", "-a", base, draft], timeout=600)
             self._install(draft)
+            self._index()
             draft.rename(self.path)
 
     def _install(self, root):
