@@ -13,6 +13,7 @@ install(CODE [[
   file(MAKE_DIRECTORY "${wants}")
   file(CREATE_LINK ../clusterd-seal.service "${wants}/clusterd-seal.service" SYMBOLIC)
 ]])
+install(PROGRAMS clusterd-generator DESTINATION lib/systemd/system-generators)
 install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
 install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
 file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager)

@@ -60,7 +60,7 @@ set(CPACK_RPM_USER_FILELIST "%config(noreplace) /etc/default/clusterd" "%config(
 # These directories belong to other packages. Owning one with different permissions would be a file conflict.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION
     /etc/default /etc/pam.d /usr/sbin /usr/libexec /usr/lib/systemd /usr/lib/systemd/catalog /usr/lib/systemd/system
-    /usr/lib/systemd/system/sysinit.target.wants
+    /usr/lib/systemd/system/sysinit.target.wants /usr/lib/systemd/system-generators
     /usr/lib/firewalld /usr/lib/firewalld/services
     /usr/lib/sysusers.d /usr/lib/tmpfiles.d /usr/share/licenses /usr/share/man /usr/share/man/man5 /usr/share/man/man8
     /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions)
