@@ -5,11 +5,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace clusterd {
 namespace {
 
 constexpr int longest_chain_of_stops = 4;
+constexpr char const* hold_companion_prefix = "clusterd-hold-";
 
 bool is_going_down(UnitState const& state) {
     return state.ended() || state.job_type == "stop" || state.active == "deactivating";
@@ -19,10 +21,25 @@ Result<UnitState> state_unless_slice(SystemdManager& bus, std::string const& uni
     return unit.ends_with(".slice") ? Result<UnitState>(Error{""}) : bus.state(unit);
 }
 
+std::set<std::string> companions_that_stop_with(SystemdManager& bus, std::string const& unit) {
+    std::set<std::string> reached{unit}, companions;
+    for (std::vector<std::string> open{unit}; !open.empty();) {
+        std::string const stopped = std::move(open.back());
+        open.pop_back();
+        for (char const* const relation : {"BoundBy", "PropagatesStopTo", "RequiredBy", "RequisiteOf", "ConsistsOf"})
+            for (std::string const& other : bus.related(stopped, relation))
+                if (other.starts_with(hold_companion_prefix))
+                    companions.insert(other);
+                else if (reached.insert(other).second)
+                    open.push_back(other);
+    }
+    return companions;
+}
+
 }  // namespace
 
 ManualStop::ManualStop(std::string const& resource, UnitCondition const& condition)
-    : companion_("clusterd-hold-" + resource + ".target"), condition_(condition) {}
+    : companion_(hold_companion_prefix + resource + ".target"), condition_(condition) {}
 
 Result<bool> ManualStop::install(std::string const& id) const {
     auto const path = unit_files::unit_directories().back() / companion_;
@@ -63,6 +80,20 @@ void ManualStop::show_in_wrapper(SystemdManager& bus, std::string const& unit, b
         bus.order_alone(wrapper, runs);
 }
 
+std::filesystem::path ManualStop::note_about(std::string const& companion) const {
+    return condition_.markers().parent_path() / "@stopped-by-cluster" / companion;
+}
+
+// The unit may run again before the other unit's driver looks, so its state is no evidence then.
+Result<Done> ManualStop::stop(SystemdManager& bus, std::string const& unit, int signal) const {
+    for (std::string const& companion : companions_that_stop_with(bus, unit)) {
+        if (companion == companion_) continue;
+        if (auto const state = bus.state(companion); state && state->runs())
+            unit_files::replace_text(note_about(companion), std::to_string(state->started));
+    }
+    return bus.stop(unit, signal);
+}
+
 bool ManualStop::was_ordered(SystemdManager& bus, UnitState const& state) const {
     if (state.job || !state.ended()) return state.job_type == "stop";
     auto const companion = bus.state(companion_);
@@ -72,6 +103,8 @@ bool ManualStop::was_ordered(SystemdManager& bus, UnitState const& state) const 
 }
 
 bool ManualStop::is_deliberate(SystemdManager& bus, UnitState const& state) const {
+    std::string const note = unit_files::read_text(note_about(companion_));
+    if (!note.empty() && note == std::to_string(bus.last_start(companion_))) return false;
     return !bus.machine_is_stopping() && !has_spread(bus, state.id, longest_chain_of_stops);
 }
 

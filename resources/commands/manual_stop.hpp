@@ -28,14 +28,19 @@ public:
     // An instance such as postfix@-.service is part of postfix.service, which must be active for `systemctl reload postfix`.
     static void show_in_wrapper(SystemdManager& bus, std::string const& unit, bool runs);
 
+    // The cluster's own stop. systemd passes it on to units with PartOf= and the like, where it must not look like a person's.
+    Result<Done> stop(SystemdManager& bus, std::string const& unit, int signal = 0) const;
+
     // The unit has a stop job, or was ended by one.
     bool was_ordered(SystemdManager& bus, UnitState const& state) const;
-    // That job is neither part of a shutdown, nor the result of another unit's failure.
+    // That job is neither part of a shutdown, nor the result of another unit's failure or of the cluster's own stop.
     bool is_deliberate(SystemdManager& bus, UnitState const& state) const;
     // systemd's mode for a start. It must not start a unit that has a hold.
     char const* start_mode(SystemdManager& bus, std::string const& unit) const;
 
 private:
+    // It has the time of the companion's start, if the cluster's own stop has ended that run.
+    std::filesystem::path note_about(std::string const& companion) const;
     bool has_spread(SystemdManager& bus, std::string const& unit, int depth) const;
 
     std::string companion_;

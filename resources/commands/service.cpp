@@ -284,12 +284,12 @@ private:
         return bus.start(unit_, mode.data());
     }
     Result<Done> stop_units(SystemdManager& bus) const {
-        if (!is_trigger_unit(unit_)) return bus.stop(unit_, stop_signal_);
+        if (!is_trigger_unit(unit_)) return manual_.stop(bus, unit_, stop_signal_);
         auto const state = bus.state(unit_);
         if (!state) return Error{state.error()};
         auto const triggered = triggered_by_it(bus, *state);
-        auto const stopped = bus.stop(unit_);
-        return stopped && triggered ? bus.stop(triggered->to_stop, stop_signal_) : stopped;
+        auto const stopped = manual_.stop(bus, unit_);
+        return stopped && triggered ? manual_.stop(bus, triggered->to_stop, stop_signal_) : stopped;
     }
 
     // The service that this timer or socket starts, unless that service is a resource itself.

@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <unistd.h>
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
@@ -258,9 +259,33 @@ UnitAccount SystemdManager::account(std::string const& unit) {
     return {text(*path, service_interface, "User"), text(*path, service_interface, "Group")};
 }
 
+// These mounts apply even to a command with the prefix +, unlike InaccessiblePaths= and the rest of the sandbox.
+std::vector<std::string> SystemdManager::own_mount_points(std::string const& path) {
+    struct Setting {
+        char const *name, *fields;
+        bool has_source;
+    };
+    std::vector<std::string> points;
+    for (auto const& [name, fields, has_source] : {Setting{"TemporaryFileSystem", "ss", false}, Setting{"BindPaths", "ssbt", true},
+                                                   Setting{"BindReadOnlyPaths", "ssbt", true}, Setting{"MountImages", "ssba(ss)", true}}) {
+        std::string const entry = fmt::format("({})", fields);
+        sd_bus_message* raw = nullptr;
+        if (sd_bus_get_property(bus_, service, path.c_str(), service_interface, name, nullptr, &raw, ("a" + entry).c_str()) < 0) continue;
+        Message const reply(raw);
+        if (sd_bus_message_enter_container(raw, 'a', entry.c_str()) < 0) continue;
+        char const *first = nullptr, *second = nullptr;
+        while (sd_bus_message_enter_container(raw, 'r', fields) > 0 && sd_bus_message_read(raw, "ss", &first, &second) > 0) {
+            if (!has_source || std::strcmp(first, second) != 0) points.emplace_back(has_source ? second : first);
+            if (sd_bus_message_skip(raw, fields + 2) < 0 || sd_bus_message_exit_container(raw) < 0) break;
+        }
+    }
+    return points;
+}
+
 bool SystemdManager::has_own_root(std::string const& unit) {
     auto const path = path_of(unit);
-    return path && !(text(*path, service_interface, "RootDirectory") + text(*path, service_interface, "RootImage")).empty();
+    return path && (!(text(*path, service_interface, "RootDirectory") + text(*path, service_interface, "RootImage")).empty() ||
+                    std::ranges::any_of(own_mount_points(*path), hides_shell_or_markers));
 }
 
 std::uint32_t SystemdManager::restarts_of(std::string const& path) {
@@ -304,6 +329,13 @@ int SystemdManager::main_process(std::string const& unit) {
     return static_cast<int>(pid);
 }
 
+std::uint64_t SystemdManager::last_start(std::string const& unit) {
+    auto const path = path_of(unit);
+    std::uint64_t time = 0;
+    if (path) sd_bus_get_property_trivial(bus_, service, path->c_str(), unit_interface, "ActiveEnterTimestampMonotonic", nullptr, 't', &time);
+    return time;
+}
+
 std::uint64_t SystemdManager::reloads() const { return signals_->reloads; }
 
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }
@@ -333,7 +365,9 @@ std::vector<std::string> SystemdManager::related(std::string const& unit, char c
 
 bool SystemdManager::machine_is_stopping() {
     limit();
-    return text(manager_path, manager, "SystemState") == "stopping";
+    UnitState target;
+    target.id = unit_files::shutdown_target;
+    return text(manager_path, manager, "SystemState") == "stopping" || (read_state_and_job(target) && target.job_type == "stop");
 }
 
 // During a shutdown the unit already has a stop job, which is ordered after clusterd's own. A second request in the mode ignore-dependencies is
@@ -412,6 +446,14 @@ bool SystemdManager::wait_for_change(std::string const& unit, int wake_fd) {
     signals_->changed = false;
     signals_->jobs_done.clear();
     return alive;
+}
+
+bool hides_shell_or_markers(std::string const& mount_point) {
+    std::string const point = (std::filesystem::path(mount_point) / "").lexically_normal();
+    auto const is_below = [&point](std::string_view needed) { return needed.starts_with(point); };
+    // A folder such as /usr/lib/x86_64-linux-gnu has the libraries, and /var/run is a link to /run.
+    return point.ends_with("-linux-gnu/") || point == "/var/run/" ||
+           std::ranges::any_of(std::array{"/run/clusterd/units/", "/bin/sh/", "/usr/bin/sh/", "/lib/", "/lib64/", "/usr/lib/", "/usr/lib64/"}, is_below);
 }
 
 std::string cgroup_of_unit(std::string const& slice, std::string const& unit) {

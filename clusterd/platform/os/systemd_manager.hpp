@@ -66,19 +66,20 @@ public:
     Result<UnitState> state(std::string const& unit);  // loads it, if need be
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     UnitAccount account(std::string const& unit);
-    bool has_own_root(std::string const& unit);  // RootDirectory= or RootImage= of a service
+    bool has_own_root(std::string const& unit);  // A service has RootDirectory= or RootImage=, or a mount that hides_shell_or_markers().
     bool has_time_limit(std::string const& unit, bool of_start);
     bool default_is_below(std::string const& timeout, Duration least);  // Such as "TimeoutStart".
     std::vector<std::string> files_of(std::string const& unit);         // With its drop-ins.
     bool has_newer_files(std::string const& unit);                      // Newer than what systemd has read.
     int main_process(std::string const& unit);                          // It is 0 if there is none, and -1 if that is unknown.
+    std::uint64_t last_start(std::string const& unit);                  // As UnitState::started, also after the unit has ended.
     std::uint64_t reloads() const;  // It rises when systemd reads its unit files again.
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit, char const* mode = "replace");
     // Starts or stops this unit alone, and does not wait.
     void order_alone(std::string const& unit, bool start);
     std::vector<std::string> related(std::string const& unit, char const* relation);  // Such as "Requires".
-    bool machine_is_stopping();
+    bool machine_is_stopping();  // It is also true on the way to the rescue or emergency mode.
     // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.
     Result<Done> stop(std::string const& unit, int signal = 0);
     // systemd's word for the end of the last start or stop, such as "dependency". It is empty if that job has not ended.
@@ -103,6 +104,7 @@ private:
     std::string text(std::string const& path, char const* interface, char const* member);
     std::vector<std::string> texts(std::string const& path, char const* member);
     std::vector<std::string> start_programs(std::string const& path);
+    std::vector<std::string> own_mount_points(std::string const& path);
     std::uint32_t restarts_of(std::string const& path);
     int number(std::string const& path, char const* interface, char const* member);
     void limit();
@@ -113,6 +115,9 @@ private:
     std::unique_ptr<Signals> signals_;
     std::string last_job_result_;
 };
+
+// Whether a unit's own mount at this place would hide /bin/sh, its libraries or the markers (unit_files.hpp) from the unit's commands.
+bool hides_shell_or_markers(std::string const& mount_point);
 
 // Where systemd puts a unit of this slice: /system.slice/nginx.service. Empty: straight below the root, which can't be told from others.
 std::string cgroup_of_unit(std::string const& slice, std::string const& unit);

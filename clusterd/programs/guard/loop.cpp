@@ -34,7 +34,18 @@ std::int64_t leave_limit() {
     return static_cast<std::int64_t>(seconds) * second;
 }
 
+// `reboot --force` replaces systemd with this program, which signals all processes at once, and waits 90 s for the last one.
+bool systemd_has_ended() {
+    char name[32] = "";
+    return read_file("/proc/1/comm", name, sizeof name) > 0 && std::strcmp(name, "systemd-shutdow\n") == 0;
+}
+
 void leave_signal() {
+    if (!g.finishing && systemd_has_ended()) {
+        log(Level::warning, "systemd has ended, so nothing can be stopped in order: killing all resources now");
+        begin_finish(1);
+        return;
+    }
     if (g.leaving) {
         if (g.finishing) return;
         log(Level::warning, "received a second stop signal: killing all resources now");

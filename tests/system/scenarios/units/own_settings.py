@@ -1,6 +1,9 @@
 """A unit's own settings hold, its condition fails closed, and an administrator's act is no failure."""
+import time
+
 import pytest
 
+from harness.output import say
 from harness.protect_steps import await_all_well, findings, settle
 from tools import wait_for
 
@@ -182,3 +185,130 @@ def test_other_units_keep_their_state(pair, release):
     pair.alpha.clusterctl("remove", "shop", "--yes")
     wait_for("the release", lambda: beta.sh(f"test ! -e {folder}; echo"))
     assert enabled() == ["helper", "second"]
+
+
+SYSTEM = "BindReadOnlyPaths=/usr /lib -/lib64\n"
+# These hide the shell or the markers from ExecCondition=, so the cluster restarts the unit.
+HIDING = {"empty-root": "TemporaryFileSystem=/:ro\n" + SYSTEM, "empty-run": "TemporaryFileSystem=/run\n",
+          "other-run": "BindPaths=/srv:/run/clusterd\n"}
+SANDBOXES = {"forbidden": "InaccessiblePaths=/run/clusterd /bin/sh\nNoExecPaths=/\nExecPaths=/usr/bin/sleep /usr/lib\n",
+             "stranger": "DynamicUser=yes\nPrivateUsers=yes\nProtectHome=tmpfs\nTemporaryFileSystem=/var:ro\n" + SYSTEM}
+
+
+@on_each_release
+def test_restarts_in_a_sandbox(pair, release):
+    alpha, units = pair.alpha, HIDING | SANDBOXES
+    configure(pair, **{name: lines + "Restart=always\nExecStart=/usr/bin/sleep infinity" for name, lines in units.items()})
+    before = {name: shown(alpha, name, "MainPID") for name in units}
+    with pair.expecting("restarted"):
+        alpha.sh("kill -KILL " + " ".join(before.values()))
+        for name in units:
+            wait_for(f"the restart of {name}", lambda name=name: shown(alpha, name, "MainPID") not in ("0", before[name]))
+            pair.await_online(name, on=alpha)
+    assert {name for name in units if shown(alpha, name, "NRestarts") == "1"} == set(SANDBOXES), release
+
+
+def write_units(pair, **units):
+    for node in pair.both:
+        for name, text in units.items():
+            node.write(f"/usr/lib/systemd/system/{name}", text)
+
+
+def running(node, *names):
+    return [name for name in names if shown(node, name) == "active"]
+
+
+@on_each_release
+def test_boot_of_the_standby(pair, release):
+    (alpha, beta), others = pair.both, ("migration", "worker", "monitor")
+    write_units(pair, **{"migration.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+                         "worker.service": "[Service]\n" + SLEEPER,
+                         "monitor.service": f"[Service]\n{SLEEPER}[Install]\nWantedBy=multi-user.target\n",
+                         "suite.target": "[Install]\nWantedBy=multi-user.target\n"})
+    configure(pair, shop=SLEEPER + "[Unit]\nRequires=migration.service\nWants=worker.service monitor.service\n"
+                                   "[Install]\nWantedBy=suite.target")
+    beta.sh("systemctl enable monitor suite.target")
+    beta.power_off()
+    beta.boot()
+    await_all_well(pair)
+    assert running(beta, "shop", *others) == ["monitor"], release
+    assert shown(beta, "shop", "UnitFileState") == "enabled"
+    alpha.clusterctl("move shop beta")
+    assert running(beta, *others) == list(others)
+    process = shown(beta, "shop", "MainPID")
+    beta.sh("systemctl isolate multi-user.target; systemctl stop shop; systemctl start suite.target")
+    wait_for("the target's member", lambda: shown(beta, "shop", "MainPID") not in ("0", process))
+
+
+@on_each_release
+def test_masked_daemon_is_killed(pair, release):
+    alpha, beta = pair.both
+    configure(pair, shop="Restart=always\n" + SLEEPER)
+    with pair.expecting("crash", "takeover"):
+        alpha.sh(f"systemctl mask clusterd; kill -KILL {alpha.main_pid()}")
+        wait_for("the takeover", lambda: running(beta, "shop"))
+        assert shown(alpha, "shop", "MainPID") == "0", release
+        assert alpha.systemctl("start", "clusterd", check=False).returncode != 0
+        alpha.sh("systemctl unmask clusterd; systemctl start clusterd")
+        assert shown(alpha, "clusterd-clean-up", "LoadState") == "not-found"
+        pair.await_online("shop", on=beta)
+        settle(beta)
+        beta.systemctl("mask", "--now", "clusterd")
+        wait_for("the move", lambda: running(alpha, "shop"))
+        assert shown(beta, "shop", "MainPID") == "0"
+
+
+@pytest.mark.pair(release="bare")
+def test_stop_that_spreads(pair):
+    """The clean-up after a crash also stops the parts of a unit. Only the stop that a person has ordered is a hold."""
+    alpha = pair.alpha
+    configure(pair, {"part": 'isolate="yes"'}, shop=SLEEPER, part=SLEEPER + "[Unit]\nPartOf=shop.service")
+    driver = alpha.sh("pgrep -f 'cluster-agent r-part-serve[r]'").strip()
+    before = {name: shown(alpha, name, "MainPID") for name in ("shop", "part")}
+    with pair.expecting("restarted"):
+        # The part's driver looks only when the other unit runs again, as on a busy machine.
+        alpha.sh(f"""kill -STOP {driver}; kill -KILL {before['shop']}
+            until systemctl show -P MainPID shop | grep -qvx -e 0 -e {before['shop']}; do sleep 0.02; done
+            kill -CONT {driver}""", 30)
+        wait_for("the part to run again", lambda: shown(alpha, "part", "MainPID") not in ("0", before["part"]))
+        pair.await_online("part", on=alpha)
+    assert not findings(alpha, "unit-held")
+    alpha.systemctl("stop", "part")
+    wait_for("the hold", lambda: findings(alpha, "unit-held"))
+    with pair.expecting("restarted"):
+        process = shown(alpha, "shop", "MainPID")
+        alpha.sh(f"kill -KILL {process}")
+        wait_for("the restart", lambda: shown(alpha, "shop", "MainPID") not in ("0", process))
+        pair.await_online("shop", on=alpha)
+    assert findings(alpha, "unit-held") and not running(alpha, "part")
+
+
+@on_each_release
+def test_rescue_mode_and_forced_reboot(pair, release):
+    alpha, beta = pair.both
+    write_units(pair, **{"door.socket": "[Socket]\nListenStream=7002\n[Install]\nWantedBy=sockets.target\n",
+                         "door.service": "[Service]\n" + SLEEPER, "helper.service": "[Service]\n" + SLEEPER})
+    configure(pair, shop=SLEEPER + "[Unit]\nRequires=helper.service")
+    xml = alpha.sh("clusterctl show config").replace('<service ', '<service name="door" unit="door.socket"/><service ')
+    alpha.clusterctl("apply", "-", "--yes", input=xml)
+    wait_for("the socket", lambda: running(alpha, "door.socket"))
+    for node in pair.both:  # A container has no console for the shell.
+        for mode in ("rescue", "emergency"):
+            edit(node, mode, "StandardInput=null\nExecStart=\n" + SLEEPER)
+
+    def await_move(order, to):
+        began = time.monotonic()
+        pair.other(to).systemctl(*order.split(), check=False)
+        wait_for("the move", lambda: len(running(to, "shop", "door.socket")) == 2, 40)
+        say(f"After 'systemctl {order}' on {release}, the group ran again in {time.monotonic() - began:.1f} s.")
+
+    for mode, node in (("rescue", alpha), ("emergency", beta)):
+        settle(node)
+        await_move(f"{mode} --no-block", pair.other(node))
+        wait_for(f"the {mode} mode", lambda mode=mode, node=node: running(node, mode + ".target"))
+        node.systemctl("default")
+        pair.await_online("shop", on=pair.other(node))
+    settle(alpha)
+    with pair.expecting("takeover"):
+        await_move("reboot --force", beta)
+        alpha.nspawn.wait(timeout=20)
