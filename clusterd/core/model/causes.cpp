@@ -365,7 +365,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "The event history in the state directory cannot be written.",
      "Free some space in the state directory, or repair the directory's filesystem."},
     {Cause::stray_found, "stray-found", Severity::warning, "a resource was used outside the cluster",
-     "Within the last hour, a shared filesystem was mounted on the wrong node, or a resource that was active on the wrong node "
+     "In the last two minutes, a shared filesystem was mounted on the wrong node, or a resource that was active on the wrong node "
      "could not be removed.",
      "Find out what started the resource, such as a line in /etc/fstab, and remove that cause."},
     {Cause::program_replaced, "program-replaced", Severity::warning, "a server needs a restart",

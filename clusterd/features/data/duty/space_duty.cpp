@@ -30,16 +30,20 @@ std::string filesystem_of(ResourceSpec const& data) {
     return data.traits.copied ? std::string() : data.attributes.at("storage");
 }
 
+bool lacks_inodes(FilesystemSpace const& space) {
+    return space.total_inodes > 0 && space.free_inodes == 0;
+}
+
 bool is_exhausted(FilesystemSpace const& space) {
     constexpr std::int64_t unusable_rest = 256 << 10;
-    return space.free_bytes < unusable_rest || (space.total_inodes > 0 && space.free_inodes == 0);
+    return space.free_bytes < unusable_rest || lacks_inodes(space);
 }
 
 // The duty `storage` reports the full disks of copies and databases.
 Finding as_failure(Finding warning, FilesystemSpace const& space) {
     warning.cause = Cause::storage_failed;
-    warning.message = fmt::format("The filesystem {} ({} on {}) is full. It follows its group, so a move does not help.",
-                                  space.resource, space.path, warning.node);
+    warning.message = fmt::format("The filesystem {} ({} on {}) is full{}. It follows its group, so a move does not help.",
+                                  space.resource, space.path, warning.node, lacks_inodes(space) ? " (it has no free inodes)" : "");
     warning.requests_fail = true;
     warning.fault = FaultKind::full;
     warning.device = space.resource;

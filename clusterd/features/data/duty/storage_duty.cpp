@@ -46,7 +46,8 @@ std::vector<StoragePlace> storage_places_of(Spec const& spec, GroupSpec const& g
 std::string storage_fault_text(StorageState const& state) {
     if (state.fault == StorageFault::failed) return "has failed: " + state.error;
     if (state.crawls) return "completes hardly any I/O";
-    return state.fault == StorageFault::full ? "is full" : "completes no I/O";
+    if (state.fault != StorageFault::full) return "completes no I/O";
+    return state.lacks_inodes ? "is full (it has no free inodes)" : "is full";
 }
 
 FaultKind fault_kind_of(StorageFault fault) {

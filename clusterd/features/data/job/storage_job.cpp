@@ -66,6 +66,7 @@ public:
             state_.crawls = false;
             state_.since_ns = meter_.waiting_since().ns;
         }
+        state_.lacks_inodes = lacks_inodes_;
         state_.tested_ns = tested_.ns;
         state_.test_took_ns = test_took_.count();
         return state_;
@@ -82,8 +83,10 @@ private:
         lock.unlock();
         if (is_test) relocate();
         int const error = find_error(is_test);
+        bool const lacks_inodes = error == ENOSPC && has_no_free_inode(location_.path);
         lock.lock();
         probe_began_ = forever;
+        lacks_inodes_ = lacks_inodes;
         if (is_test) tested_ = began;
         if (is_test) test_took_ = boot_now() - began;
         if (std::exchange(error_, error) != error || is_test) ::eventfd_write(news_, 1);
@@ -126,6 +129,7 @@ private:
     Instant test_due_ = long_ago, probe_began_ = forever, tested_ = long_ago;
     Duration test_took_{};
     int error_ = 0;
+    bool lacks_inodes_ = false;
 };
 
 }  // namespace

@@ -109,6 +109,11 @@ int glance_at_directory(std::string const& path, bool was_full) {
     return lacks_bytes || (space.f_files != 0 && space.f_favail == 0) ? ENOSPC : 0;
 }
 
+bool has_no_free_inode(std::string const& path) {
+    struct statvfs space{};
+    return ::statvfs(path.c_str(), &space) == 0 && space.f_files != 0 && space.f_favail == 0;
+}
+
 // The file has no name, so the directory does not change, and no crash leaves anything behind.
 int test_directory(std::string const& path) {
     UniqueFd const directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));

@@ -20,6 +20,7 @@ DiskCounters read_disk_counters(dev_t disk);
 
 // These return an errno, or 0. The first causes no I/O, and asks for more free space if the filesystem `was_full`.
 int glance_at_directory(std::string const& path, bool was_full);
+bool has_no_free_inode(std::string const& path);
 int test_directory(std::string const& path);
 int test_block_device(std::string const& path);
 

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/diagnosis/failover_verdict.hpp"
+#include "clusterd/duties/background_pause.hpp"
 #include "clusterd/programs/worker/votes/vote_trouble.hpp"
 
 #include <fmt/format.h>
@@ -238,9 +239,12 @@ void StatusReport::add_enforcement(Status& status) const {
 
 void StatusReport::add_node_warnings(Now now, Status& status) const {
     History const& history = from_.recorder.history();
-    if (EventRecord const* const stray = history.newest_error(EventKind::stray, now.wall_ms - to_ms(std::chrono::hours(1))))
-        status.warn(Cause::stray_found, "On " + stray->node + ": " + stray->message,
-                    "This warning disappears one hour after the event.", stray->group);
+    if (EventRecord const* const stray = history.newest_error(EventKind::stray, now.wall_ms - to_ms(std::chrono::hours(1)))) {
+        // A fault that lasts is recorded again. Otherwise the warning only has to reach the alerts.
+        bool const is_new = now.wall_ms - stray->time_ms < to_ms(background_pause(std::chrono::minutes(2)));
+        status.warn(is_new ? Cause::stray_found : Cause::resource_message, "On " + stray->node + ": " + stray->message,
+                    "This message disappears one hour after the event.", stray->group);
+    }
     from_.versions.add_warnings(status);
     warn_of_each(status, Cause::fence_device, from_.fences.problems());
     add_enforcement(status);

@@ -28,6 +28,7 @@ struct StorageState {
     std::int64_t since_ns = 0, tested_ns = 0, test_took_ns = 0;  // As in event::StorageObserved.
     bool crawls = false;
     std::string device = {};  // As in Finding.
+    bool lacks_inodes = false;
     bool operator==(StorageState const&) const = default;
 };
 
