@@ -11,7 +11,7 @@ namespace clusterd::machine {
 
 BOOST_DESCRIBE_ENUM(FactKind, package, program, unit, file, user, group, disk, setting, route, kernel, firewall)
 BOOST_DESCRIBE_ENUM(Need, nothing, equal, all_words, not_older)
-BOOST_DESCRIBE_STRUCT(Fact, (), (kind, name, value, need, essence, paired, group, resource))
+BOOST_DESCRIBE_STRUCT(Fact, (), (kind, name, value, need, essence, paired, group, resource, installed_ms))
 BOOST_DESCRIBE_STRUCT(Acknowledgement, (), (in, values))
 BOOST_DESCRIBE_STRUCT(SurveyOrder, (), (xml, node))
 BOOST_DESCRIBE_STRUCT(Survey, (), (configuration, facts, unknown, acknowledged, watched, stamp))

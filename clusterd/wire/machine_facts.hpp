@@ -4,6 +4,7 @@
 #include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@ struct Fact {
     bool paired = false;
     std::string group = {};
     std::string resource = {};
+    std::optional<std::int64_t> installed_ms = {};  // When this version of a package was installed. Version 0.6.0 does not say.
 };
 
 struct Acknowledgement {

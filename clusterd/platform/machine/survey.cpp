@@ -140,6 +140,7 @@ private:
     void add(Fact fact) {
         fact.group = subject_->group->name;
         fact.resource = subject_->resource->name;
+        if (fact.kind == FactKind::package) fact.installed_ms = packages_.at(fact.name).installed_ms;
         if (!listed_.emplace(fact.kind, fact.name, fact.paired && fact.need == Need::nothing ? "" : fact.group).second) return;
         if (survey_.facts.size() < most_facts)
             survey_.facts.push_back(std::move(fact));

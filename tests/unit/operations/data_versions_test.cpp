@@ -32,6 +32,12 @@ struct TwoMachines {
             known[node].merge(parse_versions<DataVersions>(versions_json(known[1 - node]))->marks);
     }
 
+    std::vector<Finding> findings(std::set<std::string> const& failed_on_peer = {}) const {
+        std::vector<VersionOrder> orders = known[owner].questions();
+        for (VersionOrder& each : orders) each.is_older = std::stoi(each.installed) < std::stoi(each.of_data);
+        return known[owner].findings("beta", true, orders, failed_on_peer);
+    }
+
     std::array<DataVersions, 2> known;
     std::array<int, 2> versions{1, 1}, times{};
     std::size_t owner = 0;
@@ -43,7 +49,7 @@ TEST(DataVersions, EveryOrderOfUpgradesAndMovesWarnsExactlyIfTheDataHasAnotherVe
         TwoMachines pair;
         for (std::size_t step = 0, rest = order; step < 6; ++step, rest /= 3) {
             rest % 3 == 2 ? pair.move() : pair.upgrade(rest % 3);
-            ASSERT_EQ(pair.known[pair.owner].findings("node", true).empty(), pair.data == pair.versions[pair.owner]) << order;
+            ASSERT_EQ(pair.findings().empty(), pair.data == pair.versions[pair.owner]) << order;
             ASSERT_EQ(pair.known[1 - pair.owner].marks.at(0).version, std::to_string(pair.data)) << order;
         }
     }
@@ -53,8 +59,27 @@ TEST(DataVersions, NewerDataIsNotMigratedBackwards) {
     TwoMachines pair;
     pair.upgrade(0);
     pair.move();
-    EXPECT_TRUE(pair.known[1].findings("beta", true).at(0).next.starts_with("Move the group"));
-    EXPECT_TRUE(is_older_version("2.9-1", "2.10-1") && is_older_version("3~rc1", "3") && is_older_version("9", "1:1"));
+    EXPECT_TRUE(pair.findings().at(0).next.starts_with("Move the group"));
+    EXPECT_TRUE(pair.known[1].findings("beta", true, {}, {}).empty()) << "There is no advice before the package manager's answer.";
+}
+
+TEST(DataVersions, AVersionWithWhichTheGroupHasFailedIsNotAdvised) {
+    TwoMachines pair;
+    pair.upgrade(0);
+    pair.move();
+    EXPECT_NE(pair.findings({"shop"}).at(0).next.find("do not install that version on beta"), std::string::npos);
+    EXPECT_TRUE(pair.findings({"mail"}).at(0).next.starts_with("Move the group"));
+    pair.upgrade(1);
+    pair.move();
+    pair.upgrade(1);
+    pair.move();
+    EXPECT_TRUE(pair.findings({"shop"}).at(0).next.starts_with("Run ")) << "Older data still needs its migration.";
+}
+
+TEST(DataVersions, ASurveyOfAnOlderWorkerHasNoQuestions) {
+    auto const survey = parse_versions<VersionSurvey>(R"({"applications":"","installed":[],"database":"","stamp":0})");
+    ASSERT_TRUE(survey);
+    EXPECT_FALSE(survey->orders);
 }
 
 }  // namespace

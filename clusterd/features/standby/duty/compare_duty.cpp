@@ -4,6 +4,8 @@
 #include "clusterd/duties/background_pause.hpp"
 #include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/model/machine_differences.hpp"
+#include "clusterd/features/standby/model/suspect_packages.hpp"
+#include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 #include "clusterd/wire/trial.hpp"
@@ -189,7 +191,7 @@ private:
     std::optional<machine::Comparison> judge(bool without_delay) {
         DecisionPtr const decision = context_.node.decision();
         if (!peer_ || !decision) {
-            report({}, false);
+            report({}, {}, false);
             return std::nullopt;
         }
         if (!own_ || own_->configuration != configuration() || peer_->configuration != configuration()) return std::nullopt;
@@ -197,8 +199,31 @@ private:
         auto found =
             machine::compare_surveys(first ? *own_ : *peer_, first ? *peer_ : *own_, context_.node.config()->spec, *decision);
         if (excuse_tried_units(found.differences)) judge_after(trial_result_pace);
-        report(found.differences, without_delay);
+        report(found.differences, warn_of_packages(found, *decision), without_delay);
         return found;
+    }
+
+    // It returns the warnings about this node.
+    std::vector<Finding> warn_of_packages(machine::Comparison& comparison, Decision const& decision) const {
+        std::vector<Finding> findings;
+        for (auto const& [group, placed] : decision.groups) {
+            NodeIndex const standby = other(placed.owner);
+            if (!machine::has_failed_on(placed, comparison.nodes[at(standby)])) continue;
+            bool const is_own = standby == context_.self;
+            auto warning =
+                machine::warn_of_suspect_packages({.group = group, .node = standby, .wall_ms = last_departure(group, placed)},
+                                                  is_own ? *own_ : *peer_, is_own ? *peer_ : *own_, comparison);
+            if (warning && is_own) findings.push_back(std::move(*warning));
+        }
+        return findings;
+    }
+
+    // The decision forgets a failover after some hours, and the history gets it only when it has ended.
+    std::int64_t last_departure(std::string const& group, GroupDecision const& placed) const {
+        std::int64_t time = placed.failovers.empty() ? 0 : placed.failovers.back().wall_ms;
+        for (FailoverRecord const& move : context_.recorder.history().failovers())
+            if (move.group == group) time = std::max(time, move.start_wall_ms);
+        return time;
     }
 
     // Returns whether a difference remains that a later trial may cover.
@@ -220,7 +245,8 @@ private:
         return remains;
     }
 
-    void report(std::vector<machine::Difference> const& differences, bool without_delay) {
+    // `findings` replace the ordinary ones of their groups.
+    void report(std::vector<machine::Difference> const& differences, std::vector<Finding> findings, bool without_delay) {
         ConfigPtr const config = context_.node.config();
         auto earlier = std::exchange(due_, {});
         std::map<std::string, std::vector<machine::Difference>> by_group;
@@ -236,9 +262,12 @@ private:
                 by_group[each.group].push_back(each);
         }
         if (next != forever) judge_after(next - now());
-        std::vector<Finding> findings;
-        for (auto const& entry : by_group)
-            if (findings.size() < 10) findings.push_back(finding_of_differences(entry.second, config->spec, context_.self));
+        for (auto const& [group, found] : by_group) {
+            if (auto const given = std::ranges::find(findings, group, &Finding::group); given != findings.end())
+                given->hinders = context_.self;
+            else if (findings.size() < 10)
+                findings.push_back(finding_of_differences(found, config->spec, context_.self));
+        }
         post_.report(std::move(findings));
     }
 

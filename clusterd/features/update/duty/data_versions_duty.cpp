@@ -1,6 +1,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/stored_document.hpp"
+#include "clusterd/features/standby/model/suspect_packages.hpp"
 #include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/model/data_versions.hpp"
 #include "clusterd/features/update/model/migration.hpp"
@@ -109,7 +110,10 @@ private:
         changes_.expect({}, 0);
         is_current_ = groups_.empty();
         if (is_current_) return task_.finish();
-        job_ = context_.jobs.run("data-versions", versions_json(survey_), std::chrono::minutes(2),
+        asked_ = known_.questions();
+        VersionSurvey order = survey_;
+        order.orders = asked_;
+        job_ = context_.jobs.run("data-versions", versions_json(order), std::chrono::minutes(2),
                                  [this](Result<std::string> const& line) {
                                      auto const found = line ? parse_versions<VersionSurvey>(*line) : line.failure();
                                      is_current_ = found && found->applications == survey_.applications;
@@ -126,12 +130,23 @@ private:
                                  });
     }
 
+    std::set<std::string> groups_that_failed_on_peer() const {
+        std::set<std::string> names;
+        if (DecisionPtr const decision = context_.node.decision())
+            for (auto const& [name, placed] : decision->groups)
+                if (machine::has_failed_on(placed, name_of(config_->spec, other(context_.self)))) names.insert(name);
+        return names;
+    }
+
     void publish() {
         if (!config_) return;
         auto const is_gone = [this](auto const& each) { return std::ranges::count(groups_, each.group) == 0; };
         std::erase_if(known_.marks, is_gone);
         std::erase_if(known_.tenures, is_gone);
-        if (is_current_) post_.report(known_.findings(name_of(config_->spec, context_.self), post_.has_peer()));
+        if (is_current_ && known_.questions() != asked_) task_.run_within(Duration{0});
+        if (is_current_)
+            post_.report(known_.findings(name_of(config_->spec, context_.self), post_.has_peer(),
+                                         survey_.orders.value_or(std::vector<VersionOrder>()), groups_that_failed_on_peer()));
         if (known_.marks != saved_.marks) peer_connected();
         if (std::exchange(saved_, known_) != known_) file_.save();
     }
@@ -142,6 +157,7 @@ private:
     ConfigPtr config_;
     std::vector<std::string> groups_;
     VersionSurvey survey_;
+    std::vector<VersionOrder> asked_;
     DataVersions known_, saved_;
     bool is_current_ = false, is_leaving_ = false, has_left_ = false;
     Loop::HandlePtr leave_timer_;

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
 
 namespace clusterd::ops {
 namespace {
@@ -24,15 +23,8 @@ auto* entry_for(auto& list, PackageVersion const& like) {
 BOOST_DESCRIBE_STRUCT(PackageVersion, (), (group, package, version, essence, installed_ms, generation))
 BOOST_DESCRIBE_STRUCT(Tenure, (), (group, from_ms, to_ms))
 BOOST_DESCRIBE_STRUCT(DataVersions, (), (marks, installed, tenures))
-BOOST_DESCRIBE_STRUCT(VersionSurvey, (), (applications, installed, database, stamp))
-
-bool is_older_version(std::string const& one, std::string const& two) {
-    auto const sortable = [](std::string version) {
-        std::ranges::replace(version, '~', '\1');  // It sorts before the end.
-        return (version.find(':') == std::string::npos ? "0:" : "") + version + '\2';
-    };
-    return ::strverscmp(sortable(one).c_str(), sortable(two).c_str()) < 0;
-}
+BOOST_DESCRIBE_STRUCT(VersionOrder, (), (installed, of_data, is_older))
+BOOST_DESCRIBE_STRUCT(VersionSurvey, (), (applications, installed, database, stamp, orders))
 
 bool DataVersions::has_data_of(std::string const& group) const {
     return std::ranges::any_of(tenures, [&group](Tenure const& each) { return each.group == group && each.to_ms == INT64_MAX; });
@@ -101,21 +93,36 @@ std::vector<PackageVersion> DataVersions::unmigrated() const {
     return found;
 }
 
-std::vector<Finding> DataVersions::findings(std::string const& node, bool has_peer) const {
+std::vector<VersionOrder> DataVersions::questions() const {
+    std::vector<VersionOrder> found;
+    for (PackageVersion const& mark : unmigrated())
+        found.push_back({.installed = installed_for(mark).version, .of_data = mark.version});
+    return found;
+}
+
+std::vector<Finding> DataVersions::findings(std::string const& node, bool has_peer, std::vector<VersionOrder> const& answers,
+                                            std::set<std::string> const& failed_on_peer) const {
     std::vector<Finding> found;
     for (PackageVersion const& mark : unmigrated()) {
         if (std::ranges::count(found, mark.group, &Finding::group) > 0) continue;
         std::string const& version = installed_for(mark).version;
+        auto const order = std::ranges::find_if(
+            answers, [&](VersionOrder const& each) { return each.installed == version && each.of_data == mark.version; });
+        if (order == answers.end()) continue;
         Advice next = advice_from("Run '{}' on {}", {ctl_step("update --migrate " + mark.group, First::choice, node), node});
         if (!has_peer) next = next + ", unless the other node was upgraded just before it left";
-        if (is_older_version(version, mark.version))
+        if (order->is_older && failed_on_peer.contains(mark.group))
+            next = fmt::format(
+                "The group failed on the other node with version {}, so do not install that version on {} until you know the cause",
+                mark.version, node);
+        else if (order->is_older)
             next = fmt::format("Move the group to the other node, and then install {} {} on {}", mark.package, mark.version, node);
         found.push_back({Cause::data_version,
                          fmt::format("The data of {} was last migrated by {} {}, but {} runs version {}.", mark.group, mark.package,
                                      mark.version, node, version),
                          "", mark.group});
-        found.back().advise(next +
-                            ". If the data fits that version: " + ctl_step("update --migrated " + mark.group, First::intended));
+        found.back().advise(next + ". If the data fits version " + version + ": " +
+                            ctl_step("update --migrated " + mark.group, First::intended));
     }
     return found;
 }

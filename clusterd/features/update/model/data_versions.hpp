@@ -4,6 +4,7 @@
 #include "clusterd/core/model/finding.hpp"
 #include "clusterd/core/model/result.hpp"
 
+#include <set>
 #include <vector>
 
 namespace clusterd::ops {
@@ -23,6 +24,13 @@ struct Tenure {
     bool operator==(Tenure const&) const = default;
 };
 
+// A question to the package manager, and its answer.
+struct VersionOrder {
+    std::string installed, of_data;
+    bool is_older = false;  // The installed version is the older one.
+    bool operator==(VersionOrder const&) const = default;
+};
+
 struct DataVersions {
     std::vector<PackageVersion> marks = {};  // The data's versions. Both nodes keep them.
     std::vector<PackageVersion> installed = {};
@@ -39,7 +47,11 @@ struct DataVersions {
     // The marks of the groups on this node that differ from its packages.
     std::vector<PackageVersion> unmigrated() const;
     PackageVersion const& installed_for(PackageVersion const& mark) const;
-    std::vector<Finding> findings(std::string const& node, bool has_peer) const;
+    // What findings() needs to know. It leaves out a group until `answers` has the order of its versions.
+    std::vector<VersionOrder> questions() const;
+    // `failed_on_peer` are the groups that are here because they have failed there.
+    std::vector<Finding> findings(std::string const& node, bool has_peer, std::vector<VersionOrder> const& answers,
+                                  std::set<std::string> const& failed_on_peer) const;
 };
 
 // The order and the answer of the job "data-versions".
@@ -48,10 +60,8 @@ struct VersionSurvey {
     std::vector<PackageVersion> installed = {};
     std::string database = {};
     std::uint32_t stamp = 0;
+    std::optional<std::vector<VersionOrder>> orders = {};  // An older worker or job has none.
 };
-
-// This is exact for common versions. The migration itself asks the package manager.
-bool is_older_version(std::string const& one, std::string const& two);
 
 template <class Document>
 std::string versions_json(Document const& document);

@@ -26,11 +26,13 @@ public:
     std::map<std::string, Package> installed() const override {
         std::map<std::string, Package> packages;
         for (std::string const& line : package_listing(
-                 {"dpkg-query", "-W", "-f", "${db:Status-Status},${Package},${Version},${source:Package},${Depends}\n"})) {
+                 {"dpkg-query", "-W", "-f",
+                  "${db:Status-Status},${Package},${Version},${source:Package},0${db-fsys:Last-Modified},${Depends}\n"})) {
             auto const fields = words_between(line, ",|");
-            if (fields.size() < 4 || fields[0] == "config-files" || fields[0] == "not-installed") continue;
+            if (fields.size() < 5 || fields[0] == "config-files" || fields[0] == "not-installed") continue;
             Package& package = packages[fields[1]] = {fields[2], fields[3], {}, fields[0] == "installed"};
-            for (std::size_t index = 4; index < fields.size(); ++index) {
+            package.installed_ms = 1000 * std::strtoll(fields[4].c_str(), nullptr, 10);
+            for (std::size_t index = 5; index < fields.size(); ++index) {
                 std::string_view const needed = trim(fields[index]);
                 package.depends.emplace_back(needed.substr(0, needed.find_first_of(" :")));
             }

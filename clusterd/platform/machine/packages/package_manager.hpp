@@ -4,6 +4,7 @@
 
 #include "config/profiles/layouts.hpp"
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -16,6 +17,7 @@ struct Package {
     std::string version, source;
     std::vector<std::string> depends;
     bool is_complete = true;  // Its installation has finished.
+    std::int64_t installed_ms = 0;
 };
 
 // What an installation would do.

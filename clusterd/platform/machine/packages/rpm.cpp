@@ -93,12 +93,13 @@ public:
 
     std::map<std::string, Package> installed() const override {
         std::map<std::string, Package> packages;
-        for (std::string const& line :
-             package_listing({"rpm", "-qa", "--qf", "%{NAME}\t%{VERSION}-%{RELEASE}\t%{SOURCERPM}[\t%{REQUIRENAME}]\n"})) {
+        for (std::string const& line : package_listing(
+                 {"rpm", "-qa", "--qf", "%{NAME}\t%{VERSION}-%{RELEASE}\t%{SOURCERPM}\t%{INSTALLTIME}[\t%{REQUIRENAME}]\n"})) {
             Words const fields = words_between(line, "\t");
-            if (fields.size() < 3) continue;
+            if (fields.size() < 4) continue;
             Package& package = packages[fields[0]] = {fields[1], name_of_source_rpm(fields[2]), {}};
-            std::transform(fields.begin() + 3, fields.end(), std::back_inserter(package.depends), without_architecture);
+            package.installed_ms = 1000 * std::strtoll(fields[3].c_str(), nullptr, 10);
+            std::transform(fields.begin() + 4, fields.end(), std::back_inserter(package.depends), without_architecture);
         }
         return packages;
     }
