@@ -81,7 +81,8 @@ def same_as_from_source(world, node):
     expected = {"/usr/share/doc/clusterd/LICENSE", "/usr/share/doc/clusterd/copyright", "/usr/share/doc/clusterd/changelog", "/usr/share/doc/clusterd/changelog.Debian",
                 "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/etc/pam.d/clusterd", "/usr/libexec/clusterd/apt-hook",
                 "/etc/apt/apt.conf.d/80clusterd", "/etc/apt/apt.conf.d/99zz-clusterd", "/etc/needrestart/restart.d/clusterd.service",
-                "/etc/needrestart/conf.d/clusterd.conf",
+                "/etc/needrestart/conf.d/clusterd.conf", "/etc/dpkg/dpkg.cfg.d/clusterd", "/usr/libexec/clusterd/dpkg-hook",
+                "/usr/libexec/clusterd/apt-path/dpkg", "/usr/libexec/clusterd/apt-path/ischroot",
                 "/etc/ufw/applications.d/clusterd"}
     expect(differs == expected, "the same files from `cmake --install` and from the package", sorted(differs ^ expected))
     say(f"{len(source & packed)} files, the same from `cmake --install` and from the package")
