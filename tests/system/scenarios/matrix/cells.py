@@ -4,6 +4,8 @@ import fnmatch
 import random
 
 from scenarios.matrix.faults import FAULTS
+from scenarios.matrix.service_cells import all_service_cells, covering_cells, opposite_cells
+from scenarios.matrix.service_sites import SERVICE_SITES
 from scenarios.matrix.sites import SITES
 
 REGULAR = {
@@ -83,6 +85,12 @@ def overlapping_cell(pair, seed):
 
 
 def matching(pattern):
+    """On the second axis, a name can be any combination, but a wildcard chooses only among the cells of the suite."""
+    if pattern.partition("/")[0] in SERVICE_SITES:
+        among = [*covering_cells(), *opposite_cells()] if "*" in pattern else all_service_cells()
+        if cells := [cell for cell in among if fnmatch.fnmatch(str(cell), pattern)]:
+            return cells
+        raise ValueError(f"No cell is named '{pattern}'. See docs/internals/fault-matrix.md.")
     cells = [cell for pair in SITES for cell in all_cells(pair) if fnmatch.fnmatch(str(cell), pattern)] or [Cell.named(pattern)]
     if not cells[0].makes_sense():
         raise ValueError(f"No cell is named '{pattern}'. The pairs are {', '.join(SITES)}, and the faults {', '.join(FAULTS)}.")

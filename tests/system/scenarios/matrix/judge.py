@@ -43,6 +43,7 @@ class Play:
     def __init__(self, site, cell, owner):
         self.site, self.pair, self.cell, self.owner = site, site.pair, cell, owner
         self.failures, self.figures, self.began = [], {}, time.time()
+        self.moved = None  # Only the second axis counts the moves.
 
     def run(self):
         headlines = HeadlineWatch(self.site)
@@ -71,7 +72,7 @@ class Play:
                 owner.run(["clusterctl", "--timeout", "3min", "move", GROUP], timeout=200)
                 await_service(self.site, 60)
         with self.check(1):
-            self.expect_one_history()
+            self.expect_one_history({name for name, _ in self.cell.blows})
 
     @contextlib.contextmanager
     def check(self, number):
@@ -129,11 +130,11 @@ class Play:
             if is_slowness and (not times or statistics.median(times) >= SLOW_WRITE_S):
                 raise LabError(f"the client of the {client.name} stayed slow")
 
-    def expect_one_history(self):
+    def expect_one_history(self, faults):
         """A frozen node keeps its own half of a mirror mounted, so only addresses and acknowledged writes count."""
         if doubled := [each for each in self.incidents("two-owners", outside=self.site.unguarded) if "address" in each]:
             raise LabError(doubled[0])
-        faults, crashes = {name for name, _ in self.cell.blows}, self.incidents("crash")
+        crashes = self.incidents("crash")
         if "freeze" in faults:  # It outlasts the permit, so systemd's watchdog may end the daemon.
             crashes = [each for each in crashes if "Main process exited, code=killed, status=6/ABRT" not in each]
         if crashes and not faults & {"killed", "failing-disk"}:

@@ -13,11 +13,17 @@ from plugins.fixtures import logs_of, options_of
 from plugins.ledger import digest_of_programs
 from scenarios.matrix.cells import Cell, all_cells, matching, overlapping_cell, regular_cells
 from scenarios.matrix.judge import Play, await_redundancy, await_service
+from scenarios.matrix.service_cells import OppositeCell, ServiceCell, covering_cells, opposite_cells
+from scenarios.matrix.service_judge import OppositePlay, ServicePlay
+from scenarios.matrix.service_sites import SERVICE_SITES
 from scenarios.matrix.sites import SITES
+
+ALL_SITES = SITES | SERVICE_SITES
+PLAYS = {Cell: Play, ServiceCell: ServicePlay, OppositeCell: OppositePlay}
 
 
 def on(name, *values, suffix=""):
-    return pytest.param(name, *values, id=name + suffix, marks=pytest.mark.pair(**SITES[name].options))
+    return pytest.param(name, *values, id=name + suffix, marks=pytest.mark.pair(**ALL_SITES[name].options))
 
 
 HALVES = [on("recommended", slice(half, None, 2), suffix=f"-{half + 1}") for half in range(2)]
@@ -27,6 +33,7 @@ SHARES = pytest.mark.parametrize("name, share", [*HALVES, on("classic", slice(No
 def summary(cell, result):
     outcome = "FAILED" if result["failures"] else "passed"
     figures = ", ".join(f"{name} {seconds:.1f} s" for name, seconds in sorted(result["figures"].items(), reverse=True))
+    figures += "" if result.get("moves") is None else f", moves {result['moves']}"
     return "\n    ".join([f"CELL {cell}: {outcome} ({figures})", *result["failures"]])
 
 
@@ -47,7 +54,7 @@ class Run:
             self.path(cell).unlink(missing_ok=True)
         while waiting := [cell for cell in cells if not self.path(cell).exists()]:
             with Pair(self.bin_dir, package=self.option.package, logs=self.logs, **self.options) as pair, pair.expecting(*KINDS):
-                self.play_on((kind or SITES[cells[0].pair])(pair), waiting)
+                self.play_on((kind or ALL_SITES[cells[0].pair])(pair), waiting)
                 if self.option.keep:
                     keep_open(pair, self.logs, self.option.keep)
         lines = [summary(cell, json.loads(self.path(cell).read_text())) for cell in cells]
@@ -60,9 +67,9 @@ class Run:
             announce(cell)
             owner = await_redundancy(site, 300)
             await_service(site, 60)
-            play = Play(site, cell, owner)
+            play = PLAYS[type(cell)](site, cell, owner)
             play.run()
-            result = {"failures": play.failures, "figures": play.figures}
+            result = {"failures": play.failures, "figures": play.figures, "moves": play.moved}
             self.path(cell).write_text(json.dumps(result))
             say(summary(cell, result))
             if play.failures:
@@ -84,6 +91,14 @@ def test_others(request, bin_dir, name, share):
 @pytest.mark.parametrize("name", map(on, SITES))
 def test_overlapping(request, bin_dir, name):
     Run(request, bin_dir, continues=True).play([overlapping_cell(name, seed) for seed in range(10)])
+
+
+@pytest.mark.load(0.25)
+@pytest.mark.parametrize("name, share", [on(name, slice(half, None, 2), suffix=f"-{half + 1}")
+                                         for name in SERVICE_SITES for half in range(2)])
+def test_services(request, bin_dir, name, share):
+    cells = [cell for cell in (*covering_cells(), *opposite_cells()) if cell.pair == name]
+    Run(request, bin_dir, continues=True).play(cells[share])
 
 
 def pytest_generate_tests(metafunc):
