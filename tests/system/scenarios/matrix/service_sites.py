@@ -134,7 +134,7 @@ class ServiceSite(Site):
 
 class UnitSite(ServiceSite):
     """The standby is outdated by its full disk."""
-    options = ServiceSite.options | {"release": "bare", "installed": ("python3",)}
+    options = ServiceSite.options | {"release": "bare", "installed": ("python3",), "alike": True}
     unit, cgroup, library = "notes", "notes.service", "/usr/lib/notes/notes_library.py"
     restart_setting = ""
 
