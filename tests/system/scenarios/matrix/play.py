@@ -94,8 +94,8 @@ def test_overlapping(request, bin_dir, name):
 
 
 @pytest.mark.load(0.25)
-@pytest.mark.parametrize("name, share", [on(name, slice(half, None, 2), suffix=f"-{half + 1}")
-                                         for name in SERVICE_SITES for half in range(2)])
+@pytest.mark.parametrize("name, share", [on(name, slice(part, None, site.parts), suffix=f"-{part + 1}")
+                                         for name, site in SERVICE_SITES.items() for part in range(site.parts)])
 def test_services(request, bin_dir, name, share):
     cells = [cell for cell in (*covering_cells(), *opposite_cells()) if cell.pair == name]
     Run(request, bin_dir, continues=True).play(cells[share])

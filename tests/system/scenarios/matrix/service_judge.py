@@ -5,6 +5,7 @@ import time
 
 from harness.network import SERVICE
 from harness.output import say
+from harness.protect_steps import findings
 from scenarios.matrix.judge import NOTICEABLE_PAUSE_S, Play, await_redundancy
 from scenarios.matrix.service_faults import CIRCUMSTANCES, OPPOSITES, SERVICE_FAULTS, no_start
 from scenarios.matrix.sites import GROUP
@@ -26,21 +27,29 @@ class ServicePlay(Play):
         say(f"The owner is {self.owner.name}.")
         with self.check("setup"):
             self.play_fault()
-        with self.check("healing"):
-            ended = time.time()
-            wait_for("the pair to heal", self.has_healed, 180, 1)
-            self.figures["healed"] = time.time() - ended
         self.figures["outage"], self.moved = self.outage(self.began), len(self.moves())
         if self.moved > self.most_moves():
             self.failures.append(f"check moves: the group has moved {self.moved} times, and may move {self.most_moves()} times")
+        with self.check("healing"):
+            self.heal()
         with self.check("history"):
             self.expect_one_history(set())
-        self.site.owner().run(["clusterctl", "reset", GROUP], check=False)  # The next cell is another fault.
 
-    def has_healed(self):
-        if getattr(self.cell, "fault", "") == "rejects-writes":
-            self.site.repair_copy()
-        return await_redundancy(self.site, 5) and self.is_steady()
+    def heal(self):
+        """These are the steps that status prints. Only a move shows that a start which has failed on the standby works again."""
+        began, has_moved = time.time(), False
+
+        def has_healed():
+            nonlocal has_moved
+            if getattr(self.cell, "fault", "") == "rejects-writes":
+                self.site.repair_copy()
+            owner = self.site.owner()
+            if not has_moved and findings(owner, "start-failed"):
+                has_moved = owner.run(["clusterctl", "move", GROUP], check=False, timeout=200).returncode == 0
+            return self.is_steady() and await_redundancy(self.site, 1)
+        self.pair.alpha.run(["clusterctl", "reset", GROUP], check=False, timeout=200)
+        wait_for("the pair to heal", has_healed, 180, 2)
+        self.figures["healed"] = time.time() - began
 
     def most_moves(self):
         return 0 if self.cell.circumstance == "outdated" else 2 if self.cell.node == "both" else 1

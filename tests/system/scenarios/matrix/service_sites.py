@@ -65,6 +65,7 @@ class ServiceSite(Site):
     options = {"storage": "shared-disk"}
     unit = cgroup = library = ""
     is_replicated = False
+    parts = 4  # So many pairs share its cells.
 
     def build(self):
         pair, self.version = self.pair, 1
@@ -201,7 +202,7 @@ class DatabaseClient(Client):
 
 class DatabaseSite(ServiceSite):
     cgroup, is_replicated = "clusterd-server-*.service", True
-    kind, may_lose_s = None, 0
+    kind, may_lose_s, parts = None, 0, 2
 
     def install_server(self):
         database = self.database = self.kind(self.pair, True)
@@ -287,12 +288,16 @@ class RedisSite(DatabaseSite):
 
     @contextlib.contextmanager
     def rejecting_writes(self, nodes):
-        """Its log can no longer be written. The attribute is set below the machine's overlay, where it affects an open file."""
-        logs = [path for node in nodes for path in pathlib.Path(node.disk.filesystem, "up/var/lib/redis").glob("*/*.incr.aof")]
-        run(["chattr", "+i", *logs])
+        """Its snapshot cannot be replaced. The attribute is set below the machine's overlay."""
+        snapshots = [f"{node.disk.filesystem}/up{self.database.data}/dump.rdb" for node in nodes]
+        for node, snapshot in zip(nodes, snapshots):
+            self.database.query("SAVE", node)
+            run(["chattr", "+i", snapshot])
+            self.database.query("BGSAVE", node)
         yield
-        for folder in {pathlib.Path(node.disk.filesystem, "up/var/lib/redis") for node in nodes}:
-            run(["chattr", "-i", *folder.rglob("*.incr.aof")])
+        run(["chattr", "-i", *snapshots])
+        for node in nodes:
+            node.run([*self.database.client, "BGSAVE"], check=False)  # The server may be down.
 
 
 SERVICE_SITES = {"unit": UnitSite, "restarting-unit": RestartingUnitSite, "postgres": PostgresSite, "mariadb": MariadbSite,
