@@ -25,7 +25,7 @@ class ReleasedPair(Site):
         self.pair.setup("--protect", "notes", "--storage", "mirror")
         alpha.clusterctl("protect drafts --address 10.0.0.101 --storage copy --no-test --yes")
         xml = alpha.clusterctl("show config")
-        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "<postgres ", SERVICE)) and "defaults=" not in xml
+        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "<postgres ", SERVICE, 'defaults="0.6"'))
         return [Client("files"), Client("rows")]
 
     def audit(self, owner):
@@ -66,10 +66,6 @@ def test_upgrade_and_power_cut(older, pair):
         assert standby.sh("clusterd --version") != version
         standby.systemctl("restart", "clusterd", timeout=300)
         site.move_all_to(standby)
-    announce("The new defaults")
-    await_redundancy(site, 300)
-    alpha.clusterctl("apply --new-defaults")
-    assert 'defaults="0.6"' in beta.clusterctl("show config")
     await_redundancy(site, 300)
     settle(alpha)
     announce("A power cut")

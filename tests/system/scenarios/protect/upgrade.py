@@ -36,11 +36,11 @@ def install_package(node, package):
 
 
 def adopt_defaults(node):
-    node.sh("clusterctl show config >/root/older.xml")
+    """The last release has written the newest defaults, so the pair first returns to the older ones."""
+    node.sh("""clusterctl show config | sed 's/ defaults="0.6"//' >/root/older.xml""")
     processes = node.pids("mosquitto")
-    assert "0.5 -> 0.6" in node.clusterctl("apply --new-defaults")
     assert 'add defaults="0.6"' in node.clusterctl("apply /root/older.xml")
-    node.clusterctl("apply --new-defaults")
+    assert "0.5 -> 0.6" in node.clusterctl("apply --new-defaults")
     assert 'defaults="0.6"' in node.clusterctl("show config")
     assert node.pids("mosquitto") == processes
 
@@ -60,7 +60,6 @@ def upgraded(pair, older, *kinds):
         install_package(node, pair.package)
         expect(node.sh("clusterd --version") != version, "a newer version", version)
         move_both_ways(apps, f"{node.name}-installed")
-        assert "'defaults'" in node.clusterctl("apply --new-defaults", code=5)
         settle(node)
         node.systemctl("restart", "clusterd", timeout=300)
         settle(node)
