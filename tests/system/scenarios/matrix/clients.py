@@ -86,6 +86,7 @@ class Write:
 class Client(threading.Thread):
     """`writes` are the acknowledged ones. A failover may lose those of the last `may_lose_s` seconds."""
     interval_s, patience_s = 0.25, 0
+    loses_in = ("takeover", "failover", "healthier-node")
 
     def __init__(self, store, may_lose_s=0):
         super().__init__(daemon=True, name=store)

@@ -146,6 +146,6 @@ class Play:
             for write in lost:
                 client.writes.remove(write)
             last_of = {write.server: write.ended for write in writes}
-            allowed = client.may_lose_s if self.incidents("takeover", "failover", "healthier-node") else 0
+            allowed = client.may_lose_s if self.incidents(*client.loses_in) else 0
             if any(last_of[write.server] - write.ended >= allowed for write in lost):
                 raise LabError(f"the {client.name} lack {len(lost)} acknowledged writes, from number {lost[0].number}")

@@ -10,7 +10,7 @@ from harness.votes import QUORUM
 from harness.year_servers import Mariadb, Postgres, Redis
 from scenarios.matrix.clients import PORT, Client, request
 from scenarios.matrix.sites import ACCOUNT, GROUP, Site
-from tools import LabError, run
+from tools import LabError, run, wait_for
 
 PAGES, SHARED, SETTINGS, MARKS = "/srv/pages", "/srv/shared", "/etc/notes/settings", "/run/notes-marks"
 NEIGHBOUR = "[Service]\nType=exec\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
@@ -84,6 +84,8 @@ class ServiceSite(Site):
             </filesystem>
             <files name="pages" path="{PAGES}"/> <service name="neighbour" unit="neighbour.service"/> </group>""")
         pair.alpha.clusterctl("apply --yes -", input=xml)
+        wait_for("the end of the probations",
+                 lambda: not any("probation" in each for each in pair.alpha.group(GROUP)["resources"]), 120, 1)
         return [client]
 
     def install_server(self):
@@ -177,7 +179,8 @@ class RestartingUnitSite(UnitSite):
 
 
 class DatabaseClient(Client):
-    """It keeps its connection, as an application does."""
+    """It keeps its connection, as an application does. Redis, which alone may lose writes, also loses them when it is killed."""
+    loses_in = (*Client.loses_in, "restarted")
 
     def __init__(self, site, may_lose_s):
         super().__init__("rows", may_lose_s)
