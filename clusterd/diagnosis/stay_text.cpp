@@ -7,7 +7,7 @@ namespace clusterd {
 namespace {
 
 constexpr auto stay_names = std::to_array<std::string_view>(
-    {"none", "short-outage", "no-standby", "progress", "hold", "shared-change", "no-space", "data-version", "written-limit"});
+    {"none", "short-outage", "no-standby", "progress", "hold", "shared-change", "no-space", "written-limit"});
 static_assert(stay_names.size() == static_cast<std::size_t>(Stay::written_limit) + 1);
 
 }  // namespace
@@ -37,8 +37,6 @@ std::string stay_sentence(Stay stay, std::string const& standby, std::string con
             return standby + " has the same change, so the group stays until " + until + ".";
         case Stay::no_space:
             return "The group stays while this error is about its full filesystem.";
-        case Stay::data_version:
-            return "An upgrade has migrated the data, so the group stays until " + standby + " has that version too.";
         case Stay::written_limit:
             return "The group stays until a limit in the resource's XML is reached.";
     }

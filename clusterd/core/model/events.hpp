@@ -185,13 +185,7 @@ struct FailbackObjections {
     std::array<std::map<std::string, std::string>, 2> by_node;
     bool operator==(FailbackObjections const&) const = default;
 };
-// What the owner of a group has found out about its standby. The files are compared while a unit is down after a change.
-struct StandbyCompared {
-    enum class Fact : std::uint8_t { has_equal_files, is_older_than_data };
-    std::string group;
-    Fact fact = Fact::has_equal_files;
-    bool is_true = false;
-};
+struct FilesCompared { std::string group; bool are_equal = false; };  // It is repeated while a unit of the group is down after a change.
 struct Measured { std::uint32_t scheduling_delay_us = 0; };
 struct FenceDone { std::uint64_t id = 0; std::string device; bool ok = false; std::string message; };  // ok: the node is certainly off
 struct GatewayAnswered { Instant sent; };  // The gateway has answered the ping that was sent then.
@@ -217,7 +211,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
-                           event::ReplicaRestartOrdered, event::FailbackObjections, event::StandbyCompared,
+                           event::ReplicaRestartOrdered, event::FailbackObjections, event::FilesCompared,
                            event::FinishingChanged, event::StorageObserved, event::WritesWait, event::RouterSilence>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------

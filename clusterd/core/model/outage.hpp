@@ -29,7 +29,6 @@ enum class Stay : std::uint8_t {
     hold,           // Somebody has stopped another unit, or is restarting it.
     shared_change,  // A restart has failed after a change that the standby has too.
     no_space,
-    data_version,  // The standby's programs are older than the data.
     written_limit,
 };
 

@@ -117,7 +117,7 @@ struct Node::Impl {
     void on(Now now, event::HealthResult const& e, Effects& out);
     void on(Now now, event::NetworkState const& e, Effects& out);
     void on(Now, event::RouterSilence const& e, Effects&) { is_router_silent = e.is_silent; }
-    void on(Now now, event::StandbyCompared const& e, Effects&) { reconciler.on_compared(now, e); }
+    void on(Now now, event::FilesCompared const& e, Effects&) { reconciler.on_compared(now, e); }
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::FinishingChanged const& e, Effects&) { reconciler.on_finishing(now, e); }
     void on(Now, event::StorageObserved const& e, Effects&) { copies.storage().observe(e); }

@@ -69,7 +69,7 @@ public:
 
     void on_changed(Now now, event::ResourceChanged const& e, Effects& out);
     void on_health(Now now, event::HealthResult const& e, Effects& out);
-    void on_compared(Now now, event::StandbyCompared const& compared);
+    void on_compared(Now now, event::FilesCompared const& compared);
     void on_finishing(Now now, event::FinishingChanged const& changed);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
@@ -273,7 +273,6 @@ private:
 
     // reconciler_outages.cpp
     bool has_outages(Local const& local) const;
-    bool is_bound_by_data(Group const& group) const;
     bool is_out_of_service(Local const& local) const;
     static bool makes_progress(Local const& local);
     static bool follows_written_limit(Local const& local);
@@ -360,7 +359,7 @@ private:
     ActionSlices slices_;           // likewise
     Under under_;
     std::set<std::string> let_go_;  // by the peer
-    std::set<std::string> have_equal_files_, have_older_standby_;  // Groups, see event::StandbyCompared.
+    std::set<std::string> have_equal_files_;  // Groups, see event::FilesCompared.
     Effects finishing_ends_;        // For the groups that a new configuration has changed, until the next reconcile().
     ReportBuilder report_;
     std::uint64_t next_action_ = 1;

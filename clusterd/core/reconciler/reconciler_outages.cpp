@@ -20,9 +20,9 @@ constexpr Duration time_to_correct_a_change = std::chrono::minutes(15);
 
 }  // namespace
 
-void Reconciler::on_compared(Now now, event::StandbyCompared const& compared) {
-    auto& groups = compared.fact == event::StandbyCompared::Fact::has_equal_files ? have_equal_files_ : have_older_standby_;
-    bool const is_news = compared.is_true ? groups.insert(compared.group).second : groups.erase(compared.group) > 0;
+void Reconciler::on_compared(Now now, event::FilesCompared const& compared) {
+    bool const is_news =
+        compared.are_equal ? have_equal_files_.insert(compared.group).second : have_equal_files_.erase(compared.group) > 0;
     for (Group const& group : groups_)
         if (is_news && group.spec->name == compared.group && !group.members.empty()) touched(now, *group.members.front());
 }
@@ -30,10 +30,6 @@ void Reconciler::on_compared(Now now, event::StandbyCompared const& compared) {
 bool Reconciler::has_outages(Local const& local) const {
     return spec_->defaults >= Defaults::v0_6 && groups_[local.place].is_mine && local.is_needed() && !local.clone &&
            !local.maintained;
-}
-
-bool Reconciler::is_bound_by_data(Group const& group) const {
-    return spec_->defaults >= Defaults::v0_6 && have_older_standby_.contains(group.spec->name);
 }
 
 // A resource that waits for a precondition, or whose dependency has failed, is covered by other rules.
@@ -68,7 +64,6 @@ Stay Reconciler::excuse_for_outage(Now now, Local const& local) const {
     auto const recovers = [&local](Local const* other) {
         return other == &local ? makes_progress(local) : other->state == ResourceState::online && makes_progress(*other);
     };
-    if (is_bound_by_data(group)) return Stay::data_version;
     if (follows_written_limit(local)) return Stay::written_limit;
     if (local.hold.is_vacant) return Stay::hold;
     if (!is_foundation(*local.spec) &&
@@ -162,8 +157,7 @@ void Reconciler::count_crash(Now now, Local& local) const {
     if (!has_outages(local)) return;
     local.outage.clock.run(now.mono, local.outage.clock.is_running());
     local.outage.clock.count_crash(now.mono);
-    if (local.outage.clock.crashes() >= crash_limit && !is_bound_by_data(groups_[local.place]))
-        local.outage.crash_asks_until = now.mono + request_after_crash;
+    if (local.outage.clock.crashes() >= crash_limit) local.outage.crash_asks_until = now.mono + request_after_crash;
 }
 
 // A failure that a check has found began with the first run that failed. In a start period, follow_outage() counts from now on.

@@ -118,7 +118,7 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
         std::string const* gave_up = nullptr;  // the first by name
         for (Local const* l : g.members) {
             report_.set_resource(l->told, l->spec->name, report_of(*l));
-            bool const has_no_restart_left = l->restarts.gave_up() && l->is_needed() && !l->fault.lasts() && !is_excused(*l) && !is_bound_by_data(g);
+            bool const has_no_restart_left = l->restarts.gave_up() && l->is_needed() && !l->fault.lasts() && !is_excused(*l);
             if ((has_no_restart_left || l->outage.asks_for_failover) && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
         if (g.leaves_for && g.leaves_for->told.value().blocked) gave_up = &g.leaves_for->spec->name;

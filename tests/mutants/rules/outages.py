@@ -31,8 +31,6 @@ mutant("change-excuses-a-crash", "A crash after any edit keeps its group.",
        ("reconciler_holds.cpp", "|| «(local.hold.seen == Intervention::none && has_served(now, local))») return", "false"))
 mutant("full-filesystem-excuses-any-error", "A fault of one node keeps its group while the filesystem is full.",
        ("reconciler_holds.cpp", "rests_on_full_filesystem && «local.outage.names_lack_of_space»", "true"))
-mutant("older-programs-get-newer-data", "A failure starts an older program on migrated data.",
-       (RULES, "&& «have_older_standby_.contains(group.spec->name)»", "false"))
 mutant("second-node-keeps-a-dead-group", "A group stays down on the second node, although the first may work again.",
        (RULES, "if («is_overdue && local.fault.lasts()» &&", "false"))
 mutant("fault-moves-a-third-time", "A fault of both nodes keeps moving its group.",

@@ -9,7 +9,6 @@ namespace clusterd::sim::outage_tests {
 namespace {
 
 using Kind = ServiceFault::Kind;
-using Fact = event::StandbyCompared::Fact;
 constexpr Ns minute = 60 * s;
 constexpr char const* server = FaultyService::server;
 
@@ -179,7 +178,7 @@ TEST(Outages, AChangeThatBothNodesHaveIsExcusedFor15Minutes) {
     FaultyService pair(with_files());
     fail_restart(pair);
     pair.run(3 * s);
-    pair.cluster.observe(a, event::StandbyCompared{.group = "web", .fact = Fact::has_equal_files, .is_true = true});
+    pair.cluster.observe(a, event::FilesCompared{.group = "web", .are_equal = true});
     pair.run(15 * minute - 10 * s);
     EXPECT_EQ(pair.shown(b).stay, Stay::shared_change);
     pair.run(75 * s);
@@ -222,15 +221,13 @@ TEST(Outages, AHeldNeighbourKeepsTheGroupUntilItIsStarted) {
     EXPECT_EQ(pair.owner(), b);
 }
 
-TEST(Outages, AGroupNeverFailsOverToProgramsThatAreOlderThanItsData) {
+TEST(Outages, AGroupThatAnUpdateHasPinnedStaysWithItsData) {
     FaultyService pair;
-    pair.cluster.observe(a, event::StandbyCompared{.group = "web", .fact = Fact::is_older_than_data, .is_true = true});
-    pair.strike(a, {.kind = Kind::cannot_start});
+    pair.cluster.command(a, {.id = "1", .verb = Verb::hold, .target = "web", .on = true});
+    pair.run(5 * s);
+    pair.strike(a, {.kind = Kind::never_answers});
     pair.run(5 * minute);
-    EXPECT_EQ(pair.shown(b).stay, Stay::data_version);
-    pair.cluster.observe(a, event::StandbyCompared{.group = "web", .fact = Fact::is_older_than_data, .is_true = false});
-    pair.run(20 * s);
-    EXPECT_TRUE(pair.is_served() && pair.owner() == b);
+    EXPECT_EQ(pair.moves(), 0);
 }
 
 }  // namespace

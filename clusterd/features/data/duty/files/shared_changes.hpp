@@ -52,8 +52,7 @@ private:
         if (--unanswered_ > 0) return;
         compare_soon();
         for (auto const& [name, result] : std::exchange(are_equal_, {}))
-            context_.order(
-                event::StandbyCompared{.group = name, .fact = event::StandbyCompared::Fact::has_equal_files, .is_true = result});
+            context_.order(event::FilesCompared{.group = name, .are_equal = result});
     }
 
     DutyContext const context_;
