@@ -118,6 +118,7 @@ std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
 }
 
 std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
+    if (s.frozen && s.has_met_peer() && !s.mirrored()) return "writes are suspended: the other node has no current disk, and this node is waiting for the cluster's permission to continue alone";
     if (s.frozen) return "writes are suspended: DRBD has lost the connection to the other node and is waiting for the cluster's permission to continue alone";
     if (s.connection == "StandAlone") return fmt::format("not mirrored: the DRBD resource {} is disconnected. Except in maintenance, clusterd connects it again when the other node is ready", name);
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);

@@ -28,10 +28,18 @@ MirrorSteps MirrorCourse::next(Instant now, MirrorSight const& sight, MirrorFact
     observe(now, sight, facts);
     if (suspended_since_ != forever && facts.users_are_killed) {
         if (!takes_turn(last_act_, now)) return {};
-        return {facts.peers_mark.empty() ? MirrorAct::release_with_proof : MirrorAct::release};
+        return {was_mirrored_ && facts.peers_mark.empty() ? MirrorAct::release_with_proof : MirrorAct::release};
     }
     if (sight.is_being_released) return {};
-    if (sight.is_primary && sight.has_current_disk && facts.is_committed && facts.is_owner && !facts.is_marked) {
+    bool const has_newest_data = sight.is_primary && sight.has_current_disk && facts.is_owner && !facts.is_marked;
+    // DRBD calls no handler after an orderly disconnection, or when the peer only loses its disk.
+    bool const writes_alone = has_newest_data && !sight.is_mirrored && !sight.is_suspended;
+    if (writes_alone && facts.peers_mark.empty() && takes_turn(last_suspension_, now)) {
+        has_suspended_ = true;
+        return {MirrorAct::suspend};
+    }
+    if (has_suspended_ && sight.is_mirrored && takes_turn(last_act_, now)) return {MirrorAct::resume};
+    if (has_newest_data && facts.is_committed) {
         if (gives_up_standby(now, sight, facts)) return {MirrorAct::disconnect};
         MirrorSteps steps = sight.is_suspended ? end_suspension(now, facts) : keep_mark_true(now, sight, facts);
         if (steps.act || steps.marks_peer || !steps.withdrawn_mark.empty()) return steps;
@@ -39,9 +47,15 @@ MirrorSteps MirrorCourse::next(Instant now, MirrorSight const& sight, MirrorFact
     return reconnect(now, sight, facts);
 }
 
+void MirrorCourse::note_sight(MirrorSight const& sight) {
+    if (!sight.is_suspended || sight.is_connected) was_mirrored_ = sight.is_mirrored;
+}
+
 void MirrorCourse::observe(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    note_sight(sight);
+    has_suspended_ = has_suspended_ && sight.is_suspended;
     if (suspended_since_ == forever) mark_at_suspension_ = facts.peers_mark;
-    suspended_since_ = sight.is_primary && sight.is_suspended && !sight.is_connected ? std::min(suspended_since_, now) : forever;
+    suspended_since_ = sight.is_primary && sight.is_suspended && !sight.is_mirrored ? std::min(suspended_since_, now) : forever;
     alone_since_ = sight.stands_alone ? std::min(alone_since_, now) : forever;
     if (sight.is_connected || sight.is_primary || !facts.has_peer) failed_connections_ = 0;
     has_begun_to_discard_ = has_begun_to_discard_ && sight.has_proof;
@@ -52,12 +66,11 @@ void MirrorCourse::observe(Instant now, MirrorSight const& sight, MirrorFacts co
 
 // DRBD's handler usually does this first. It cannot run after a change of the host's name, and it gives up after a minute.
 MirrorSteps MirrorCourse::end_suspension(Instant now, MirrorFacts const& facts) {
-    if (suspended_since_ > now - fence_handler_patience) return {};
+    if (suspended_since_ > (has_suspended_ ? now : now - fence_handler_patience)) return {};
     if (facts.peers_mark.empty() || facts.peers_mark == mark_at_suspension_) return {.marks_peer = takes_turn(last_command_, now)};
     return takes_turn(last_act_, now) ? MirrorSteps{MirrorAct::resume} : MirrorSteps{};
 }
 
-// DRBD calls no handler after an orderly disconnection, or when the peer only loses its disk.
 MirrorSteps MirrorCourse::keep_mark_true(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
     if (sight.is_mirrored == facts.peers_mark.empty()) {
         last_command_ = long_ago;

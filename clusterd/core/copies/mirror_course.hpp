@@ -3,6 +3,7 @@
 // What must hold:
 // * Suspended writes continue only under a mark that was committed after the suspension, or when nobody is left to acknowledge
 // them.
+// * A primary that is neither mirrored nor covered by a mark is suspended.
 // * A mark is withdrawn only if the halves were seen to be mirrored after that mark was known.
 // * A half's changes are discarded only under a committed mark against it, and with its record that none was acknowledged.
 #pragma once
@@ -24,6 +25,7 @@ enum class MirrorAct : std::uint8_t {
     connect,
     discard,    // Connects, and gives up this half's changes in a split brain. It fails without that record.
     test_disk,  // It fails unless this node's disk answers quickly.
+    suspend,    // Makes all writes wait.
 };
 
 // What DRBD and the records of a release say about this node's half.
@@ -67,6 +69,7 @@ class MirrorCourse {
 public:
     // Call it only while no act is in progress, with a sight that is newer than the last act.
     MirrorSteps next(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
+    void note_sight(MirrorSight const& sight);  // Call it with every sight, also during an act.
     void note_healthy_standby();
     void note_failed_test(Instant now);  // The standby has answered in time, but its disk has not.
 
@@ -84,9 +87,11 @@ private:
     Instant suspended_since_ = forever, alone_since_ = forever;
     std::string mark_at_suspension_;
     std::string mark_before_look_;
-    Instant last_act_ = long_ago, last_command_ = long_ago, last_test_ = long_ago;
+    Instant last_act_ = long_ago, last_command_ = long_ago, last_test_ = long_ago, last_suspension_ = long_ago;
     int failed_connections_ = 0;
     bool is_split_ = false, has_begun_to_discard_ = false;
+    bool was_mirrored_ = false;   // In the last sight before DRBD lost its peer and suspended the writes.
+    bool has_suspended_ = false;  // The present suspension is this class's own.
     StandbyPace pace_ = StandbyPace::normal;
     RejoinPause pause_;
 };

@@ -10,7 +10,11 @@ mutant("resumed-without-a-mark", "Suspended writes continue because the mark was
 mutant("released-to-living-users", "A former owner's writes continue while a program could still acknowledge them.",
        (COURSE, "&& «facts.users_are_killed»)", "!facts.is_committed"))
 mutant("proof-after-writing-alone", "A half that has written without its peer records that it has nothing of its own.",
-       (COURSE, "{«facts.peers_mark.empty()» ? MirrorAct::release_with_proof", "true"))
+       (COURSE, "&& «facts.peers_mark.empty()» ? MirrorAct::release_with_proof", "true"))
+mutant("proof-without-a-mirror", "A half records that it has nothing of its own, although its peer had lost its disk.",
+       (COURSE, "{«was_mirrored_» && facts.peers_mark.empty()", "true"))
+mutant("writes-alone-without-a-mark", "A primary acknowledges writes alone while its mark cannot be committed.",
+       (COURSE, "if («writes_alone» &&", "false"))
 mutant("discarded-without-proof", "A half's changes are discarded although some may have been acknowledged.",
        (COURSE, "&& «sight.has_proof» &&", "true"))
 mutant("discarded-without-a-mark", "A half's changes are discarded although the cluster counts it as current.",

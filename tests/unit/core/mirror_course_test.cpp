@@ -50,12 +50,61 @@ TEST(MirrorCourse, SuspendedWritesWaitForANewMark) {
 }
 
 TEST(MirrorCourse, AFormerOwnerIsReleasedOnlyWithoutUsers) {
-    Half half{suspended_primary(), {.is_owner = true}};
+    Half half{.facts = {.is_owner = true}};
+    half.step();
+    half.sight = suspended_primary();
     EXPECT_EQ(half.acts_within(1min), Acts{});
     half.facts.users_are_killed = true;
     EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release_with_proof});
     half.facts.peers_mark = "it has written alone";
     EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release});
+}
+
+MirrorSight primary_beside_failed_disk() {
+    return {.is_primary = true, .has_disk = true, .has_current_disk = true, .is_connected = true};
+}
+
+TEST(MirrorCourse, OnlyHalvesThatWereMirroredUntilTheSuspensionGiveAProof) {
+    Half unseen{suspended_primary(), {.is_owner = true, .users_are_killed = true}};
+    EXPECT_EQ(unseen.acts_within(5s), Acts{MirrorAct::release});
+
+    Half half{.facts = {.is_owner = true}};
+    half.step();
+    half.course.note_sight(primary_beside_failed_disk());
+    half.sight = suspended_primary();
+    half.facts.users_are_killed = true;
+    EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release});
+}
+
+TEST(MirrorCourse, APrimaryWithoutMirrorAndMarkIsSuspendedUntilItHasOne) {
+    for (bool const gets_mark : {true, false}) {
+        Half half;
+        EXPECT_EQ(half.acts_within(1min), Acts{});
+        half.sight = primary_beside_failed_disk();
+        EXPECT_EQ(half.step().act, MirrorAct::suspend);
+        half.sight.is_suspended = true;
+        EXPECT_TRUE(half.step().marks_peer);
+        EXPECT_EQ(half.acts_within(1min), Acts{});
+        if (gets_mark) half.facts.peers_mark = "new";
+        half.sight.is_mirrored = !gets_mark;
+        EXPECT_EQ(half.step().act, MirrorAct::resume);
+        half.sight.is_suspended = false;
+        EXPECT_EQ(half.acts_within(1min), Acts{});
+    }
+}
+
+TEST(MirrorCourse, AnOwnerWithoutQuorumIsSuspendedTooAndReleasedWithoutProof) {
+    Half half{primary_beside_failed_disk(), {.is_owner = true}};
+    EXPECT_EQ(half.step().act, MirrorAct::suspend);
+    half.sight.is_suspended = half.facts.users_are_killed = true;
+    EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release});
+}
+
+TEST(MirrorCourse, AnAdministratorsSuspensionOfMirroredHalvesStays) {
+    Half half;
+    half.sight.is_suspended = true;
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+    EXPECT_FALSE(half.has_marked);
 }
 
 TEST(MirrorCourse, ChangesAreDiscardedOnlyWithProofAndACommittedMark) {
@@ -101,7 +150,9 @@ TEST(MirrorCourse, EachMarkNeedsItsOwnLook) {
 TEST(MirrorCourse, ADisconnectionByHandIsMarkedAndLastsOnlyInMaintenance) {
     Half half{{.is_primary = true, .has_disk = true, .has_current_disk = true, .stands_alone = true}};
     half.facts.is_in_maintenance = true;
-    EXPECT_TRUE(half.step().marks_peer);
+    EXPECT_EQ(half.step().act, MirrorAct::suspend);
+    EXPECT_TRUE(half.step().marks_peer);  // Even if the suspension has failed.
+    half.facts.peers_mark = "new";
     EXPECT_EQ(half.acts_within(1min), Acts{});
     half.facts.is_in_maintenance = false;
     EXPECT_EQ(half.acts_within(1s), Acts{MirrorAct::connect});
@@ -115,6 +166,7 @@ TEST(MirrorCourse, ASlowStandbyIsGivenUpWithTheNewDefaultsAndRejoinsAfterATest) 
     half.facts.gives_up_slow_standby = true;
     EXPECT_EQ(half.step().act, MirrorAct::disconnect);
     half.sight = {.is_primary = true, .has_disk = true, .has_current_disk = true, .stands_alone = true};
+    half.facts.peers_mark = "new";
     EXPECT_EQ(half.acts_within(29s), Acts{});
     EXPECT_FALSE(half.has_tested);
     EXPECT_EQ(half.acts_within(10min), Acts{});
@@ -129,6 +181,7 @@ TEST(MirrorCourse, AFailedTestIsRepeatedSoonerThanAnUnansweredOne) {
     half.sight.is_standbys_fault = true;
     ASSERT_EQ(half.step().act, MirrorAct::disconnect);
     half.sight = {.is_primary = true, .has_disk = true, .has_current_disk = true, .stands_alone = true};
+    half.facts.peers_mark = "new";
     auto const until_next_test = [&half] {
         Instant const began = half.now;
         while (!half.step().tests_standby && half.now < began + 1min) continue;

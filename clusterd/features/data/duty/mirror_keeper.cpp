@@ -34,6 +34,7 @@ MirrorKeeper::MirrorKeeper(DutyContext const& context, DutyPost& post, std::stri
 void MirrorKeeper::start_job() {
     auto const ended = [this](std::string const& /*why*/) {
         sight_ = {};
+        course_.note_sight(sight_);
         ordered_ = MirrorAct::look;
         restart_ = context_.loop.at(context_.loop.now().mono + mirror_watch_restart_pause, [this] { start_job(); });
     };
@@ -52,6 +53,7 @@ void MirrorKeeper::take(std::string const& line) {
     // An inspection during the resynchronisation has found this node unready.
     if (sight_.has_disk && !sight_.has_current_disk && sight->has_current_disk) context_.standby.look();
     sight_ = *sight;
+    course_.note_sight(sight_);
     std::optional<MirrorAct> const done = sight_.is_answer ? std::exchange(ordered_, std::nullopt) : std::nullopt;
     auto const note = [this](Severity severity, std::string const& text) {
         context_.recorder.record({.severity = severity, .message = fmt::format("mirror {}: {}", mirror_, text)});

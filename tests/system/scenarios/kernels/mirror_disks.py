@@ -1,7 +1,10 @@
 """Blackouts, restored backups, and failing, hanging and full disks below a mirror in a file. No acknowledged write may be lost."""
+import contextlib
 import json
 
+from harness.network import link_cut, switch_drops
 from harness.output import say
+from harness.votes import QUORUM
 from scenarios.kernels.steps import SPARE, await_mirror, await_status, move, output_of, refuses, succeeds
 from scenarios.kernels.stores_group import DATA, FILE, VOLUME, WITH_STORES, await_writes, checker, start_with_data
 from tools import wait_for
@@ -206,6 +209,41 @@ def disks_fill(pair, owner, standby):
     owner.sh("rm /var/lib/clusterd-data/ballast")
 
 
+@contextlib.contextmanager
+def without_third_vote(node):
+    node.sh(f"blockdev --setro {QUORUM}")
+    yield
+    node.sh(f"blockdev --setrw {QUORUM}")
+
+
+def mirrored_owner_loses_its_permit(pair, owner, standby):
+    """It has acknowledged nothing alone, so its half is discarded without a command."""
+    with without_third_vote(owner), link_cut(owner, standby):
+        await_writes(pair, standby)
+
+
+def standbys_disk_fails_until_a_reboot(pair, _, standby):
+    break_disk(standby)
+    expect_blamed(pair, standby)
+    reboot(pair, standby)
+
+
+def standbys_disk_fails_without_a_mark(pair, owner, standby):
+    """The write that reveals the failure may be acknowledged, so the owner's half is kept. No later one is."""
+    pair.alpha.clusterctl("offline writer")
+    with without_third_vote(owner), switch_drops("tcp dport 7780", "tcp sport 7780"):
+        break_disk(standby)
+        owner.sh(f"{{ touch {DATA}/first; sync -f {DATA}; }} &>/dev/null &")
+        wait_for("the suspension", lambda: succeeds(owner, "drbdsetup events2 --now | grep suspended:user"), 60, 1)
+        owner.sh(f"{{ dd if=/dev/zero of={DATA}/second count=1 conv=fsync && touch /run/acknowledged; }} &>/dev/null &")
+        await_status(owner, "may not continue without the other half")
+        with link_cut(owner, standby):
+            reboot(pair, standby)
+            wait_for("the takeover", lambda: succeeds(standby, f"mountpoint {VOLUME}"), 300, 2)
+    await_status(owner, "may have writes that exist nowhere else")
+    assert not succeeds(owner, "test -e /run/acknowledged"), "a write was acknowledged without a mirror and without a mark"
+
+
 def roles(pair):
     """The pair, its owner and its standby."""
     await_mirror(pair)
@@ -243,3 +281,10 @@ def test_ill_disks(pair):
                               owners_disk_hangs: ("failover",)})
     move(standby)
     await_writes(pair, standby)
+
+
+def test_lone_writes(pair):
+    split = ("takeover", "permit-ended", "two-owners")  # The former owner's filesystem is shut down, but mounted until its release.
+    now = play(pair, {mirrored_owner_loses_its_permit: split, standbys_disk_fails_until_a_reboot: ()})
+    with pair.expecting(*split):
+        standbys_disk_fails_without_a_mark(*now)

@@ -55,6 +55,10 @@ std::vector<std::string> mounts_on_mirror(MirrorState const& state) {
 
 }  // namespace
 
+void suspend_writes(MirrorState const& state) {
+    for (std::uint32_t const volume : state.minors) run_tool({"drbdsetup", "suspend-io", std::to_string(volume)});
+}
+
 void resume_writes(MirrorState const& state) {
     for (std::uint32_t const volume : state.minors) run_tool({"drbdsetup", "resume-io", std::to_string(volume)});
 }

@@ -11,6 +11,7 @@
 namespace clusterd::mirrors {
 
 // These throw std::runtime_error.
+void suspend_writes(MirrorState const& state);
 void resume_writes(MirrorState const& state);
 
 class HalfRelease {

@@ -141,6 +141,8 @@ private:
         switch (act) {
             case MirrorAct::look:
                 return;
+            case MirrorAct::suspend:
+                return suspend_writes(state_);
             case MirrorAct::resume:
                 return resume_writes(state_);
             case MirrorAct::release:

@@ -4,7 +4,7 @@
 
 namespace clusterd {
 
-BOOST_DESCRIBE_ENUM(MirrorAct, look, resume, release, release_with_proof, disconnect, connect, discard, test_disk)
+BOOST_DESCRIBE_ENUM(MirrorAct, look, resume, release, release_with_proof, disconnect, connect, discard, test_disk, suspend)
 BOOST_DESCRIBE_STRUCT(MirrorOrder, (), (mirror, state_directory, act))
 BOOST_DESCRIBE_STRUCT(MirrorSight, (),
                       (is_answer, error, is_primary, is_suspended, has_disk, has_current_disk, stands_alone, is_connected,
