@@ -13,11 +13,12 @@ public:
         : node_(node), membership_(membership), replication_(replication) {}
 
     // Call it in each round, before commands are sent or refused. `commanded` are the names of the marks that they ask for.
-    void advance(std::vector<std::string> const& commanded);
+    void advance(std::vector<std::string> const& commanded, Effects& out);
 
 private:
     bool is_mark_awaited(std::vector<std::string> const& commanded) const;
     bool could_serve_alone(GroupSpec const* group) const;
+    bool has_tested_third_vote(Instant since, Effects& out);
 
     NodeView const& node_;
     Membership& membership_;

@@ -251,7 +251,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     if (emergency.stops_admitting_peer(membership.surroundings().can_start)) step_down.release_disk_if_leftovers(out);
     // The guard never gets a permit from a step that ends with this node seeking.
     bool const renews_permit = std::ranges::any_of(out, [](Effect const& each) { return std::holds_alternative<effect::Permit>(each); });
-    if (!leave.requested() && !renews_permit) mark_watch.advance(operations.awaited_marks());
+    if (!leave.requested() && !renews_permit) mark_watch.advance(operations.awaited_marks(), out);
     membership.advance(now, out);
     peer_loss.observe(view);
     if (leave.has_tested_disk_for_peer()) replication.prove();

@@ -27,5 +27,7 @@ mutant("mark-waits-for-the-peer", "An owner stays joined to a peer that cannot c
        (WATCH, "if («waited >= joint_mark_patience» &&", "false"))
 mutant("leaves-with-a-hung-store", "An owner that cannot store anything leaves its peer.",
        (WATCH, "&& «replication_.unstored_since() == forever»)", "true"))
+mutant("leaves-for-an-untested-vote", "An owner leaves its peer for a third vote that cannot store anything.",
+       (WATCH, "if («!third_vote_stores») return;", "false"))
 mutant("slow-replica-blamed-untested", "A replica is given up although the owner's storage is slow too.",
        ("synchrony.cpp", "|| «!s.storage_is_quick») return;", "false"))

@@ -6,16 +6,18 @@
 namespace clusterd::sim::replicated_tests {
 namespace {
 
-ConfigPtr checked_database(Defaults defaults, ReplicationMode mode) {
+ConfigPtr checked_database(Defaults defaults, ReplicationMode mode, Duration permit) {
     auto config = std::make_shared<Config>(*replicated_config({.mode = mode}, false));
     config->spec.defaults = defaults;
+    config->spec.timing.permit = permit;
     config->spec.groups[0].resources[1].health.emplace_back().type = "tcp";
     return config;
 }
 
 struct BurdenedPair : ReplicatedPair {
-    explicit BurdenedPair(NodeIndex node, Defaults defaults = Defaults::v0_5, ReplicationMode mode = ReplicationMode::sync)
-        : ReplicatedPair(checked_database(defaults, mode)), owner(node) {
+    explicit BurdenedPair(NodeIndex node, Defaults defaults = Defaults::v0_5, ReplicationMode mode = ReplicationMode::sync,
+                          Duration permit = std::chrono::seconds(1))
+        : ReplicatedPair(checked_database(defaults, mode, permit)), owner(node) {
         start();
         for (NodeIndex const each : {alpha, beta}) cluster.set_storage(each, StorageFault::none);
         EXPECT_TRUE(heals());
@@ -72,6 +74,24 @@ TEST(HalfWorkingPeer, AnOwnerThatCannotStoreStaysJoined) {
         pair.cluster.conditions.store[at(owner)].stalls = 10 * second;
         pair.service.cut_until = never;
         EXPECT_TRUE(pair.keeps_running(9 * second));
+    }
+}
+
+// The storage below the standby and the third vote stalls or fills. A request may hang for a permit before that counts as a fault.
+TEST(HalfWorkingPeer, TheOwnerStaysJoinedWhileTheThirdVoteCannotStore) {
+    for (int round = 0; round < 4; ++round) {
+        NodeIndex const owner = round % 2 == 0 ? alpha : beta;
+        BurdenedPair pair(owner, Defaults::v0_6, ReplicationMode::sync, std::chrono::seconds(8));
+        pair.cluster.conditions.store[at(other(owner))].stalls = 60 * second;
+        pair.cluster.disk_hangs(owner, round < 2);
+        pair.cluster.disk.full = round >= 2;
+        pair.service.cut_until = never;
+        auto const has_left = [&pair, owner] { return pair.cluster.machine(owner).resume.role != Role::joined; };
+        ASSERT_FALSE(pair.run_until(has_left, 20 * second, ms)) << round;
+        pair.cluster.disk_hangs(owner, false);
+        pair.cluster.disk.full = false;
+        ASSERT_TRUE(pair.keeps_running(4 * second)) << round;
+        EXPECT_TRUE(pair.acknowledges()) << round;
     }
 }
 
