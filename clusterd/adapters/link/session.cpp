@@ -128,7 +128,7 @@ bool Session::read_some() {
         return static_cast<std::size_t>(n) == room;
     }
     if (n == 0)
-        close(open_ ? "the peer closed the connection" : "the other node closed the connection before authentication. Check that both nodes have the same key file");
+        close(open_ ? "the peer closed the connection" : "the other node closed the connection before authentication");
     else if (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR)
         close(std::strerror(errno));
     return false;
@@ -329,8 +329,7 @@ void Session::tick() {
     // This process slept (frozen, or the machine busy): what has come meanwhile lies in the socket and is read first.
     if (now - tick_due_ > pace()) last_received_ = now;
     if (!open_ && now - began_ > handshake_limit)
-        return close(phase_ == Phase::connecting ? "no response within 2 s"
-                                                 : "the remote host did not authenticate within 2 s. Check that both nodes have the same key file");
+        return close(phase_ == Phase::connecting ? "no response within 2 s" : "the remote host did not authenticate within 2 s");
     if (open_ && now - last_received_ > 2 * dead_)
         return close("no data was received for " + std::to_string(to_ms(now - last_received_)) + " ms");
     if (open_ && now - last_sent_ >= pace()) send_frame(Kind::ping, {});

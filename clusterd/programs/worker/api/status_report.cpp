@@ -100,6 +100,14 @@ void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
             (mtu > 0 ? mtu : 1500) - headers, link.peer_address));
 }
 
+bool has_lost_heartbeats(Links const& links, Instant now) {
+    constexpr Duration loss_is_recent_for = std::chrono::seconds(15);
+    int const count = static_cast<int>(links.info().size());
+    for (int link = 0; link < count; ++link)
+        if (links.up(link) && links.last_gap(link) > now - loss_is_recent_for) return true;
+    return false;
+}
+
 }  // namespace
 
 StatusReport::StatusReport(NodeIndex self, Sources const& sources, std::vector<Reason> start_warnings)
@@ -158,11 +166,20 @@ void StatusReport::add_sync_warnings(Now now, Status& status) const {
     Timing const& timing = from_.node.spec().timing;
     SyncInfo const sync = from_.replica.info();
     Duration const tolerated = std::max<Duration>(std::chrono::seconds(3), 3 * timing.suspect);
-    if (!sync.stall && from_.observations.sync_down_for(now.mono, timing) <= tolerated) return;
+    bool const is_down = from_.observations.sync_down_for(now.mono, timing) > tolerated;
+    bool const is_lossy = has_lost_heartbeats(from_.heartbeats.links(), now.mono);
+    if (!sync.stall && !is_down && !(is_lossy && has_warning(status, Cause::sync_blocked))) return;
     withdraw_warning(status, Cause::sync_blocked);
     withdraw_warning(status, Cause::peer_not_storing);
     if (sync.stall)
         return warn_of_mtu(status, from_.heartbeats.links().info().at(static_cast<std::size_t>(sync.stall->link)), sync.stall->mtu);
+    if (is_lossy)
+        return status.warn(
+            Cause::sync_blocked,
+            fmt::format("The TCP connection between the nodes is down, so no group can move. Heartbeats from {} have "
+                        "been lost too, so the network is losing packets.",
+                        peer.name),
+            "Check 'ip -s link' on both nodes, and the cables and switch ports.");
     status.warn(
         Cause::sync_blocked,
         fmt::format("The TCP connection between the nodes is down, and only heartbeats (UDP) come from {}, so no group can move{}.",
