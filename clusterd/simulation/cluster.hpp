@@ -321,6 +321,7 @@ struct Cluster {
     void network(NodeIndex n, bool well);
     void network(NodeIndex n, std::string const& name, bool well);
     void router_is_silent(NodeIndex n) { deliver(machine(n), event::RouterSilence{true}); }
+    void observe_reach(NodeIndex n, event::ReachObserved const& observed) { deliver(machine(n), observed); }
     void block(NodeIndex n, std::string const& resource, bool blocked);
     std::string obstacle(NodeIndex n, std::string const& resource) const;
     void resource_breaks(NodeIndex n, std::string const& resource);  // dies, and can't be started there any more

@@ -6,6 +6,7 @@
 #include "clusterd/features/standby/model/messages/client_survey.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
+#include "clusterd/wire/reach_message.hpp"
 #include "clusterd/features/data/model/messages/space.hpp"
 #include "clusterd/diagnosis/role_endpoints.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -52,6 +53,7 @@ void read_rest(std::string_view text) {
     if (auto const t = parse_timing(text)) (void)timing_json(*t);
     (void)parse_force(text);
     if (auto const a = parse_node_addresses(text)) (void)node_addresses_json(*a);  // from the daemon, and from the peer
+    if (auto const r = parse_reach(text)) (void)reach_json(*r);                        // from the peer
     (void)parse_quorum_vote(text);
     if (auto const s = parse_space(text)) (void)space_json(*s);  // from a job, and from the peer
     if (auto const s = clients::parse_survey(text); s && !clients::parse_survey(clients::survey_json(*s))) std::abort();

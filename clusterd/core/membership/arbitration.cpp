@@ -184,7 +184,10 @@ void Membership::decide_step_one(Now now, event::CycleDone const& done) {
     if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) return;
     if (!may_claim() || terms_.accepting() != 0) return;
     terms_.choose_claim(self_.node);  // stored while it waits, so that step 2 costs no fsync
-    if (beats_to_wait() != 0 && y.beat < baseline_beat_ + beats_to_wait()) {
+    // A peer that lives has begun its cycles by now, and waiting for a dead one would only use up the permit of what runs here.
+    Duration const longest_peer_delay = 4 * around.timing.heartbeat + 2 * disk_.last_latency();
+    bool const waits_in_vain = around.unfit && around.anything_online && done.started >= peer_slot_seen_ + longest_peer_delay;
+    if (!waits_in_vain && beats_to_wait() != 0 && y.beat < baseline_beat_ + beats_to_wait()) {
         Instant const until = preference_deadline();
         if (now.mono < until) {
             next_cycle_ = std::min(next_cycle_, until);

@@ -162,6 +162,16 @@ struct ResourceChanged {
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; Activity activity = Activity::unknown; bool names_lack_of_space = false; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
 struct RouterSilence { bool is_silent = false; };  // A router that usually answers has not done so since the node began to seek.
+// The result of one round of probes on either node (node/client_reach.hpp).
+struct ReachObserved {
+    enum class Router : std::uint8_t { none, answers, silent };
+    NodeIndex node = NodeIndex::a;
+    Router router = Router::none;
+    bool router_is_prompt = false;               // It usually answers within a heartbeat.
+    std::map<std::string, bool> addresses = {};  // For the other node's addresses, by resource: whether it has answered.
+    std::map<std::string, bool> clients = {};    // For this node's watched addresses: whether a client's packet has arrived.
+    bool operator==(ReachObserved const&) const = default;
+};
 struct PreconditionChanged { std::string resource; };  // The state of its interface has changed.
 // The state of a replicated resource's server, read just after `sampled`. It arrives before the end of the call that changed it.
 struct CopyObserved { std::string resource; Instant sampled; CopyState state; };
@@ -212,7 +222,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
                            event::ReplicaRestartOrdered, event::FailbackObjections, event::FilesCompared,
-                           event::FinishingChanged, event::StorageObserved, event::WritesWait, event::RouterSilence>;
+                           event::FinishingChanged, event::StorageObserved, event::WritesWait, event::RouterSilence, event::ReachObserved>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

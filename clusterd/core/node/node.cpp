@@ -95,7 +95,7 @@ void Node::Impl::surround() {
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
     a.tiebreak = tiebreak.facts(leave.requested());
     a.may_rest = allows_rests(spec(), a.timing);
-    a.unfit = tiebreak.weigh_ability(networks) || is_router_silent;
+    a.unfit = tiebreak.weigh_ability(networks) || (is_router_silent && yields_without_router(view, reach.has_prompt_router(peer())));
     // With a gateway, the node with fewer groups stops after an overlap. Groups that are being killed must not outweigh the peer's.
     bool const still_serves = membership.permitted(last) && !emergency.in_progress();
     if (a.tiebreak.kind == TiebreakerSpec::Kind::gateway && !still_serves) a.fitness.groups_online = 0;
@@ -470,6 +470,7 @@ Timing const& Node::timing() const { return impl_->membership.surroundings().tim
 DecisionPtr const& Node::stored() const { return impl_->replication.stored(); }
 ConfigPtr Node::config() const { return impl_->config; }
 QuorumDiskView const& Node::quorum_disk() const { return impl_->membership.disk(); }
+ClientReach const& Node::reach() const { return impl_->reach; }
 Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }
 bool Node::may_start() const { return impl_->view.may_start(); }

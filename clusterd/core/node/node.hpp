@@ -15,6 +15,7 @@
 
 namespace clusterd {
 
+class ClientReach;
 struct ForecastInput;
 struct RoleFacts;
 class QuorumDiskView;
@@ -55,6 +56,7 @@ public:
     DecisionPtr const& stored() const;  // the newest decision in this node's store; null = none
     RoleFacts role_facts() const;  // for hooks (placement/group_role.hpp); valid until the next step
     QuorumDiskView const& quorum_disk() const;
+    ClientReach const& reach() const;
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here
     bool may_start() const;        // It has a permit, and decision() is committed in the current term.

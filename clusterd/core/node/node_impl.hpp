@@ -4,6 +4,7 @@
 
 #include "clusterd/core/membership/fencing.hpp"
 #include "clusterd/core/node/clean_leave.hpp"
+#include "clusterd/core/node/client_reach.hpp"
 #include "clusterd/core/node/handover.hpp"
 #include "clusterd/core/node/leader.hpp"
 #include "clusterd/core/node/mark_watch.hpp"
@@ -42,6 +43,7 @@ struct Node::Impl {
     Emergency emergency{start.stop_under_way};
     NetworkStates networks;
     bool is_router_silent = false;
+    ClientReach reach{start.self};
     PeerLoss peer_loss;
     std::optional<Report> peer_report;
 
@@ -118,6 +120,7 @@ struct Node::Impl {
     void on(Now now, event::NetworkState const& e, Effects& out);
     void on(Now, event::RouterSilence const& e, Effects&) { is_router_silent = e.is_silent; }
     void on(Now now, event::FilesCompared const& e, Effects&) { reconciler.on_compared(now, e); }
+    void on(Now, event::ReachObserved const& e, Effects&) { reach.observe(view, e, reconciler); }
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::FinishingChanged const& e, Effects&) { reconciler.on_finishing(now, e); }
     void on(Now, event::StorageObserved const& e, Effects&) { copies.storage().observe(e); }

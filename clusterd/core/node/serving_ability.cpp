@@ -50,4 +50,26 @@ ServingAbility serving_ability(NodeView const& node, NetworkStates const& networ
     return unreachable ? ServingAbility::cut_off : ServingAbility::impaired;
 }
 
+// A peer without a router that answers it cannot notice that it is cut off too, as when the switch reboots.
+bool yields_without_router(NodeView const& node, bool peer_watches_router) {
+    DecisionPtr const& decision = node.replication.stored();
+    if (!decision) return true;
+    Report const* const report = node.peer_report ? &*node.peer_report : nullptr;
+    bool const peer_is_willing =
+        !decision->paused[at(node.peer())] && (report == nullptr || (!report->leaving && !report->giving_up));
+    Heartbeat const& peer = node.membership.peer();
+    NodeFacts const peer_facts{report, peer.fitness.networks_down == 0 ? ~0U : peer.networks};
+    bool owns_any = false, any_can_move = false;
+    for (GroupSpec const& group : node.spec().groups) {
+        auto const placed = decision->groups.find(group.name);
+        if (placed == decision->groups.end() || !placed->second.wanted_online || placed->second.owner != node.self()) continue;
+        owns_any = true;
+        if (!group.possible[at(node.peer())]) continue;
+        if (!possible_now(group, *decision, node.peer())) return false;
+        if (blocked_only_on(node.spec(), group, placed->second, peer_facts, {}) != nullptr) return false;
+        any_can_move = true;
+    }
+    return !owns_any || (any_can_move && peer_is_willing && peer_watches_router);
+}
+
 }  // namespace clusterd

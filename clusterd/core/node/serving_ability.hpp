@@ -14,4 +14,7 @@ enum class ServingAbility : std::uint8_t {
 
 ServingAbility serving_ability(NodeView const& node, NetworkStates const& networks);
 
+// Whether a node whose router has fallen silent together with its peer lets that peer go first.
+bool yields_without_router(NodeView const& node, bool peer_watches_router);
+
 }  // namespace clusterd

@@ -74,6 +74,7 @@ public:
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
     void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
+    void note_cut_off(Now now, std::string const& resource, std::string const& obstacle);  // An empty obstacle ends it.
     void hear(Report const& news);  // What is new in the peer's report.
 
     // For Copies (core/copies), which holds back the start of a replicated resource until its promotion is safe.

@@ -26,6 +26,13 @@ void Reconciler::recheck(Now now, std::string const& resource) {
     touched(now, it->second);
 }
 
+void Reconciler::note_cut_off(Now now, std::string const& resource, std::string const& obstacle) {
+    auto const it = locals_.find(resource);
+    if (it == locals_.end() || it->second.waiting.cut_off == obstacle) return;
+    it->second.waiting.cut_off = obstacle;
+    touched(now, it->second);
+}
+
 // Stops and kills do not ask the driver for an obstacle, so their results leave it as it was.
 void Reconciler::note_obstacle(Now now, Local& l, event::ResourceChanged const& e) {
     bool const asked = e.action != 0;
@@ -128,7 +135,7 @@ bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, Report
     for (Local* l : g.members) {
         Waiting& w = l->waiting;
         NetworkSpec const* const down = network_among(*spec_, *l->spec, rights.networks_down);
-        w.network = down == nullptr ? "" : text_of(reasons::resource_network_down(down->name));
+        w.network = down == nullptr ? w.cut_off : text_of(reasons::resource_network_down(down->name));
         w.on_peer = is_blocked(*spec_, *l->spec, {obstacles});
         w.standby = d != nullptr && !owner && d->wanted_online && l->spec->possible[at(self_)];
         w.holds_start = w.holds_start && l->wanted;

@@ -25,6 +25,7 @@ struct StorageTrouble {
 struct Waiting {
     std::string obstacle;  // From the driver's last response.
     std::string network;   // Names a <network> of this resource that is down on this node.
+    std::string cut_off;   // Says that clients cannot reach this address on this node.
     // The obstacle was met while everything that the resource depends on was online. Otherwise it may only mean that a dependency
     // has not been started, as with a device that appears when its volume group is activated.
     bool confirmed = false;

@@ -24,10 +24,6 @@
 #include <thread>
 
 namespace clusterd::net {
-namespace {
-
-constexpr Mac broadcast{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-constexpr int probes = 3;
 
 // Who closes a packet socket waits until every processor has left the network's code (packet_release: synchronize_net), 9 to 22 ms as measured: that was half of
 // a planned move. So a thread of its own waits.
@@ -38,6 +34,11 @@ void close_aside(int fd) {
         close(fd);
     }
 }
+
+namespace {
+
+constexpr Mac broadcast{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+constexpr int probes = 3;
 
 struct ClosedAside {
     int fd;

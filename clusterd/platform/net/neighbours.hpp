@@ -25,6 +25,8 @@ std::optional<Mac> holder_in(std::string_view packet, IpAddress const& address, 
 // One gratuitous ARP of each form (request and reply), or one unsolicited neighbour advertisement.
 Result<Done> announce(IpAddress const& address, Link const& link);
 
+void close_aside(int fd);  // Closes a packet socket without waiting for the kernel.
+
 // Hears who says, on one link, that he has one of some addresses: answers to questions, announcements, and for IPv4 also questions that
 // are asked from it. What nobody wants to hear stays in the kernel. Never waits.
 class Listener {

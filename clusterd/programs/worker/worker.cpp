@@ -66,7 +66,7 @@ void Worker::step(Event const& event) {
     addresses_->after_step(now.mono);
     hooks_->after_step(event);
     quorum_->after_step();
-    router_.after_step(now.mono);
+    reach_->after_step(now.mono);
     live_links_->after_step();
     config_file_->after_step();
     duties_.after_step(node_.config(), node_.decision());
@@ -167,6 +167,7 @@ void Worker::on_peer_connected() {
     duties_.peer_connected();
     live_links_->peer_connected();
     addresses_->peer_connected();
+    reach_->peer_connected();
     connections_.peer_connected();
     recorder_.send_own_history();
     revisions_.peer_connected();
@@ -190,6 +191,7 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::change_facts, [this](Line line) { live_links_->take_peer_facts(line.payload); });
     peer_.on(PeerMessage::macs, [this](Line line) { addresses_->take_peer_macs(line.payload); });
     peer_.on(PeerMessage::own_addresses, [this](Line line) { addresses_->take_peer_addresses(line.payload); });
+    peer_.on(PeerMessage::reach, [this](Line line) { reach_->take_peer_round(line.payload); });
     peer_.on(PeerMessage::readiness_request, [this](Line) { standby_->test_vote_and_look(); });
     peer_.on(PeerMessage::readiness, [this](Line line) { standby_->take_peer_report(line.payload); });
     for (auto const type : {PeerMessage::key_news, PeerMessage::new_key})
@@ -252,6 +254,8 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
     create_enforcement(start.shared);
     addresses_ = std::make_unique<FloatingAddresses>(
         self_, FloatingAddresses::Uses{loop_, node_, queue_, recorder_, peer_, *hosts_, *enforcement_});
+    reach_ = std::make_unique<ReachWatch>(
+        self_, ReachWatch::Uses{loop_, node_, queue_, peer_, addresses_->interfaces(), addresses_->floating()});
     clients_ = std::make_unique<ClientWatch>(loop_, node_.spec().nodes[at(self_)].name,
                                              [this](ClientAnswer const& answer) { recorder_.record(answer); });
     create_peer_parts(start);

@@ -12,7 +12,7 @@
 #include "clusterd/programs/worker/standby/managed_mounts.hpp"
 #include "clusterd/programs/worker/standby/managed_units.hpp"
 #include "clusterd/programs/worker/api/worker_api.hpp"
-#include "clusterd/programs/worker/votes/router_watch.hpp"
+#include "clusterd/programs/worker/reach/reach_watch.hpp"
 
 #include <memory>
 #include <utility>
@@ -90,7 +90,6 @@ private:
     ClientConnections connections_{loop_, peer_, recorder_, counts_};
     Loop::HandlePtr trim_memory_;
     Scheduler scheduler_{loop_};
-    RouterWatch router_{loop_, node_, queue_};
     std::unique_ptr<Standby> standby_;
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<GuardState> guard_state_;
@@ -101,6 +100,7 @@ private:
     std::unique_ptr<ManagedMounts> managed_mounts_;
     std::unique_ptr<Enforcement> enforcement_;
     std::unique_ptr<FloatingAddresses> addresses_;
+    std::unique_ptr<ReachWatch> reach_;
     std::unique_ptr<ClientWatch> clients_;
     std::unique_ptr<ConfigFileWatch> config_file_;
     std::unique_ptr<Heartbeats> heartbeats_;

@@ -67,7 +67,7 @@ mutant("unfit-nodes-share-a-turn", "Two unfit nodes fence at the same time.",
 mutant("unfit-node-claims-the-disk", "A node that has lost its carrier with the links does not let its peer win the disk.",
        ("membership.cpp", "bool const yields = «around.unfit» &&", "false"))
 mutant("cut-off-node-claims-the-disk", "A node that has lost its router with the links does not let its peer win the disk.",
-       ("node.cpp", "tiebreak.weigh_ability(networks) || «is_router_silent»;", "false"))
+       ("node.cpp", "tiebreak.weigh_ability(networks) || («is_router_silent» &&", "false"))
 mutant("deaf-peers-claim-ignored", "A node keeps a group that its deaf peer is about to start.",
        (RULES, "if («around.tiebreak.runs_contested_group» &&", "false"))
 mutant("takeover-without-a-claim", "A node claims a group only when it has taken the group over.",

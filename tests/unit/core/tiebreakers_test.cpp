@@ -347,6 +347,7 @@ TEST_F(DiskRace, TheOwnerLosesOnlyIfItAloneHasLostTheRouter) {
         pair = std::make_unique<Cluster>(sim::Setup{.config = sample_config(timing_of("default"), nullptr)});
         for (NodeIndex const node : {first_node, second_node}) pair->power_on(node);
         run(5 * one_second + 7 * ms * round);
+        pair->observe_reach(first_node, {.node = second_node, .router_is_prompt = true});
         bool const owner_is_cut_off = round % 3 != 1, standby_is_cut_off = round % 3 != 0;
         pair->conditions.nothing_may_stop = standby_is_cut_off;
         cut_links(true);
@@ -361,6 +362,7 @@ TEST_F(DiskRace, AnOwnerWithoutItsRouterOutlivesItsStandby) {
     pair = std::make_unique<Cluster>(sim::Setup{.config = sample_config(timing_of("default"), nullptr)});
     for (NodeIndex const node : {first_node, second_node}) pair->power_on(node);
     run(5 * one_second);
+    pair->observe_reach(first_node, {.node = second_node, .router_is_prompt = true});
     switch_off(second_node);
     pair->router_is_silent(first_node);
     for (int step = 0; step < 300; ++step) {

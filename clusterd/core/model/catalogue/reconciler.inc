@@ -135,6 +135,10 @@ REASON(health_check_not_runnable, "check count result",
 
 // Why a resource does not start yet. These lines appear in its status.
 
+REASON(node_is_cut_off, "node peer",
+       "clients cannot reach {node}: it has lost its router and {peer} on this network, while {peer} reaches its own router",
+       "The node's interface has a carrier, but the network does not pass its packets. Its groups move to the other node.",
+       "Check the node's switch port, VLAN and cable.")
 REASON(resource_network_down, "network",
        "network {network} is down",
        "The resource uses a <network> that is down on this node. Either the interface has no carrier, or the ping targets do not "

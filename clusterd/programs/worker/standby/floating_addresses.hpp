@@ -57,6 +57,8 @@ public:
     void take_peer_addresses(std::string_view json);
     std::vector<NodeAddress> node_addresses() const;  // Of both nodes, without the floating ones.
 
+    std::vector<AddressKeeper::Address> const& floating() const { return floating_; }
+    Interfaces const& interfaces() const { return interfaces_; }
     AddressKeeper& keeper() { return keeper_; }
     AddressKeeper const& keeper() const { return keeper_; }
 

@@ -1,4 +1,5 @@
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/node/client_reach.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/duties/background_pause.hpp"
 #include "clusterd/duties/scheduler.hpp"
@@ -252,6 +253,23 @@ private:
         });
     }
 
+    // Returns the groups with an address that the standby has lost. A node that is known to be cut off has a finding of its own.
+    std::set<std::string> judge_lost_addresses(Verdicts& verdicts, Status const& status) const {
+        std::set<std::string> groups;
+        if (!post_.has_peer()) return groups;
+        ClientReach const& reach = context_.node.reach();
+        bool const peer_is_cut_off = reach.has_lost_router(other(context_.self)) && !reach.has_lost_router(context_.self);
+        for (GroupStatus const& group : status.groups) {
+            if (!owned_.contains(group.name)) continue;
+            for (ResourceStatus const& each : group.resources) {
+                if (each.report.state != ResourceState::online || !reach.is_lost(each.name)) continue;
+                groups.insert(group.name);
+                if (!each.report.blocked && !peer_is_cut_off) judge_lost_address(verdicts, group.name, each.name);
+            }
+        }
+        return groups;
+    }
+
     // Returns whether all of this node's groups could be judged.
     bool judge(Survey& survey) {
         Status const status = context_.node.status(context_.loop.now());
@@ -268,6 +286,9 @@ private:
         judge_conditions(verdicts, status, inquiry.services);
         auto const is_ill = [&](Service const& service) { return !is_healthy_here(status, {service.group, service.resource}); };
         bool const all_are_up = std::ranges::none_of(inquiry.services, is_ill);
+        std::set<std::string> const lost = judge_lost_addresses(verdicts, status);
+        for (Port& port : survey.ports)
+            if (lost.contains(port.group)) port.to_floating = port.to_standby = port.as_stranger = {};
         summary_.ports = judge_ports(verdicts, survey.ports);
         judge_answers_of(verdicts, status, inquiry);
         std::erase_if(inquiry.services, is_ill);

@@ -222,6 +222,16 @@ void add_remembered_ports(Survey& survey, Notes const& notes) {
         }
 }
 
+void judge_lost_address(Verdicts& verdicts, std::string const& group, std::string const& resource) {
+    Finding const finding{
+        Cause::service_unreachable,
+        fmt::format("{0} is online on {1}, but {2} gets no answer for it by ARP or neighbour discovery. The clients of one of the "
+                    "nodes may be locked out.",
+                    resource, verdicts.node, verdicts.peer),
+        "Check the switch ports, VLANs and cables of both nodes.", group, resource};
+    verdicts.found.push_back({.key = "lost: " + resource, .finding = finding, .accepted = "", .topic = "lost address"});
+}
+
 bool needs_control(Port const& port) {
     return is_blocked(port.to_standby, port) || is_blocked(port.as_stranger, port);
 }

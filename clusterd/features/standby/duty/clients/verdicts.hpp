@@ -17,6 +17,8 @@ struct Verdicts {
     std::vector<Suspicion> found = {};
 };
 
+// The standby's ARP or neighbour probes for this address go unanswered, so the tests of its ports say nothing about firewalls.
+void judge_lost_address(Verdicts& verdicts, std::string const& group, std::string const& resource);
 // `ports` belong to resources that are healthy on this node.
 std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const& ports);
 // Adds the TCP ports on which the servers have served clients before, so that a port that has vanished is missed.
