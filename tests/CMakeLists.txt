@@ -49,7 +49,7 @@ endfunction()
 
 # These tests play long simulations, which take minutes without optimisation. They belong to the suite protocol.
 string(JOIN : simulated_core *RandomFaults* Applying.* Flapping.* Forced.* Hindered.* IllStorage.* Moves.* OnlyVote.* On/Takeover.* PausedMachine.*
-       Outages.* ReplicationOfAPair.* Rests.* StopMark.* *.LookingWhereSomethingChanged*)
+       Outages.* ReplicationOfAPair.* Rests.* ServerFaults.* StopMark.* *.LookingWhereSomethingChanged*)
 set(simulated_simulation Shipped/*)
 set(simulated_config Robustness.*)
 set(simulated_operations UpdateFaults.*)

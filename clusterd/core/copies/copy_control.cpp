@@ -12,6 +12,7 @@ namespace clusterd {
 std::optional<CopyControl::Problem> CopyControl::observe(Now now, event::CopyObserved const& observed) {
     CopyRole const before = std::exchange(state_, observed.state).role;
     replica_.observe(now.mono, state_);
+    if (call_ && state_.role != CopyRole::stopped) call_->saw_server = true;
     if (state_.role == CopyRole::primary) synchrony_.observe(observed.sampled, state_);
     if (state_.role != CopyRole::stopped || (call_ && call_->kind == ActionKind::stop_copy)) return std::nullopt;
     if (before == CopyRole::starting) return Problem{reasons::replica_server_did_not_start(state_.message), true};
@@ -22,9 +23,13 @@ std::optional<CopyControl::Problem> CopyControl::observe(Now now, event::CopyObs
 
 std::optional<CopyControl::Problem> CopyControl::call_ended(Now now, event::CopyCallEnded const& ended) {
     if (!call_ || call_->action != ended.action) return std::nullopt;
+    // The server may have exited before the driver's first look.
+    bool const ended_unseen = !call_->saw_server && state_.cannot_start;
     ActionKind const kind = std::exchange(call_, std::nullopt)->kind;
     if (kind == ActionKind::wait_on || kind == ActionKind::wait_off)
         synchrony_.call_ended(now.mono, ended.succeeded, state_, names_);
+    if (ended.succeeded && kind == ActionKind::start_copy && ended_unseen)
+        return Problem{reasons::replica_server_did_not_start(state_.message), true};
     if (ended.succeeded) return std::nullopt;
     if (kind == ActionKind::start_copy) return Problem{reasons::replica_server_did_not_start(ended.message), true};
     return Problem{reasons::replication_step_failed(ended.message)};

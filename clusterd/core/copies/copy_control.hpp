@@ -47,6 +47,7 @@ private:
     struct Call {
         std::uint64_t action = 0;
         ActionKind kind = ActionKind::start_copy;
+        bool saw_server = false;
     };
 
     std::optional<ActionKind> next_call(CopySituation const& situation, Duration permit);

@@ -1,7 +1,9 @@
 #include "clusterd/core/copies/node_copies.hpp"
 
+#include "clusterd/core/copies/own_fault.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/obstacles.hpp"
 
@@ -21,6 +23,15 @@ typename Map::mapped_type const* copy_entry(Map const& map, std::string const& k
 bool may_be_own_fault(MarkRequest const& request, CopySituation const& situation) {
     if (request.cause != MarkCause::promotion) return request.cause != MarkCause::replica_changed;
     return situation.record != nullptr && situation.record->last_primary == situation.self;
+}
+
+bool logins_wait_for_lock(CopyState const& state) {
+    return state.attributes.contains(lock_wait_key) && copy_property(state.attributes, copy_refuses_key) == "sessions";
+}
+
+std::string why_promotion_is_overdue(CopyState const& state) {
+    if (state.role == CopyRole::replica || state.message.empty()) return text_of(reasons::promotion_overdue());
+    return text_of(reasons::replica_server_did_not_start("its time has run out, and its last state was: " + state.message));
 }
 
 }  // namespace
@@ -55,6 +66,7 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.storage_may_recover = storage_.may_recover(control.group().name);
     s.peer_is_blocked = is_blocked(*spec_, control.resource(), {rights.peer});
     s.gives_up_slow_replica = spec_->defaults >= Defaults::v0_6 && s.resource.replication.mode == ReplicationMode::sync;
+    s.weighs_faults = spec_->defaults >= Defaults::v0_6;
     s.may_run = rights.may_run;
     s.may_start = rights.may_start;
     s.must_stop = round.leaving || !control.resource().possible[at(self_)];
@@ -83,6 +95,9 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
 
 bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects& out) {
     bool changed = false;
+    for (auto const& [name, control] : controls_)
+        storage_.note_server_fault(now, control.group().name, name,
+                                   obstacle_from_own_fault(situation_of(control, now, rights, round)));
     storage_.advance(now, rights, round.decision);
     for (auto& [name, control] : controls_) {
         if (reconciler_.start_is_due(name) && !obstacle_of(control.state()).empty()) {
@@ -92,10 +107,11 @@ bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects&
         CopySituation situation = situation_of(control, now, rights, round);
         Synchrony const& synchrony = control.synchrony();
         situation.storage_is_quick = synchrony.suspects_replica(control.resource()) && storage_.is_quick(control.group().name, out);
-        if (synchrony.delays_commits(control.resource())) storage_.note_waiting_writes(control.group().name, now.mono);
+        if (synchrony.delays_commits(control.resource()) || logins_wait_for_lock(control.state()))
+            storage_.note_waiting_writes(control.group().name, now.mono);
         control.advance(situation, spec_->timing.permit, next_action_, out);
         if (control.promotion_is_overdue(now.mono))
-            reconciler_.fail_held_start(now, name, text_of(reasons::promotion_overdue()), false, out);
+            reconciler_.fail_held_start(now, name, why_promotion_is_overdue(control.state()), false, out);
         if (reconciler_.hold_start(now, name, control.hold())) changed = true;
         CopyReport report = control.report();
         bool const needs_test = report.request && may_be_own_fault(*report.request, situation);

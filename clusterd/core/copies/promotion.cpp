@@ -9,18 +9,29 @@ namespace clusterd {
 namespace {
 
 constexpr Duration final_position_patience = std::chrono::seconds(5);
+constexpr Duration start_beside_ready_peer = std::chrono::minutes(1);
 
 bool own_copy_is_current(CopySituation const& s) {
     if (s.record == nullptr || s.is_marked()) return false;
     return s.own.id != 0 && s.own.id == s.record->ids[at(s.self)];
 }
 
-// Killing the server would only make it begin its recovery again, unless the peer can take over.
+bool peer_is_ready(CopySituation const& s) {
+    return s.peer != nullptr && s.peer->role == CopyRole::replica && s.record != nullptr && s.record->is_current(other(s.self));
+}
+
+// Killing the server would only make it begin its recovery again, unless the peer can take over without a loss.
 bool recovery_is_worth_waiting_for(CopySituation const& s, bool replays) {
-    bool const peer_is_ready =
-        s.peer != nullptr && s.peer->role == CopyRole::replica && s.record != nullptr && s.record->is_current(other(s.self));
+    bool const peer_may_lag = s.resource.replication.mode == ReplicationMode::async || s.resource.traits.acknowledges_early;
     bool const recovers = s.own.role == CopyRole::starting && s.own.attributes.contains(copy_working_key);
-    return (recovers || replays) && !peer_is_ready;
+    return (recovers && peer_may_lag && s.weighs_faults) || ((recovers || replays) && !peer_is_ready(s));
+}
+
+// A replica that is ready does not wait for the whole of a time limit that the user has not chosen.
+Duration time_for_server(CopySituation const& s, bool is_starting) {
+    bool const hurries = is_starting && s.weighs_faults && !s.resource.written.start && !s.resource.traits.agent_replicates &&
+                         peer_is_ready(s) && !s.peer_is_blocked;
+    return hurries ? std::min(s.resource.online_timeout, start_beside_ready_peer) : s.resource.online_timeout;
 }
 
 }  // namespace
@@ -30,7 +41,9 @@ void Promotion::advance(CopySituation const& situation, bool call_in_progress, M
     if (step_ == Step::idle) patient_until_ = forever;
     bool const waits_for_server = step_ == Step::needs_server || step_ == Step::needs_unfollow || step_ == Step::needs_replay;
     if (recovery_is_worth_waiting_for(situation, step_ == Step::needs_replay)) server_due_ = forever;
-    server_due_ = waits_for_server ? std::min(server_due_, situation.now.mono + situation.resource.online_timeout) : forever;
+    server_due_ = waits_for_server
+                      ? std::min(server_due_, situation.now.mono + time_for_server(situation, step_ == Step::needs_server))
+                      : forever;
     if (step_ != Step::needs_mark) return request_.reset();
     if (situation.resource.traits.agent_replicates) {
         step_ = Step::ready;

@@ -49,7 +49,7 @@ public:
     [[nodiscard]] Step step() const { return step_; }
     [[nodiscard]] std::optional<MarkRequest> const& request() const { return request_; }
     [[nodiscard]] Instant next_wakeup() const { return step_ == Step::needs_final_position ? patient_until_ : server_due_; }
-    // The server has not become ready for its promotion within the resource's online-timeout.
+    // The server has not become ready for its promotion within the resource's online-timeout, or a minute beside a ready replica.
     [[nodiscard]] bool is_overdue(Instant now) const { return now >= server_due_; }
 
 private:

@@ -1,5 +1,6 @@
 #include "clusterd/core/copies/replica_steps.hpp"
 
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 
@@ -22,6 +23,12 @@ bool may_follow_peer(CopySituation const& s) {
 // A rebuild may destroy the copy before it has made a new one.
 bool is_expendable(CopySituation const& s) {
     return s.is_marked() && s.record != nullptr && s.record->is_current(other(s.self));
+}
+
+// An old copy that is sound may be worth more than the primary's, which only an operator can judge.
+bool would_copy_damage(CopySituation const& s) {
+    if (!s.weighs_faults || !s.own.has_data || s.own.id == 0 || s.peer == nullptr || s.record == nullptr) return false;
+    return s.peer->attributes.contains(copy_damage_key) && !CopyOrders::read(s.record->properties).replace[at(s.self)];
 }
 
 // A replica that follows a peer which is no longer the primary could later receive the data of an emptied server.
@@ -80,8 +87,11 @@ std::optional<ActionKind> ReplicaSteps::next_call(CopySituation const& situation
     held_until_ = forever;
     if (std::exchange(storage_was_ill_, situation.storage_is_ill) && !situation.storage_is_ill) attempts_.clear();
     if (!situation.wanted) attempts_.erase(ActionKind::start_copy);
+    // On the owner, the resource's restart policy sets the pace.
+    if (!std::exchange(promotion_was_due_, situation.promotion_due) && situation.promotion_due)
+        attempts_[ActionKind::start_copy].not_before = long_ago;
     std::optional<ActionKind> const call = due_replica_call(situation, before_promotion);
-    if (!call) return std::nullopt;
+    if (!call || (call == ActionKind::rejoin && would_copy_damage(situation))) return std::nullopt;
     Attempts& attempts = attempts_[*call];
     if (situation.now.mono < attempts.not_before) {
         held_until_ = attempts.not_before;

@@ -28,6 +28,7 @@ private:
     Instant running_since_ = forever;
     bool storage_was_ill_ = false;
     bool had_obstacle_ = false;
+    bool promotion_was_due_ = false;
 };
 
 }  // namespace clusterd

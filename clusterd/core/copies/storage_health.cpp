@@ -35,6 +35,7 @@ bool fault_has_lasted(event::StorageObserved const& storage, GroupSpec const& gr
 
 void StorageHealth::configure(Spec const& spec) {
     spec_ = &spec;
+    server_faults_.clear();
     for (auto& [name, group] : groups_) {
         GroupSpec const* const configured = group.spec = find_group(spec, name);
         std::erase_if(group.resources, [&](auto const& entry) {
@@ -56,6 +57,13 @@ void StorageHealth::observe(event::StorageObserved const& observed) {
 
 void StorageHealth::note_waiting_writes(std::string const& group, Instant now) {
     if (auto const found = groups_.find(group); found != groups_.end()) found->second.writes_waited = now;
+}
+
+void StorageHealth::note_server_fault(Now now, std::string const& group, std::string const& resource, std::string const& obstacle) {
+    server_faults_[resource] = obstacle;
+    Watched const* const watched = find(group);
+    if (watched == nullptr || !watched->resources.contains(resource))
+        reconciler_.note_storage(now, resource, {.obstacle = obstacle});
 }
 
 bool StorageHealth::is_quick(std::string const& group, Effects& out) {
@@ -122,6 +130,8 @@ void StorageHealth::tell_reconciler(Now now, Watched const& group, GroupDecision
                        .holds_starts = group.spares_peer && group.worst.fault != StorageFault::none,
                        .hurries_stops = has_lasted && group.spares_peer};
         }
+        if (auto const found = server_faults_.find(name); found != server_faults_.end() && trouble.obstacle.empty())
+            trouble.obstacle = found->second;
         trouble.excuses_checks = trouble.excuses_checks || group.writes_waited > now_ - excuse_after_waiting;
         reconciler_.note_storage(now, name, trouble);
     }

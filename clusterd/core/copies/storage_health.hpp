@@ -26,6 +26,8 @@ public:
 
     // The cluster itself delays the group's writes, so its checks say nothing about the application.
     void note_waiting_writes(std::string const& group, Instant now);
+    // A fault that only the database's server knows of blocks its resource too. Call this before advance().
+    void note_server_fault(Now now, std::string const& group, std::string const& resource, std::string const& obstacle);
     // Whether a recent test has found this node's storage quick. It orders the tests that it needs.
     bool is_quick(std::string const& group, Effects& out);
 
@@ -68,6 +70,7 @@ private:
     Spec const* spec_ = nullptr;
     Instant now_ = long_ago;
     std::map<std::string, Watched> groups_;
+    std::map<std::string, std::string> server_faults_;  // By resource.
 };
 
 }  // namespace clusterd

@@ -1,7 +1,7 @@
 #include "clusterd/core/node/copy_status.hpp"
 
 #include "clusterd/core/model/cause.hpp"
-#include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
@@ -16,6 +16,8 @@ CopyStatus status_of_copy(NodeIndex node, Report const* report, std::string cons
     if (report != nullptr && report->copies.contains(resource)) copy.state = report->copies.at(resource).state;
     copy.current = decided.record && decided.record->is_current(node);
     copy.kept = decided.record && decided.record->kept == node;
+    if (copy.kept && decided.record->properties.contains(damage_property(node)))
+        copy.state.attributes[copy_damage_key] = decided.record->properties.at(damage_property(node));
     CopyOrders const orders = decided.record ? CopyOrders::read(decided.record->properties) : CopyOrders{};
     copy.undecided = orders.undecided[at(node)];
     copy.chosen = orders.chosen[at(node)];

@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_draft.hpp"
@@ -47,6 +48,7 @@ public:
         compare_ids();
         release_kept_copy();
         entries_ = plan_copy_questions(*this);
+        if (view_.spec.defaults >= Defaults::v0_6) record_damage();
         take_owner_requests();
         if (resource_.replication.accepts_loss) accept_loss();
         return entries_;
@@ -116,6 +118,19 @@ private:
                 record.missing[at(node)] = record.ids[at(node)] != 0 && copy(node)->state.id != record.ids[at(node)];
     }
 
+    // The record outlasts a crash of the damaged primary, and the loss of its node.
+    void record_damage() {
+        CopyRecord& record = *entries_.record;
+        for (NodeIndex const node : both_copy_nodes) {
+            bool const serves = record.last_primary == node && has_role(node, CopyRole::primary);
+            std::string const damage = serves ? copy_property(copy(node)->state.attributes, copy_damage_key) : "";
+            if (!damage.empty())
+                record.properties.try_emplace(damage_property(node), damage);
+            else if (serves || (record.last_primary != node && record.kept != node))
+                record.properties.erase(damage_property(node));
+        }
+    }
+
     void take_owner_requests() {
         GroupDecision const& placed = decision_.groups.at(group_.name);
         CopyReport const* const asked = copy(placed.owner);
@@ -134,8 +149,12 @@ private:
         if (entries_.mark && entries_.mark->mark == request.mark) return;
         if (request.cause == MarkCause::promotion && orders().undecided[at(other(owner()))]) return;
         bool const news = !entries_.mark;
+        // A rewind would leave the damage in place, and the copy would then count as current.
+        bool const leaves_damage =
+            entries_.record->last_primary != owner() && entries_.record->properties.contains(damage_property(other(owner())));
         make_only_current(owner(), copy(owner())->state.id, request.mark);
         entries_.record->last_primary = owner();
+        if (leaves_damage) keep(other(owner()));
         if (!news) return;
         explain(request.cause == MarkCause::promotion ? Severity::info : Severity::warning, EventKind::copy_outdated,
                 reasons::copy_marked_outdated(resource_.name, name(other(owner())), reason_to_mark(request.cause)));

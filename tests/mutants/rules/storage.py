@@ -15,3 +15,11 @@ mutant("given-back-to-ill-storage", "A replica is marked because an ill primary 
        ("promotion.cpp", "is_failover = «s.peer_is_blocked» &&", "false"))
 mutant("short-replica-always-promoted", "A planned move loses the end of a healthy primary's log.",
        ("promotion.cpp", "is_failover = «s.peer_is_blocked» &&", "true"))
+mutant("damaged-copy-rejoins", "A damaged primary becomes a current replica after a move.",
+       ("copy_rules.cpp", "if («leaves_damage») keep(other(owner()));", "false"))
+mutant("damage-moves-unread", "A damaged primary hands over to a replica that has not read the damaged part.",
+       ("own_fault.cpp", "return «replica_is_sound» ?", "true"))
+mutant("damage-overwrites-sound-copy", "An outdated copy is rebuilt from a damaged primary.",
+       ("replica_steps.cpp", "&& «would_copy_damage(situation)»)", "false"))
+mutant("lagging-replica-ends-recovery", "An asynchronous replica takes over from a primary whose recovery makes progress.",
+       ("promotion.cpp", "(recovers && «peer_may_lag» &&", "false"))
