@@ -15,6 +15,7 @@
 #include "clusterd/core/model/copies.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "resources/replication/comparison.hpp"
+#include "resources/replication/damage.hpp"
 
 namespace clusterd {
 
@@ -39,6 +40,7 @@ struct CopyProgress {
     // A text that changes whenever a client may have changed the shared settings. It is empty if the engine cannot tell.
     std::string orders = {};
     bool withholds_proof = false;  // A replica is still looking for changes that have bypassed the log.
+    bool commits_wait = false;     // The primary is set to wait for the replica.
 };
 
 // A setting in the server's own files, which an attribute overrules.
@@ -62,6 +64,11 @@ public:
     virtual CopyProgress progress() const = 0;
     // The last look() has failed only because the server does not accept clusterd's login.
     virtual bool refuses_login() { return false; }
+    // The last look() has failed because the server makes clusterd wait for a lock that a client holds.
+    virtual bool waits_for_lock() { return false; }
+    // These two are called while the server runs. The clues are those that its log has gained since the last call.
+    virtual Clues new_clues() { return {}; }
+    virtual DamageSearch damage_search() const { return {}; }
     // It is called after start().
     virtual std::vector<OverruledSetting> overruled_settings() { return {}; }
     // The function adds something to the primary's log that changes no data. It runs in a thread that may outlive the engine.

@@ -1,6 +1,7 @@
 #include "resources/replication/replicated_driver.hpp"
 
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
@@ -14,6 +15,7 @@
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/comparison_run.hpp"
 #include "resources/replication/copy_stamps.hpp"
+#include "resources/replication/damage_watch.hpp"
 #include "resources/replication/detached_work.hpp"
 #include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
@@ -465,8 +467,10 @@ private:
         Instant const now = boot_now();
         if (looked) silence_.end();
         bool const is_shut_out = !looked && serving_ && engine_->refuses_login();
-        if (!looked &&
-            silence_.is_hang(now, server_, state_.port, is_shut_out || view().properties.contains(storage_stalled_key))) {
+        // The lock's holder may itself wait for a lost replica, and then only a restart ends both waits.
+        bool const is_locked = !looked && release_failure_.empty() && engine_->waits_for_lock();
+        bool const is_explained = !looked && (is_shut_out || is_locked || view().properties.contains(storage_stalled_key));
+        if (!looked && silence_.is_hang(now, server_, state_.port, is_explained)) {
             std::string const cause = "the server did not answer for " +
                                       format_duration(silence_.length(now) / hang_timeout_ * hang_timeout_) +
                                       " and was killed: " + looked.error();
@@ -476,6 +480,9 @@ private:
         }
         if (is_shut_out)
             warn_of_silence("The server serves, but clusterd cannot control it: " + looked.error() + ". Undo that change.");
+        else if (is_locked)
+            warn_of_silence("The server is working, but clusterd and new connections wait for a lock on a system catalog.",
+                            {{copy_refuses_key, "sessions"}, {lock_wait_key, "they wait for a lock on a system catalog"}});
         else if (!looked && silence_.length(now) >= hang_timeout_ && !view().properties.contains(storage_stalled_key))
             warn_of_silence("The server is working, but is too busy to answer clusterd. Look for a long query or script.");
         if (looked && state_.role == CopyRole::primary && !armed_) {
@@ -490,8 +497,10 @@ private:
     }
 
     // The sample keeps its time, because it says nothing about later writes.
-    void warn_of_silence(std::string const& warning) {
+    void warn_of_silence(std::string const& warning, CopyProperties const& facts = {}) {
         CopyState const before = state_;
+        state_.attributes.erase(lock_wait_key);
+        for (auto const& [key, value] : facts) state_.attributes[key] = value;
         state_.warning = warning;
         // Without samples, the gate stays closed until the replica is marked as outdated.
         if (mode_ == ReplicationMode::async && !resource_.traits.acknowledges_early) state_.acknowledged.reset();
@@ -523,10 +532,11 @@ private:
         if (found->foreign_server && !orders().adopted) check_adoption(*found);
         found->final_position = final_position_;
         if (found->role != CopyRole::primary) release_failure_.clear();
-        found->commits_blocked = !release_failure_.empty() && !found->acknowledged;
+        found->commits_blocked = !release_failure_.empty() && !found->acknowledged && engine_->progress().commits_wait;
         if (found->commits_blocked) found->message = release_failure_;
         replacement_.complete(orders().replace, *found);
         if (trouble_.complete(sampled, *found) && !found->foreign_server) forget_refused_start(*found);
+        damage_.complete(sampled, *engine_, view(), *found);
         advance_comparison(*found);
         add_upkeep(*found);
         bool const delays_promotion = found->attributes.contains(copy_applying_key) && view().owner;
@@ -610,6 +620,7 @@ private:
     LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early ? replication_spec(resource_).max_loss
                                                                                           : Duration{0}};
     ForeignFlush flush_;
+    DamageWatch damage_;
     CopyStamps stamps_{replication_settings(resource_).node, note_on_copy(name_, "stamps")};
     std::string dispute_;       // Why the copy has to become foreign.
     std::string last_dispute_;  // Why it is foreign.

@@ -1,6 +1,7 @@
 // See trouble_watch.hpp.
 #include "resources/replication/trouble_watch.hpp"
 
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 
 #include <algorithm>
@@ -11,6 +12,7 @@ namespace {
 constexpr Duration obstacle_search_pace = std::chrono::seconds(1);
 // During a switchover, or while a password file is being copied, a few attempts fail in a healthy pair.
 constexpr Duration hindrance_lasts = std::chrono::seconds(8);
+constexpr Duration failed_start_lasts = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -22,7 +24,18 @@ std::string TroubleWatch::hindrance(CopyState const& state) const {
     return is_disconnected || state.cannot_start ? state.message : std::string();
 }
 
+void TroubleWatch::remember_failed_start(Instant now, CopyState& state) {
+    if (state.cannot_start) {
+        failed_start_ = state.message;
+        start_failed_at_ = now;
+    } else if (state.role != CopyRole::starting || now - start_failed_at_ >= failed_start_lasts) {
+        failed_start_.clear();
+    }
+    if (!failed_start_.empty()) state.attributes[failed_start_key] = failed_start_;
+}
+
 bool TroubleWatch::complete(Instant now, CopyState& state) {
+    remember_failed_start(now, state);
     bool const was_blocked = !obstacle_.empty();
     bool const stopped = state.role == CopyRole::stopped && !state.foreign_server;
     if (!stopped || now >= next_search_) {

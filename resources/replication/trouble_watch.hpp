@@ -22,9 +22,11 @@ public:
 
 private:
     std::string hindrance(CopyState const& state) const;
+    void remember_failed_start(Instant now, CopyState& state);
 
     std::function<std::string()> find_obstacle_;
-    std::string obstacle_, join_failure_, rebuild_failure_;
+    std::string obstacle_, join_failure_, rebuild_failure_, failed_start_;
+    Instant start_failed_at_ = long_ago;
     Instant next_search_ = forever;
     Instant hindered_since_ = forever;
     CopyRole role_ = CopyRole::unknown;

@@ -2,6 +2,7 @@
 #include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/platform/databases/postgres_own_settings.hpp"
 #include "resources/replication/copy_stamps.hpp"
+#include "resources/replication/log_clues.hpp"
 #include "resources/replication/postgres/formats.hpp"
 #include "resources/replication/settings_exchange.hpp"
 
@@ -32,6 +33,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (with_access_lines(admitted, "role", {"10.0.0.1"}) != admitted) std::abort();
     if (failure_in(text).find('\n') != std::string::npos) std::abort();
     if (login_error_in(text).text.find('\n') != std::string::npos) std::abort();
+    for (clusterd::Clues const& clues : {clusterd::clues_in_postgres_log(text), clusterd::clues_in_mariadb_log(text)})
+        for (std::string const& clue : clues)
+            if (clues.size() > clusterd::most_clues || clue.find_first_of("'\"\\{}, ") != std::string::npos) std::abort();
     clusterd::CopyState state;
     state.attributes[clusterd::outside_format::list_key] = text;
     if (clusterd::outside_replicas_of(state).listed.size() > clusterd::most_outside_replicas) std::abort();

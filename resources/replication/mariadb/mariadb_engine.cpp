@@ -9,12 +9,14 @@
 #include "clusterd/core/model/text.hpp"
 #include "resources/replication/detached_work.hpp"
 #include "resources/replication/file_activity.hpp"
+#include "resources/replication/log_clues.hpp"
 #include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
 #include "resources/replication/mariadb/bypass_watch.hpp"
 #include "resources/replication/mariadb/catch_up.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/crash_doubt.hpp"
+#include "resources/replication/mariadb/damage_search.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
 #include "resources/replication/mariadb/digest.hpp"
 #include "resources/replication/mariadb/drift.hpp"
@@ -35,6 +37,7 @@
 #include "resources/replication/mariadb/skipped_events.hpp"
 #include "resources/replication/mariadb/table_probe.hpp"
 #include "resources/replication/mariadb/time_zone.hpp"
+#include "resources/replication/mariadb/write_watch.hpp"
 #include "resources/replication/process_sockets.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
@@ -135,6 +138,12 @@ public:
     CopyProgress progress() const override { return progress_; }
 
     bool refuses_login() override { return !control_.session().is_open() && control_.session().access_denied(); }
+
+    Clues new_clues() override { return clues_in_mariadb_log(directory_.read_new_lines(error_log(), run_.clues_read)); }
+
+    DamageSearch damage_search() const override {
+        return [settings = settings_](Clues const& clues) { return search_for_damage(settings, clues); };
+    }
 
     std::vector<OverruledSetting> overruled_settings() override {
         ServerOptions own = options_;
@@ -332,7 +341,7 @@ private:
         bool stopping = false;
         bool must_wait = false;
         std::uint64_t log_start = 0;  // The size of the error log at the start.
-        std::uint64_t log_read = 0;
+        std::uint64_t log_read = 0, clues_read = 0;
         std::uint64_t most_received = 0;
         GtidList state_at_start;
         bool has_other_zone = false;  // The primary had another system time zone when this server last tried to follow it.
@@ -350,6 +359,7 @@ private:
         std::string event_warning;
         BacklogMeter replay;
         LongReplay long_replay;
+        WriteWatch writes;
     };
 
     // The real server never runs beside unfinished work, so any process then belongs to the job of an earlier engine.
@@ -363,7 +373,7 @@ private:
         if (auto const process = process_.status(); process && process->pid != 0 && identity_.sealed)
             if (auto const intact = provenance_.seal_is_intact(); intact && !*intact)
                 (void)store({identity_.id, identity_.ends_with_process, identity_.origin, false});
-        run_.log_read = run_.log_start = directory_.log_size(error_log());
+        run_.clues_read = run_.log_read = run_.log_start = directory_.log_size(error_log());
         adopted_ = true;
         return Done{};
     }
@@ -537,7 +547,7 @@ private:
         for (std::string const& name : directory_.other_directories()) argv->push_back("--ignore-db-dirs=" + name);
         argv->insert(argv->end(), last_options.begin(), last_options.end());
         live_.note_start(options_);
-        run_.log_read = run_.log_start = directory_.log_size(error_log());
+        run_.clues_read = run_.log_read = run_.log_start = directory_.log_size(error_log());
         auto started =
             process_.start({*argv, settings_.user, zone_.note_start(), -1, "MYSQLD_OPTS", settings_.config.empty() ? 1U : 2U});
         run_.launched = run_.expected = static_cast<bool>(started);
@@ -623,6 +633,7 @@ private:
         if (status.receiving && identity_.origin == Origin::own && resets_.differs_from_peer(cluster) &&
             cluster.peer->role == CopyRole::primary)
             (void)preserve(log_reset_text(settings_));
+        progress_.commits_wait = status.waiting;
         progress_.applied = log_position(status.stored()).offset;
         progress_.changes = progress_.applied + log_position(status.logged).offset;
         progress_.orders = fmt::format("{} {}", progress_.changes, status.runs_events);
@@ -675,7 +686,9 @@ private:
             live_.watch(!status.read_only, server.login(), deadline);
         }
         if (!live_.pending().empty()) state.attributes[restart_pending_key] = live_.pending();
-        if (!status.read_only) add_warning(state, run_.event_warning);
+        if (status.read_only) return;
+        add_warning(state, run_.event_warning);
+        run_.writes.look(control_.session(), state, deadline);
     }
 
     // One thread accepts all new connections, and the open ones work without it. A refusal shows that this thread is alive.

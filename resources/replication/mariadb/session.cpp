@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <future>
 #include <utility>
@@ -195,6 +196,16 @@ bool Session::lock_timed_out() const {
 
 bool Session::was_interrupted() const {
     return error_number_ == ER_STATEMENT_TIMEOUT || error_number_ == ER_QUERY_INTERRUPTED || error_number_ == ER_LOCK_DEADLOCK;
+}
+
+// MyISAM and Aria pass on their own numbers for a crashed table.
+bool Session::found_damage() const {
+    constexpr unsigned crashed_on_repair = 144, crashed_on_usage = 145;
+    constexpr auto errors =
+        std::to_array<unsigned>({ER_TABLE_CORRUPT, ER_INDEX_CORRUPT, ER_NOT_KEYFILE, ER_NOT_FORM_FILE, ER_CRASHED_ON_USAGE,
+                                 ER_CRASHED_ON_REPAIR, ER_NO_SUCH_TABLE_IN_ENGINE, ER_TABLESPACE_MISSING, ER_FILE_NOT_FOUND,
+                                 ER_GET_ERRNO, ER_ERROR_ON_READ, crashed_on_repair, crashed_on_usage});
+    return std::ranges::count(errors, error_number_) != 0;
 }
 
 bool Session::wait_for_response(Instant deadline) const {

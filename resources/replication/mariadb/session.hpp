@@ -69,6 +69,7 @@ public:
     bool access_denied() const;
     bool lock_timed_out() const;
     bool was_interrupted() const;
+    bool found_damage() const;
 
 private:
     Result<Done> open_as(Login const& login, bool uses_tls);

@@ -1,5 +1,7 @@
 #include "resources/replication/postgres/checkup.hpp"
 
+#include "clusterd/core/model/copy_faults.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -28,6 +30,14 @@ constexpr char const* read_only_query = R"(
             AND NOT EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text ~* 'default_transaction_read_only=(of|f|n|0)')
             LIMIT 1))";
 
+// The table that a writer has waited for longest, and the oldest transaction that holds a lock on it.
+constexpr char const* waiting_writers_query = R"(
+    WITH l AS MATERIALIZED (SELECT * FROM pg_locks WHERE locktype = 'relation' AND NOT pg_is_in_recovery())
+    SELECT w.database || '/' || w.relation,
+           (SELECT a.pid FROM l held JOIN pg_stat_get_activity(NULL) a USING (pid)
+            WHERE held.granted AND (held.database, held.relation) = (w.database, w.relation) ORDER BY a.xact_start LIMIT 1)
+    FROM l w WHERE NOT granted AND mode = 'RowExclusiveLock' ORDER BY waitstart LIMIT 1)";
+
 // The others concern only clusterd's account, database or socket, or pass when a client leaves.
 bool concerns_all_clients(std::string const& error) {
     return !is_about_own_login(error) &&
@@ -47,8 +57,26 @@ Result<std::string> Checkup::check_read_only(Instant deadline) {
     auto const row = server_.query(read_only_query, deadline);
     if (!row) return row.failure();
     if (row->text(0).empty()) return std::string();
-    if (refuses_.empty()) refuses_ = "writes";
+    if (refuses_.empty()) {
+        refuses_ = "writes";
+        refusal_ = "default_transaction_read_only is on";
+    }
     return "Clients cannot write, because default_transaction_read_only is on (" + printable_line(row->text(0)) + "). ";
+}
+
+void Checkup::check_locks(Instant deadline) {
+    auto const row = server_.query(waiting_writers_query, deadline);
+    bool const lasts = queue_.has_lasted(boot_now(), row ? row->text(0) : "", notable_lock_wait);
+    lock_wait_ = lasts ? "writers wait for a lock on a table" : "";
+    if (lasts && !row->text(1).empty()) lock_wait_ += ", behind the transaction of process " + row->text(1);
+}
+
+void Checkup::describe_refusal(bool is_primary, CopyState& state) const {
+    if (!is_primary) return;
+    if (refuses_.empty() && !lock_wait_.empty()) state.attributes[lock_wait_key] = lock_wait_;
+    if (refuses_.empty()) return;
+    state.attributes[copy_refuses_key] = refuses_;
+    state.attributes[copy_refusal_key] = refusal_;
 }
 
 // Any refusal shows that the postmaster works. EAGAIN means that its queue of connections is full.
@@ -57,11 +85,13 @@ Result<std::string> Checkup::connect_anew(Instant deadline) {
     refuses_.clear();
     auto const ordinary = log_in_locally(fresh, installation_, {{"application_name", control_application}}, deadline);
     if (ordinary) return std::string();
+    std::string const fresh_error = fresh.failure().text;
     auto const opened = server_.open(fresh, deadline, true);
     bool const silent = ms_left(deadline) <= 0 || ordinary.error().find(std::strerror(EAGAIN)) != std::string::npos;
     if (!opened && (silent || !installation_.data.lock_file().ready)) return ordinary.failure();
     if (!silent && concerns_all_clients(ordinary.error())) {
         refuses_ = "sessions";
+        refusal_ = failure_in(fresh_error);
         return "The server ends each new connection with an error: clusterd " + ordinary.error() + ". ";
     }
     if (opened) return std::string();
@@ -108,6 +138,7 @@ Result<std::string> Checkup::run(Instant deadline) {
         if (!found && !server_.is_connected()) return warning_;
         *warning += found ? *found : "The server cannot read its configuration: " + found.error() + ". Check its files. ";
     }
+    check_locks(deadline);
     *warning += archive_.check(installation_, server_, deadline);
     if (installation_.version() > newest_tested_version)
         *warning += fmt::format("PostgreSQL {} is newer than {}, the last version that clusterd was tested with. Test a failover. ",

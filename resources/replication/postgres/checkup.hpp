@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "resources/replication/lasting_fact.hpp"
 #include "resources/replication/postgres/archive_watch.hpp"
 #include "resources/replication/postgres/local_server.hpp"
 #include "resources/replication/postgres/tools.hpp"
@@ -21,12 +22,11 @@ public:
     // Why the next start would fail, as of the last run. It is empty if no reason is known.
     std::string const& start_obstacle() const { return settings_obstacle_.empty() ? access_obstacle_ : settings_obstacle_; }
     // Adds what a primary refuses its clients, as of the last run.
-    void describe_refusal(bool is_primary, CopyState& state) const {
-        if (is_primary && !refuses_.empty()) state.attributes[copy_refuses_key] = refuses_;
-    }
+    void describe_refusal(bool is_primary, CopyState& state) const;
 
 private:
     Result<std::string> check_read_only(Instant deadline);
+    void check_locks(Instant deadline);
     Result<std::string> connect_anew(Instant deadline);
     Result<std::string> check_settings(Instant deadline);
     Result<std::string> check_access_and_slots(Instant deadline);
@@ -36,7 +36,8 @@ private:
     DriverContext const& context_;
     ArchiveWatch archive_;
     Instant next_ = long_ago;
-    std::string warning_, refuses_;
+    std::string warning_, refuses_, refusal_, lock_wait_;
+    LastingFact queue_;
     std::string settings_obstacle_, access_obstacle_;
     std::string harmless_settings_;  // The server cannot apply these now, but can start with them.
 };

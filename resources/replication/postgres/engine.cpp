@@ -10,6 +10,7 @@
 #include "resources/replication/postgres/checkup.hpp"
 #include "resources/replication/postgres/commit_waiting.hpp"
 #include "resources/replication/postgres/configuration.hpp"
+#include "resources/replication/postgres/damage_search.hpp"
 #include "resources/replication/postgres/database_watch.hpp"
 #include "resources/replication/postgres/digest.hpp"
 #include "resources/replication/postgres/follower.hpp"
@@ -92,19 +93,33 @@ public:
             state.message = "finishing its shutdown or the archiving of its WAL";
         } else if (status->pid == 0) {
             describe_stopped(*status, state);
+        } else if (locked_.postpones_look()) {
+            return Error{"a lock on a system catalog holds up clusterd's queries"};
         } else if (auto const described = describe_running(status->pid, state, deadline); !described) {
+            locked_.note_failure(status->pid, ms_left(deadline) <= 0);
             return described.failure();
         }
+        locked_ = {};
         user_data_.look(DriverOrders::read(cluster_view().properties).adopted, state, deadline);
         describe_work(status->pid, state);
         return state;
     }
 
     CopyProgress progress() const override {
-        return {installation_.data.path(), installation_.data.owner().uid, last_end_.lsn, applied_};
+        return {.directory = installation_.data.path(),
+                .owner = installation_.data.owner().uid,
+                .changes = last_end_.lsn,
+                .applied = applied_,
+                .commits_wait = commits_wait_};
     }
 
     bool refuses_login() override { return refuses_login_; }
+    bool waits_for_lock() override { return locked_.explains_failure(); }
+    Clues new_clues() override { return log_.new_clues(installation_); }
+
+    DamageSearch damage_search() const override {
+        return [installation = installation_](Clues const& clues) { return search_for_damage(installation, clues); };
+    }
 
     std::vector<OverruledSetting> overruled_settings() override {
         if (!launched_) return {};
@@ -340,6 +355,7 @@ private:
 
     void prepare_for_role_change(ServerView const& view, CopyState& state, Instant deadline) {
         last_end_ = view.end;
+        commits_wait_ = !view.synchronous_standby.empty();
         CopyView const cluster = cluster_view();
         CopyProperties const peer = cluster.peer ? cluster.peer->attributes : CopyProperties{};
         if (view.primary) move_preparation_.look(view, cluster, state, deadline);
@@ -400,6 +416,7 @@ private:
         outside_.reset();
         databases_.reset();
         replay_ = {};
+        locked_ = {};
         follower_.reset();
         launched_ = false;
         answered_ = refuses_login_ = false;
@@ -557,11 +574,14 @@ private:
     StalledStart stalled_start_;
     ServerActivity activity_;
     RestoreWatch restore_;
+    LockedSessions locked_;
+    LogReader log_;
     MovePreparation move_preparation_{server_};
     ArchiveHandover archive_{installation_, server_};
     std::optional<Lingering> lingering_;
     LogEnd last_end_;
     Lsn applied_ = 0;
+    bool commits_wait_ = false;
     bool was_shutting_down_ = false;
     bool skips_restore_ = false;  // It applies to the next start.
     Instant stopping_since_ = forever;

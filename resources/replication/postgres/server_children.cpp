@@ -1,10 +1,12 @@
 #include "resources/replication/postgres/server_children.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <sstream>
 #include <utility>
@@ -13,12 +15,20 @@ namespace clusterd::postgres {
 namespace {
 
 constexpr Duration longest_idleness = std::chrono::seconds(15);
+constexpr Duration locked_look_pause = std::chrono::seconds(20);
 
 std::vector<int> server_children(int postmaster) {
     std::istringstream listed(process_file(postmaster, "children"));
     std::vector<int> children;
     for (int child = 0; listed >> child;) children.push_back(child);
     return children;
+}
+
+// The server never translates a title, and pads it with spaces or zeros.
+bool is_local_and_waits(int pid) {
+    std::string const padded = process_file(pid, "cmdline");
+    std::string_view const title = trim_end(padded, std::string_view(" \0", 2));
+    return title.ends_with(" waiting") && title.find(" [local] ") != std::string_view::npos;
 }
 
 }  // namespace
@@ -60,6 +70,20 @@ bool ServerActivity::observe(int postmaster) {
     }
     if (std::exchange(titles_, titles) != titles) last_busy_ = boot_now();
     return boot_now() < last_busy_ + longest_idleness;
+}
+
+void LockedSessions::note_failure(int postmaster, bool was_silent) {
+    std::vector<int> now_waiting = server_children(postmaster);
+    std::erase_if(now_waiting, [](int child) { return !is_local_and_waits(child); });
+    newest_ = 0;
+    for (int const child : now_waiting)
+        if (!was_silent || std::ranges::count(waiting_, child) == 0) newest_ = child;
+    waiting_ = std::move(now_waiting);
+    found_at_ = was_silent ? boot_now() : long_ago;
+}
+
+bool LockedSessions::postpones_look() const {
+    return newest_ != 0 && boot_now() < found_at_ + locked_look_pause && is_local_and_waits(newest_);
 }
 
 Duration RestoreWatch::observe(int postmaster) {

@@ -27,6 +27,21 @@ private:
     Instant last_busy_ = long_ago;
 };
 
+// Finds the local sessions that wait for a lock, as clusterd's do behind VACUUM FULL of a catalog.
+class LockedSessions {
+public:
+    // Call this after a look has failed. A server that is silent must have put a further session in the queue.
+    void note_failure(int postmaster, bool was_silent);
+    // The session that was found still waits. Each look would leave another behind, so one is due only after a while.
+    bool postpones_look() const;
+    bool explains_failure() const { return newest_ != 0; }
+
+private:
+    std::vector<int> waiting_;
+    int newest_ = 0;
+    Instant found_at_ = long_ago;
+};
+
 class RestoreWatch {
 public:
     // Returns how long the startup process has been seen waiting for one run of restore_command.

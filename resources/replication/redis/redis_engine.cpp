@@ -10,6 +10,7 @@
 #include "resources/replication/redis/preflight.hpp"
 #include "resources/replication/redis/replica_link.hpp"
 #include "resources/replication/redis/replica_report.hpp"
+#include "resources/replication/redis/write_watch.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <fmt/format.h>
@@ -266,6 +267,7 @@ private:
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
         keep_up(*info, state, deadline);
+        writes_.look(*info, state, deadline);
         last_seen_ = state;
         // The position would also count the primary's pings.
         changes_ = (info->number("rdb_last_save_time") << 32U) + info->number("rdb_changes_since_last_save");
@@ -281,6 +283,7 @@ private:
     int production_server_ = 0;  // A foreign server that ran before the first choice of a copy.
     Checkup checkup_{instance_.settings, instance_.client};
     ReplicaReport replicas_{instance_.settings, instance_.client};
+    WriteWatch writes_{instance_.settings};
     std::optional<CopyState> last_seen_;
     std::uint64_t changes_ = 0;
     std::string orders_;

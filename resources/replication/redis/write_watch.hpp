@@ -1,0 +1,25 @@
+// Finds out whether the server rejects writes, by the error code of a write that changes nothing.
+#pragma once
+
+#include "resources/replication/lasting_fact.hpp"
+#include "resources/replication/redis/client.hpp"
+
+namespace clusterd::redis {
+
+class WriteWatch {
+public:
+    explicit WriteWatch(Settings const& settings) : settings_(settings) {}
+
+    // Call this at each look. It writes only while INFO shows a possible reason.
+    void look(Info const& info, CopyState& state, Instant deadline);
+
+private:
+    std::string rejection(Instant deadline) const;
+
+    Settings const& settings_;
+    Instant due_ = long_ago;
+    std::string error_;
+    LastingFact rejected_, unsaved_;
+};
+
+}  // namespace clusterd::redis
