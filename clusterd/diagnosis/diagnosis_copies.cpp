@@ -1,5 +1,6 @@
 // Diagnoses replicated resources.
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
@@ -13,6 +14,13 @@
 
 namespace clusterd::diagnosing {
 namespace {
+
+constexpr char const* advice_on_locks = "End the transaction that holds the lock, or the statement that is first in the queue.";
+
+// Such a copy is left when the cluster has gone on without its node.
+bool is_merely_superseded(CopyStatus const& copy) {
+    return copy.kept && !copy.state.foreign && !copy.state.attributes.contains(copy_damage_key);
+}
 
 class CopyExaminer {
 public:
@@ -118,9 +126,45 @@ private:
         if (refused.empty() || state.role != CopyRole::primary) return;
         finding.requests_fail = true;
         if (refused == "writes") finding.fault = FaultKind::writes_refused;
-        finding.summary = fmt::format("{} refuses {}", resource_, refused == "writes" ? "writes" : "new connections");
-        finding.advise(advice_from("Correct the server's settings on {}, and run: {}",
-                                   {name(node), ctl_step("reload " + resource_, First::cause_removed)}));
+        std::string const lock = refused == "writes" ? "" : copy_property(state.attributes, lock_wait_key);
+        std::string const reason = lock.empty() ? copy_property(state.attributes, copy_refusal_key) : lock;
+        finding.summary = fmt::format("{} refuses {}{}", resource_, refused == "writes" ? "writes" : "new connections",
+                                      reason.empty() ? "" : ": " + reason);
+        finding.advise(lock.empty() ? advice_from("Correct that on {}. If you have changed a file of settings, run: {}",
+                                                  {name(node), ctl_step("reload " + resource_, First::cause_removed)})
+                                    : Advice(advice_on_locks));
+    }
+
+    void report_lock_wait(NodeIndex node, std::string const& wait) {
+        Finding& finding =
+            add(Cause::server_warning, wait, fmt::format("{} on {}: {}.", resource_, name(node), wait), advice_on_locks);
+        finding.node = name(node);
+        finding.fault = FaultKind::stalled;
+    }
+
+    Advice advice_on_damage(NodeIndex node) const {
+        CopyStatus const& replica = replication_.copies[at(other(node))];
+        if (replica.state.attributes.contains(copy_damage_key))
+            return "The other copy is damaged too, so the group stays. Repair that part, or restore it from a backup.";
+        if (!replica.current)
+            return "The group stays, because no other copy is current. Repair that part, or let the replica catch up.";
+        return advice_from("Check the disk. If the group does not move by itself, repair that part, or use the other copy: {}",
+                           {choice_of("use", other(node))});
+    }
+
+    void report_damage(NodeIndex node, std::string const& damage) {
+        Finding& finding =
+            add(Cause::server_warning, fmt::format("{} is damaged on {}: {}", resource_, name(node), damage),
+                fmt::format("The files of {} on {} are damaged: {}.", resource_, name(node), damage), advice_on_damage(node));
+        finding.node = name(node);
+        finding.requests_fail = true;
+        finding.fault = FaultKind::writes_refused;
+    }
+
+    void report_faults_of_primary(NodeIndex node) {
+        CopyProperties const& facts = replication_.copies[at(node)].state.attributes;
+        if (facts.contains(copy_damage_key)) report_damage(node, facts.at(copy_damage_key));
+        if (facts.contains(lock_wait_key) && !facts.contains(copy_refuses_key)) report_lock_wait(node, facts.at(lock_wait_key));
     }
 
     void report_risks(NodeIndex node) {
@@ -133,6 +177,7 @@ private:
                    fmt::format("The primary of {} on {} waits for a replica that is gone, and clusterd cannot end the wait: {}",
                                resource_, name(node), state.message),
                    "Fix that cause. clusterd keeps trying.");
+        if (state.role == CopyRole::primary) report_faults_of_primary(node);
         if (!state.warning.empty()) report_warning(node);
         if (std::string const pending = copy_property(state.attributes, restart_pending_key); !pending.empty())
             report(Cause::restart_pending, fmt::format("{} needs a restart", resource_),
@@ -176,7 +221,30 @@ private:
             .node = name(node);
     }
 
+    // One command discards all preserved copies of a node, so it is offered only if none needs a closer look.
+    bool is_one_of_several_kept(NodeIndex node) const {
+        int count = 0;
+        for (auto const& [resource, each] : found_.status.replicated) {
+            if (!each.copies[at(node)].kept) continue;
+            if (!is_merely_superseded(each.copies[at(node)]) || difference_finding(found_.status, resource)) return false;
+            ++count;
+        }
+        return count > 1;
+    }
+
+    void report_kept_damage(NodeIndex node, std::string const& damage) {
+        add_about_replica(
+            Cause::copy_kept, node, fmt::format("the copy of {} on {} is damaged", resource_, name(node)),
+            fmt::format(
+                "The copy of {0} on {1} is damaged, so clusterd preserves it: {2}. {0} has no replica and cannot fail over.",
+                resource_, name(node), damage),
+            advice_from("Check the disk of {}. Then overwrite the copy: {}", {name(node), choice_of("discard", node)}));
+    }
+
     void report_kept(NodeIndex node) {
+        if (std::string const damage = copy_property(replication_.copies[at(node)].state.attributes, copy_damage_key);
+            !damage.empty())
+            return report_kept_damage(node, damage);
         bool const foreign = replication_.copies[at(node)].state.foreign;
         std::string const cause = foreign ? "has data that clusterd did not write"
                                           : fmt::format("may have data that the copy on {} lacks", name(other(node)));
@@ -186,7 +254,10 @@ private:
                             : fmt::format("clusterd preserves the copy of {} on {}. {}", resource_, name(node), dispute);
         Advice const alternative =
             foreign ? advice_from("If that copy is the right one: {}. Otherwise, save", {choice_of("use", node)}) : "Save";
-        Advice const next = difference_finding(found_.status, resource_)
+        Advice const next = is_one_of_several_kept(node)
+                                ? advice_from("Save what you need from the preserved copies on {}. Then overwrite them all: {}",
+                                              {name(node), ctl_step("copy discard --all --node " + name(node), First::choice)})
+                            : difference_finding(found_.status, resource_)
                                 ? "Decide which copy is right before you overwrite one."
                                 : advice_from("{} what you need from the copy on {}. Then overwrite the copy: {}",
                                               {alternative, name(node), choice_of("discard", node)});
@@ -204,6 +275,8 @@ private:
         if (state.streaming || state.role != CopyRole::replica || replication_.by_agent)
             return advice_from("If the replica makes no progress, see '{}'.{}", {ctl_step("why " + resource_), link_advice()});
         if (applies_backlog(node)) return "The replica first applies the log that it has already received.";
+        if (state.needs_rebuild && replication_.copies[at(other(node))].state.attributes.contains(copy_damage_key))
+            return advice_from("Repair the primary first. To copy it with its damage: {}", {choice_of("rebuild", node)});
         if (state.needs_rebuild) return "clusterd tries to rebuild the copy, unless the group is in maintenance.";
         return fmt::format("The replica is not receiving the log. If that lasts, check that {} can reach the primary's port.{}",
                            name(node), link_advice());

@@ -97,8 +97,10 @@ private:
     }
 
     void report_offline() {
+        // The last change may be the loss of a peer that has since returned.
+        bool const tells_cause = !group_.cause.empty() && !found_.peer_heard();
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
-            fmt::format(", but it should be online{}.", group_.cause.empty() ? "" : " (last change: " + group_.cause + ")"),
+            fmt::format(", but it should be online{}.", tells_cause ? " (last change: " + group_.cause + ")" : ""),
             advice_from("See what happened with '{}'. {}", {ctl_step("why " + group_.name), how_to_start()}));
     }
 

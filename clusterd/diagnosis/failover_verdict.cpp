@@ -133,9 +133,12 @@ private:
                 return each.cause == Cause::copy_unknown || each.cause == Cause::copy_kept ||
                        each.cause == Cause::replica_not_current;
             };
+            bool const lacks_primary = with_cause(Cause::no_current_copy).has_value();
             return first(is_cause).value_or(Finding{is_marked ? Cause::outdated_replica : Cause::replica_not_current,
                                                     fmt::format("The data on {} is not current", standby().name),
-                                                    "Wait until it has caught up. 'clusterctl status' names any obstacle."});
+                                                    lacks_primary
+                                                        ? "It cannot catch up without a primary."
+                                                        : "Wait until it has caught up. 'clusterctl status' names any obstacle."});
         }
         return std::nullopt;
     }

@@ -152,7 +152,8 @@ std::string headline_of(Findings const& found, Impact impact) {
                                std::ranges::count_if(groups, [&found](GroupStatus const& each) { return is_down(found, each); }),
                                counted(groups.size(), "group"), root.summary);
         case Impact::waiting:
-            return root.summary;
+            return std::ranges::count(found.all, FaultKind::writes_refused, &Finding::fault) == 0 ? root.summary
+                                                                                                  : headline_for_clients(found);
         case Impact::no_failover:
             return headline_without_failover(found, root);
         default:

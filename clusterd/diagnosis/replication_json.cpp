@@ -1,6 +1,7 @@
 #include "clusterd/diagnosis/replication_json.hpp"
 
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
@@ -39,6 +40,10 @@ constexpr auto copy_text_members = std::to_array<std::pair<char const*, char con
     {"overruled_change", overruled_change_key},
     {"disputed", "disputed"},
     {"refuses", copy_refuses_key},
+    {"refusal", copy_refusal_key},
+    {"lock_wait", lock_wait_key},
+    {"damage", copy_damage_key},
+    {"failed_start", failed_start_key},
 });
 constexpr auto copy_flag_members = std::to_array<std::pair<char const*, char const*>>({
     {"incomplete", copy_incomplete_key},

@@ -1,5 +1,6 @@
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/core/model/copy_backlog.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_outside.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
@@ -110,7 +111,7 @@ std::string ReplicationText::condition_of(NodeIndex node) const {
     else if (shown.undecided)
         standing = "changed outside clusterd";
     else if (shown.kept)
-        standing = "preserved";
+        standing = shown.state.attributes.contains(copy_damage_key) ? "damaged and preserved" : "preserved";
     else if (shown.current)
         standing = primary_of(replication_) ? fmt::format("current, {}", spell(mode_for_clients(status_, resource_))) : "current";
     else if (shown.outdated_since_ms != 0)
@@ -207,7 +208,22 @@ std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const 
         advice_from("Start {}. To begin without that node: {}", {name(other(self)), accept_command(self)})};
 }
 
+std::optional<PromotionRefusal> ReplicationText::refusal_after_failed_start() const {
+    if (!is_wanted() || primary_of(replication_) || replication_.by_agent) return std::nullopt;
+    NodeIndex const stuck = copy(NodeIndex::a).current ? NodeIndex::a : NodeIndex::b;
+    CopyStatus const& spare = copy(other(stuck));
+    std::string const error = copy_property(copy(stuck).state.attributes, failed_start_key);
+    if (!copy(stuck).current || error.empty() || is_blocked(stuck)) return std::nullopt;
+    if (spare.current || spare.state.role != CopyRole::replica || !spare.state.has_data) return std::nullopt;
+    return PromotionRefusal{
+        fmt::format("Only the copy of {} on {} is current, and its server cannot start: {}. {}", resource_, name(stuck), error,
+                    loss_on(other(stuck))),
+        advice_from("Fix that cause if you can. Only if the data on {} is lost: {}",
+                    {name(stuck), ctl_step("copy use " + resource_ + " --node " + name(other(stuck)), First::choice)})};
+}
+
 std::optional<PromotionRefusal> ReplicationText::refusal() const {
+    if (auto stuck = refusal_after_failed_start()) return stuck;
     NodeIndex const self = status_.self;
     NodeIndex const peer = other(self);
     if (!is_wanted() || primary_of(replication_) || !reports(self) || copy(self).current) return std::nullopt;

@@ -48,6 +48,7 @@ private:
     bool reports(NodeIndex node) const { return copy(node).state.role != CopyRole::unknown; }
     bool is_blocked(NodeIndex node) const;
     PromotionRefusal refusal_without_current_copy(NodeIndex last_primary) const;
+    std::optional<PromotionRefusal> refusal_after_failed_start() const;
     std::string activity_of(NodeIndex node) const;
     Advice accept_command(NodeIndex node) const;
     std::optional<PromotionRefusal> refusal_at_first_start() const;

@@ -211,6 +211,29 @@ int give_copy_command(Options const& options, Command command, CopyWarning warni
     return command.verb == Verb::use ? use_copy(options, *status, node, command) : give_or_stop(options, command);
 }
 
+int discard_all_copies(Options const& options, Command command) {
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
+    NodeIndex const node = node_of_copy(*status, command.to);
+    command.to = status->nodes[at(node)].name;
+    std::vector<std::string> kept;
+    std::string warnings;
+    for (auto const& [resource, replication] : status->replicated) {
+        if (!replication.copies[at(node)].kept) continue;
+        kept.push_back(resource);
+        warnings += wrapped(overwrite_warning(*status, resource, node), stdout_paint().width, 0) + "\n";
+    }
+    if (kept.empty())
+        throw Stop{exit_refused,
+                   fmt::format("refused: {} has no preserved copy of a database. Name the node with --node", command.to)};
+    require_typed_name(warnings + "To continue", command.to);
+    for (std::string const& resource : kept) {
+        command.target = resource;
+        if (int const code = give_or_stop(options, command); code != exit_done) return code;
+    }
+    return exit_done;
+}
+
 }  // namespace
 
 void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
@@ -220,15 +243,22 @@ void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
         auto const command = std::make_shared<Command>();
         command->verb = verb;
         auto const syntax = family.add_subcommand(word, help);
-        syntax
-            .add_option("RESOURCE", command->target,
-                        verb != Verb::rebuild && verb != Verb::discard ? "The name of a redis, postgres, mariadb or data resource"
-                                                                       : "The name of a redis, postgres or mariadb resource")
-            .required();
+        auto const all = std::make_shared<bool>(false);
+        auto const resource = syntax.add_option("RESOURCE", command->target,
+                                                verb != Verb::rebuild && verb != Verb::discard
+                                                    ? "The name of a redis, postgres, mariadb or data resource"
+                                                    : "The name of a redis, postgres or mariadb resource");
+        if (verb == Verb::discard)
+            syntax.add_flag("--all", *all, "Discard the preserved copies of all databases on the node").excludes(resource);
+        else
+            resource.required();
         if (warning != nullptr)
             syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");
-        syntax.callback([&options, &chosen, command, warning] {
-            chosen = [&options, command, warning] { return give_copy_command(options, *command, warning); };
+        syntax.callback([&options, &chosen, command, warning, all, resource] {
+            if (!*all && !resource.given()) Syntax::misses("RESOURCE");
+            chosen = [&options, command, warning, all] {
+                return *all ? discard_all_copies(options, *command) : give_copy_command(options, *command, warning);
+            };
         });
     };
     add(Verb::use, "use", use_warning,

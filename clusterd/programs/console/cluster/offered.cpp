@@ -31,6 +31,7 @@ constexpr OfferedCommand command_table[] = {
     {"apply *", Role::apply, Preview::plan, "Apply the file", "The change is rolled back unless you keep it within 5 minutes.",
      "--confirm=5min"},
     {"copy use * --node *", Role::apply, Preview::prompt, "Use the copy on $2"},
+    {"copy discard --all --node *", Role::apply, Preview::prompt, "Discard the copies on $1"},
     {"copy discard * --node *", Role::apply, Preview::prompt, "Discard the copy on $2"},
     {"copy rebuild * --node *", Role::apply, Preview::prompt, "Rebuild the copy on $2"},
     {"copy accept-loss * --node *", Role::apply, Preview::prompt, "Accept the loss and promote $2"},
