@@ -160,14 +160,17 @@ def test_unmounted_disk(pair):
 
 @pytest.mark.pair(release="bare", installed=("postgresql",))
 def test_database_exits_at_once(pair):
-    """Only the owner lacks a library. Under systemd, the server has exited before its driver first looks at it."""
-    alpha, library = pair.alpha, "/usr/lib/postgresql/*/lib/auto_explain.so"
+    """The owner's server still reads its settings, but has exited at each start before its driver first looks at it."""
+    alpha = pair.alpha
     patiently("PostgreSQL", lambda: alpha.sh("runuser -u postgres -- psql -c 'create table kept as select 42'"))
-    alpha.sh("pg_conftool set shared_preload_libraries auto_explain")
     pair.setup("--protect", "postgresql")
     await_all_well(pair)
-    with pair.expecting("restarts-used-up", "failover"):
-        alpha.sh(f"rm {library}; kill -KILL $(head -1 /var/lib/postgresql/*/main/postmaster.pid)")
+    with pair.expecting("restarted", "restarts-used-up", "failover"):
+        alpha.write("/root/postgres", '#!/bin/sh\ncase "$*" in *clusterd.start=*) echo "FATAL:  no semaphores" >&2; exit 1; esac\n'
+                                      'exec "$0.real" "$@"\n')
+        alpha.sh("""cd /usr/lib/postgresql/*/bin; mv postgres postgres.real; install /root/postgres .
+                    kill -KILL $(head -1 /var/lib/postgresql/*/main/postmaster.pid)""")
         wait_for("a write on the standby", lambda: pair.beta.sh("runuser -u postgres -- psql -c 'insert into kept values (1)'"),
                  limit=30, every=1)
-        wait_for("the server's error", lambda: "auto_explain" in first_screen(pair.beta), limit=30, every=2)
+        wait_for("the server's error", lambda: "no semaphores" in first_screen(pair.beta), limit=30, every=2)
+        assert "SIGKILL" not in first_screen(pair.beta)

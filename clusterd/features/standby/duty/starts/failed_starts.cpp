@@ -28,7 +28,9 @@ public:
         update();
     }
     void see(Event const& event) override {
-        if (!std::holds_alternative<event::ResourceChanged>(event) && !std::holds_alternative<event::HealthResult>(event)) return;
+        if (!std::holds_alternative<event::ResourceChanged>(event) && !std::holds_alternative<event::HealthResult>(event) &&
+            !std::holds_alternative<event::CopyObserved>(event))
+            return;
         ledger_.see(context_.loop.now().mono, event);
         review_later();
     }

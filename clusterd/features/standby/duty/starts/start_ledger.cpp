@@ -1,11 +1,13 @@
 #include "clusterd/features/standby/duty/starts/start_ledger.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/wire/config_hash.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -44,6 +46,12 @@ void StartLedger::forget(std::string const& resource) {
 void StartLedger::see(Instant now, Event const& event) {
     if (auto const* const changed = std::get_if<event::ResourceChanged>(&event)) take_state(now, *changed);
     if (auto const* const health = std::get_if<event::HealthResult>(&event)) take_health(now, *health);
+    // A database's server is started again without a start of its resource.
+    auto const* const copy = std::get_if<event::CopyObserved>(&event);
+    if (copy == nullptr || !copy->state.attributes.contains(failed_start_key)) return;
+    std::string const& error = copy->state.attributes.at(failed_start_key);
+    for (FailedStart& start : failed_.starts)
+        if (start.resource == copy->resource && std::exchange(start.cause, error) != error) changed_ = true;
 }
 
 void StartLedger::take_state(Instant now, event::ResourceChanged const& changed) {
