@@ -14,8 +14,8 @@
 #include "resources/common/readiness.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/comparison_run.hpp"
+#include "resources/replication/copy_damage_watch.hpp"
 #include "resources/replication/copy_stamps.hpp"
-#include "resources/replication/damage_watch.hpp"
 #include "resources/replication/detached_work.hpp"
 #include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
@@ -620,7 +620,7 @@ private:
     LookPace pace_{mode_ == ReplicationMode::async || resource_.traits.acknowledges_early ? replication_spec(resource_).max_loss
                                                                                           : Duration{0}};
     ForeignFlush flush_;
-    DamageWatch damage_;
+    CopyDamageWatch damage_;
     CopyStamps stamps_{replication_settings(resource_).node, note_on_copy(name_, "stamps")};
     std::string dispute_;       // Why the copy has to become foreign.
     std::string last_dispute_;  // Why it is foreign.

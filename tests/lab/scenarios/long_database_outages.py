@@ -102,7 +102,8 @@ def fail_every_start(run, adapter, spoil, error):
             end_process(pair.server(primary))
             await_primary(pair, replica)
         run.expect(outage_of(pair, "failover", crash) < 30000, "the failover has come late")
-        pair.wait("the server's error in the status", lambda: error in " ".join(replica.ctl("status").stdout.split()), limit=60, every=1)
+        pair.wait("the server's error in the status", lambda: error in " ".join(replica.ctl("status").stdout.split()),
+                  limit=60, every=1)
 
 
 @scenario(daemons=False, fresh=True)
@@ -230,7 +231,7 @@ def redis_cannot_append(run):
         pair.wait("a finished log", lambda: pair.ask(lambda each: each.info("persistence"))["aof_rewrite_in_progress"] == "0")
 
         def forbid_appending():
-            primary.run(["sh", "-c", "chattr +i /var/lib/redis/*/*.incr.aof"])
+            primary.run(["chattr", "-R", "+i", "/var/lib/redis/appendonlydir"])
             await_primary(pair, replica)
         run.expect(outage_of(pair, "switchover", forbid_appending) < 30000, "the switchover has come late")
         run.expect(not pair.check(), "writes are missing")

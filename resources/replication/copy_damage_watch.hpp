@@ -8,7 +8,7 @@
 
 namespace clusterd {
 
-class DamageWatch {
+class CopyDamageWatch {
 public:
     // Call this after each look at the server. It never waits for a search.
     void complete(Instant now, Engine& engine, CopyView const& cluster, CopyState& state);

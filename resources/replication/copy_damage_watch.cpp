@@ -1,4 +1,4 @@
-#include "resources/replication/damage_watch.hpp"
+#include "resources/replication/copy_damage_watch.hpp"
 
 #include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_readiness.hpp"
@@ -25,7 +25,7 @@ std::string name_of_part(Clues const& part) {
 
 }  // namespace
 
-void DamageWatch::take(Instant now, DamageFinding found) {
+void CopyDamageWatch::take(Instant now, DamageFinding found) {
     using Verdict = DamageFinding::Verdict;
     next_search_ =
         now + std::clamp<Duration>((now - began_) * pause_per_search_time, damage_search_pause, longest_damage_search_pause);
@@ -46,7 +46,7 @@ void DamageWatch::take(Instant now, DamageFinding found) {
 }
 
 // A clue may need the others, as a table needs its database.
-void DamageWatch::collect_clues(Instant now, Engine& engine) {
+void CopyDamageWatch::collect_clues(Instant now, Engine& engine) {
     if (now < next_reading_) return;
     next_reading_ = now + clue_reading_pace;
     std::erase_if(harmless_until_, [now](auto const& entry) { return entry.second <= now; });
@@ -56,7 +56,7 @@ void DamageWatch::collect_clues(Instant now, Engine& engine) {
     pending_ = std::move(clues);
 }
 
-void DamageWatch::begin_search(Instant now, Engine const& engine, std::string const& question) {
+void CopyDamageWatch::begin_search(Instant now, Engine const& engine, std::string const& question) {
     question_ = part_.empty() ? question : "";
     searched_ = part_;
     for (std::string_view const word : words_of_line(question_, "/@")) add_clue(searched_, word);
@@ -67,7 +67,7 @@ void DamageWatch::begin_search(Instant now, Engine const& engine, std::string co
     search_ = run_detached([search = std::move(search), clues = searched_] { return search(clues); });
 }
 
-void DamageWatch::describe(CopyState& state) const {
+void CopyDamageWatch::describe(CopyState& state) const {
     if (!answer_.empty()) state.attributes[sound_part_key] = answer_;
     if (damage_.empty()) return;
     state.attributes[copy_damage_key] = damage_;
@@ -76,7 +76,7 @@ void DamageWatch::describe(CopyState& state) const {
         state.attributes[unreadable_next_key] = "If the primary is sound, replace this copy with 'clusterctl copy rebuild'.";
 }
 
-void DamageWatch::complete(Instant now, Engine& engine, CopyView const& cluster, CopyState& state) {
+void CopyDamageWatch::complete(Instant now, Engine& engine, CopyView const& cluster, CopyState& state) {
     if (state.role == CopyRole::rebuilding) *this = {};
     if (std::exchange(role_, state.role) != state.role) {
         if (search_.valid()) take(now, {});
