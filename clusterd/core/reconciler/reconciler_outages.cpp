@@ -32,11 +32,11 @@ bool Reconciler::has_outages(Local const& local) const {
            !local.maintained;
 }
 
-// A resource that waits for a precondition, or whose dependency has failed, is covered by other rules.
+// Other rules cover a resource that waits for a precondition, a dependency, another group or its disk.
 bool Reconciler::is_out_of_service(Local const& local) const {
     if (local.state != ResourceState::online)
-        return local.outage.follows_failure && (local.wanted || local.restarts.gave_up()) && local.founded &&
-               shown_obstacle(local) == nullptr;
+        return local.outage.follows_failure && (local.wanted || local.restarts.gave_up()) && local.founded && !local.waits &&
+               shown_obstacle(local) == nullptr && !storage_trouble(local, &StorageTrouble::holds_starts);
     if (local.hold.seen == Intervention::restarting) return local.outage.follows_failure;
     return local.hold.seen == Intervention::broken || (local.health.start_activity() != Activity::unknown && !is_cut_off(local));
 }
