@@ -116,6 +116,7 @@ void Reconciler::follow_outage(Now now, Local& local, Effects& out) const {
     if (excuse == Stay::shared_change) until = outage.broken_since + time_to_correct_a_change;
     if (outage.clock.is_running() && !is_overdue) until = now.mono + outage_limit - counted;
     outage.next_look = std::min({until, keeps_crashing ? outage.crash_asks_until : forever, outage.clock.next_expiry()});
+    if (is_down && local.fault.lasts()) outage.next_look = std::min(outage.next_look, now.mono + local.spec->restart.period / 2);
     Stay stay = excuse;
     if (outage.clock.is_running()) stay = is_overdue || local.restarts.gave_up() ? Stay::no_standby : Stay::short_outage;
     if (local.fault.lasts()) stay = Stay::none;

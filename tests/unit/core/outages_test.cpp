@@ -77,6 +77,13 @@ TEST(Outages, AnyFaultOfBothNodesCostsAtMostTwoMoves) {
     }
 }
 
+TEST(Outages, AFaultOfBothNodesLastsThroughALongRestartDelay) {
+    FaultyService pair;
+    for (NodeIndex const node : {b, a}) pair.strike(node, {.kind = Kind::crashes, .restart_delay = 60 * minute});
+    pair.run(40 * minute);
+    EXPECT_EQ(pair.moves(), 2);
+}
+
 TEST(Outages, OneHangIsRestartedInPlaceAfter15Seconds) {
     FaultyService pair;
     pair.strike(a, {.kind = Kind::hangs});
