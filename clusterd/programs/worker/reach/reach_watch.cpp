@@ -16,6 +16,8 @@ constexpr int most_answers_per_round = 4096;  // A flood must not hold up the lo
 }  // namespace
 
 void ReachWatch::after_step(Instant now) {
+    DecisionId const decision = id_of(uses_.node.decision());  // It may add an address, or make this node the standby.
+    if (std::exchange(followed_, decision) != decision && watches_addresses()) hurry();
     bool const was_joined = std::exchange(is_joined_, uses_.node.resume_state().role == Role::joined);
     if (was_joined == is_joined_) return;
     if (was_joined) return router_.note_parted(now);

@@ -56,6 +56,7 @@ private:
     std::map<Place, Probe> probes_;
     std::map<int, Entrance> entrances_;  // By the index of the interface.
     bool is_joined_ = false, is_in_round_ = false;
+    DecisionId followed_;
     Loop::HandlePtr timer_;
 };
 
