@@ -114,6 +114,8 @@ bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects&
             reconciler_.fail_held_start(now, name, why_promotion_is_overdue(control.state()), false, out);
         if (reconciler_.hold_start(now, name, control.hold())) changed = true;
         CopyReport report = control.report();
+        // Ill storage has its own rules, and the files may be intact when it has recovered.
+        if (situation.storage_is_ill) report.state.attributes.erase(copy_damage_key);
         bool const needs_test = report.request && may_be_own_fault(*report.request, situation);
         if (needs_test && !storage_.allows_mark(control.group().name, report.request->mark, out)) report.request.reset();
         if (reconciler_.report_copy(name, std::move(report))) changed = true;

@@ -293,8 +293,12 @@ def postgres_files_are_damaged(run):
         run.step("a page of the primary")
         overwrite(primary, file_of("fragile_pkey"), 8192)
         expect_switchover(pair, primary, insert, "invalid page")
-        run.step("a table's file of the new primary")
+        run.step("a table's file of the new primary, which now has a collector for its log")
         primary = replica
+        sql(primary, "ALTER SYSTEM SET logging_collector = on")
+        primary.ctl("restart", "db", check=True, timeout=180)
+        pair.settle(primary.name)
+        primary.run(["test", "-e", f"{pair.adapter.data}/current_logfiles"])
         primary.run(["rm", file_of("fragile")])
         expect_switchover(pair, primary, insert, "could not open file")
 

@@ -97,6 +97,14 @@ TEST(ServerFaults, DamageIsRememberedAcrossAPowerCutButNotAfterARepair) {
     }
 }
 
+TEST(ServerFaults, ErrorsOfIllStorageAreNoDamage) {
+    FaultyPair pair;
+    pair.damage_alpha();
+    pair.cluster.set_storage(alpha, StorageFault::failed);
+    ASSERT_TRUE(pair.moves_to(beta));
+    EXPECT_FALSE(pair.is_kept(alpha));
+}
+
 TEST(ServerFaults, APrimaryThatCannotSaveMovesOnlyToANodeThatCan) {
     FaultyPair pair;
     for (NodeIndex const node : {alpha, beta}) pair.server(node).attributes[save_failure_key] = "MISCONF";
