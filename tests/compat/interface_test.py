@@ -39,7 +39,7 @@ made-up kind of line
 # The list of bee3ae2 has members that are named after this group.
 BATCH = '  <group name="batch" preferred="alpha"> <dummy name="batch-job"/> </group>\n'
 
-ONLY_IN_TROUBLE = (r"json .*\.(peer\.lacks|findings|diagnosis\.problems)\[\]|json plan .* \.(code|error|exit_code|problems)$|"
+ONLY_IN_TROUBLE = (r"json .*\.(peer\.lacks|findings|diagnosis\.problems|steps)\[\]|json plan .* \.(code|error|exit_code|problems)$|"
                    "metric clusterd_findings ")
 
 
