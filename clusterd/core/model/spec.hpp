@@ -124,10 +124,10 @@ public:
     bool operator==(AttributeMap const& o) const { return map_ == o.map_ || map() == o.map(); }
 
 private:
-    Map const& map() const {
-        static Map const none;
-        return map_ ? *map_ : none;
-    }
+    // Inside a function, GCC and clang would give it different names, and the tests link code of both.
+    static inline Map const none_;
+
+    Map const& map() const { return map_ ? *map_ : none_; }
     Map& own() {
         if (!map_ || map_.use_count() != 1) map_ = std::make_shared<Map>(map());
         return *map_;
