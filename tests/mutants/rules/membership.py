@@ -144,7 +144,7 @@ mutant("waits-carried-over", "Disk reads from before a node became seeking short
 mutant("retired-without-a-grant", "Joining retires the peer's alone-term, even without a grant from the peer.",
        ("membership.hpp", "return alone_term < «terms_.granted()»;", "terms_.joined()"))
 mutant("less-fit-goes-at-once", "The less fit node does not let its peer claim the disk first.",
-       (ARBITRATION, "if («beats_to_wait() != 0 && y.beat < baseline_beat_ + beats_to_wait()») {", "false"))
+       (ARBITRATION, "&& «beats_to_wait() != 0 && y.beat < baseline_beat_ + beats_to_wait()») {", "false"))
 mutant("slowest-cycle-ends-the-wait", "The less fit node stops waiting for its peer because of one slow cycle in the past.",
        (MEMBERSHIP, "- around.timing.heartbeat - 3 * «disk_.last_latency()»;", "cycle_p99()"))
 mutant("blank-disk-votes", "A quorum disk that the decision does not list gives permits.",

@@ -8,7 +8,7 @@ mutant("outages-do-not-add-up", "A group stays down beside a standby that could 
 mutant("outages-never-expire", "Rare outages move a group.",
        ("outage_clock.hpp", "void count_crash(Instant now) { crashes_.push_back(«now»); }", "now + outage_window"))
 mutant("crashes-earn-no-try", "A unit that systemd keeps repairing never fails over.",
-       (RULES, "if («local.outage.clock.crashes() >= crash_limit» &&", "false"))
+       (RULES, "if («local.outage.clock.crashes() >= crash_limit»)", "false"))
 mutant("clean-exit-is-a-crash", "A server that recycles itself fails over.",
        ("reconciler_holds.cpp", "if («ended.intervention == Intervention::crashed»)", "true"))
 mutant("hung-server-gets-its-whole-timeout", "Clients wait three minutes for a stop that does nothing.",
