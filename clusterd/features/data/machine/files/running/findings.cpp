@@ -38,9 +38,11 @@ Finding progress_finding(Exchange const& exchange, std::string const& reason, Pa
     FileSet const& set = exchange.set();
     Advice const advice = advice_from("It is not copied, and becomes a conflict unless both nodes get the same change. See '{}'.",
                                       {files_step("diff", set)});
+    Difference const& first = exchange.plan().remaining.at(*paths.begin());
+    bool const is_edit = first.entries[0].exists() && first.entries[1].exists();  // A new file is more likely part of a rollout.
     return advised(
         {Cause::files_pending, fmt::format("a change of {} may be in progress: {}", paths_in_words(set.files.path, paths), reason)},
-        with_way_to_use_it(advice, exchange, exchange.plan().remaining.at(*paths.begin())));
+        is_edit ? with_way_to_use_it(advice, exchange, first) : advice);
 }
 
 Finding conflict_finding(Exchange const& exchange, std::string const& reason, Paths const& paths) {
