@@ -17,12 +17,11 @@ def own_needs_are_watched(run):
     """Whatever clusterd needs for its next start is taken away. The other node names each loss, until it is repaired."""
     run.beta.install(run.lab.bin_dir)
     run.start_both()
-    link = f"{config.HEARTBEAT_NET}.2/24 dev eth1"
     run.beta.run(["sh", "-ec", "cd /run/lab; mv key key.away; mv state/store store.away; chmod 777 state; "
-                  f"chmod -x programs/clusterd-worker; ip address del {link}; umount -l /run/quorum; rm /run/quorum"])
+                  "chmod -x programs/clusterd-worker; umount -l /run/quorum; rm /run/quorum"])
     began = time.monotonic()
     run.step(await_finding(run.alpha, "next-start-at-risk", "key is missing", "store is missing", "chmod 700", "/run/quorum",
-                           "clusterd-worker is missing or is not executable", "no interface has the link address"))
+                           "clusterd-worker is missing or is not executable"))
     run.numbers["named_s"] = round(time.monotonic() - began)
     run.beta.ctl("key", "new", "/run/lab/key", check=True)
     worker = pathlib.Path(run.beta.program("clusterd-worker"))
@@ -32,7 +31,7 @@ def own_needs_are_watched(run):
     worker.chmod(0o755)
     await_finding(run.alpha, "next-start-at-risk", "does not hold the key that is in use", "libabsent.so")
     run.beta.run(["sh", "-ec", "cd /run/lab; mv key.away key; chmod 644 key; mv store.away state/store; chmod 700 state; "
-                  f"mv programs/worker.away programs/clusterd-worker; chmod +x programs/*; ip address add {link}; "
+                  "mv programs/worker.away programs/clusterd-worker; chmod +x programs/*; "
                   f"touch /run/quorum; mount --bind {run.lab.disk_path(run.beta)} /run/quorum"])
     await_finding(run.alpha, "next-start-at-risk", "chmod 0600")
     run.beta.run(["chmod", "600", "/run/lab/key"])

@@ -108,7 +108,6 @@ private:
                                  .run_dir = context_.paths.run_dir,
                                  .programs_stamp = programs_stamp_,
                                  .peer_ports = peer_ports_.ports};
-        for (LinkSpec const& link : spec.nodes[at(context_.self)].links) request.addresses.push_back(link.address);
         if (!spec.watchdog.device.empty()) request.paths.push_back(spec.watchdog.device);
         add_third_vote_needs(spec, request);
         for (GroupSpec const& group : spec.groups) {

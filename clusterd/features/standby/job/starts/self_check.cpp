@@ -1,9 +1,8 @@
-// Checks the files and addresses that clusterd reads only when it starts.
+// Checks the files that clusterd reads only when it starts.
 #include "clusterd/adapters/store/verification.hpp"
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
-#include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -57,18 +56,6 @@ void check_own_paths(SelfCheckRequest const& request, SelfCheckResult& result) {
         if (auto const secret = read_secret_file(path); !secret) result.needs.push_back({.message = secret.error()});
 }
 
-void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& result) {
-    auto const present = net::list_addresses();
-    if (!present) return;
-    for (std::string const& text : request.addresses) {
-        auto const address = parse_address(text);
-        if (!address || text.starts_with("127.") || std::ranges::count(*present, *address, &net::AddressOnLink::address) != 0)
-            continue;
-        result.needs.push_back({.message = "no interface has the link address " + text,
-                                .next = "Restore the address. If it was changed on purpose, see 'clusterctl renumber --help'."});
-    }
-}
-
 void watch_own_files(SelfCheckRequest const& request, SelfCheckResult& result) {
     std::vector<std::string> paths{request.key_file,
                                    "/etc/hostname",
@@ -108,8 +95,8 @@ void run_self_check_job(JobChannel& channel) {
     auto const request = parse_start_check<SelfCheckRequest>(channel.receive());
     if (!request) throw std::runtime_error(request.error());
     SelfCheckResult result{.installing = machine::package_manager().is_at_work()};
-    for (auto* const check : {watch_own_files, check_own_key, check_own_state, check_own_paths, check_own_addresses,
-                              check_own_programs, check_own_unit, check_running_servers})
+    for (auto* const check : {watch_own_files, check_own_key, check_own_state, check_own_paths, check_own_programs, check_own_unit,
+                              check_running_servers})
         check(*request, result);
     channel.send(start_check_json(result));
 }

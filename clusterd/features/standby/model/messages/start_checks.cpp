@@ -23,8 +23,8 @@ BOOST_DESCRIBE_STRUCT(WatchedServer, (), (resource, units, pid_file, moves))
 BOOST_DESCRIBE_STRUCT(ServerPort, (), (resource, address, port))
 BOOST_DESCRIBE_STRUCT(ServerPorts, (), (ports))
 BOOST_DESCRIBE_STRUCT(SelfCheckRequest, (),
-                      (node, peer, key_file, key_hash, state_dir, run_dir, addresses, paths, secret_files, needs_curl,
-                       programs_stamp, servers, peer_ports))
+                      (node, peer, key_file, key_hash, state_dir, run_dir, paths, secret_files, needs_curl, programs_stamp, servers,
+                       peer_ports))
 BOOST_DESCRIBE_STRUCT(SelfCheckResult, (), (needs, replaced, ports, taken, programs_stamp, installing, watched, stamp))
 
 template <class Document>

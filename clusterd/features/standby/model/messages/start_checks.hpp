@@ -78,7 +78,7 @@ struct SelfCheckRequest {
     std::string node = {}, peer = {};
     std::string key_file = {}, key_hash = {};
     std::string state_dir = {}, run_dir = {};
-    std::vector<std::string> addresses = {}, paths = {}, secret_files = {};
+    std::vector<std::string> paths = {}, secret_files = {};
     bool needs_curl = false;
     std::string programs_stamp = {};  // From the previous result. Unchanged programs are not examined again.
     std::vector<WatchedServer> servers = {};
