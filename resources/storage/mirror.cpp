@@ -5,6 +5,8 @@
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/storage/drbd_commands.hpp"
+#include "resources/storage/last_good_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
@@ -68,18 +70,19 @@ public:
             std::this_thread::sleep_for(std::chrono::milliseconds(200));
         if (!state) return {ResourceState::failed, say(state.error()), false};
         if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
-        auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
+        auto const dump = settings_of_mirror(drbd_, [&] { return run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until); });
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().message + ": " + lacks.front().next), false};
         if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so the copy is missing data that the other node has", state->disk)), false};
         if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
         // A former owner whose disk hangs cannot step down. Without the connection, DRBD suspends its writes.
         if (state->peer_primary && peer_counts_as_old(shot, until)) {
-            [[maybe_unused]] auto const cut = run(shot, "start", {"drbdadm", "disconnect", "--force", drbd_}, until);
+            [[maybe_unused]] auto const cut = run(shot, "start", drbdadm_command(drbd_, {"disconnect", "--force"}), until);
         }
         if (std::error_code why; std::filesystem::exists(records_.released, why) && ((!std::filesystem::remove(records_.released, why) && why) || !os::sync_directory_of(records_.released)))
             return {ResourceState::failed, say(records_.released + " cannot be removed"), false};
-        if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
+        for (auto const& command : role_commands(drbd_, *state, "primary"))
+            if (auto const done = run(shot, "start", command, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
 
@@ -90,7 +93,8 @@ public:
         auto const state = look(shot, until);
         if (!state) return {ResourceState::unknown, say(state.error()), true};
         if (state->primary)
-            if (auto const done = run(shot, "stop", {"drbdadm", "secondary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), true};
+            for (auto const& command : role_commands(drbd_, *state, "secondary"))
+                if (auto const done = run(shot, "stop", command, until); !done) return {ResourceState::failed, say(done.error()), true};
         drop_empty_cgroup(context_.guard, resource_.name);
         return {ResourceState::offline, {}, true};
     }
@@ -151,6 +155,7 @@ private:
         double const seconds = std::chrono::duration<double>(now - behind_.at).count();
         double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;
         behind_ = {now, state->behind_kib};
+        if (std::error_code why; std::filesystem::exists(own_suspension_record(drbd_), why)) state->frozen_by_command = false;
         std::string const trouble = mirror_trouble(*state, drbd_, speed);
         if (trouble != told_) context_.changed({ResourceState::online, trouble.empty() ? trouble : say(trouble), true, mirror_obstacle(*state, drbd_)});
         told_ = trouble;

@@ -72,6 +72,7 @@ MirrorState read_mirror_state(std::string_view events) {
             s.there = true;
             s.primary = field(line, "role") == "Primary";
             s.frozen = field(line, "suspended") != "no";
+            s.frozen_by_command = field(line, "suspended").find("user") != std::string::npos;
         } else if (line.starts_with("exists connection ")) {
             s.connection = field(line, "connection");
             s.peer_primary = field(line, "role") == "Primary";
@@ -97,6 +98,10 @@ ReleaseRecords release_records(std::string const& state_directory, std::string c
     return {stem + ".releasing", stem + ".released"};
 }
 
+std::string own_suspension_record(std::string const& name) {
+    return "/run/drbd/clusterd-" + name + ".suspended";
+}
+
 std::vector<Finding> what_mirror_lacks(std::string_view dump) {
     std::vector<Finding> lacks;
     auto const lack = [&](std::string what, std::string todo) { lacks.push_back({.message = std::move(what), .next = std::move(todo) + " in the DRBD resource's file in /etc/drbd.d on both nodes, then run: drbdadm adjust all"}); };
@@ -118,9 +123,10 @@ std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
 }
 
 std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
+    if (s.frozen_by_command) return fmt::format("writes are suspended: somebody has run 'drbdadm suspend-io {}'", name);
     if (s.frozen && s.has_met_peer() && !s.mirrored()) return "writes are suspended: the other node has no current disk, and this node is waiting for the cluster's permission to continue alone";
     if (s.frozen) return "writes are suspended: DRBD has lost the connection to the other node and is waiting for the cluster's permission to continue alone";
-    if (s.connection == "StandAlone") return fmt::format("not mirrored: the DRBD resource {} is disconnected. Except in maintenance, clusterd connects it again when the other node is ready", name);
+    if (s.connection == "StandAlone") return fmt::format("not mirrored: the DRBD resource {} is disconnected. Except in maintenance, clusterd connects it again when the other node and the link are ready", name);
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
     if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}, so DRBD is using the other node's disk. See dmesg, or move the group", s.disk.empty() ? "not attached" : s.disk);
     if (s.peer_disk == "UpToDate") return {};

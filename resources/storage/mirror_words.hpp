@@ -24,6 +24,7 @@ struct MirrorState {
     bool replicates = false;
     std::vector<std::uint32_t> minors = {};
     std::uint64_t pending_on_own_disk = 0;  // Requests.
+    bool frozen_by_command = false;  // With suspend-io, by an administrator or by the keeper.
     bool has_disk() const { return disk == "UpToDate" || disk == "Consistent" || disk == "Outdated" || disk == "Inconsistent"; }
     bool has_met_peer() const { return connection == "Connected" && replicates; }  // DRBD compares the halves after it has connected.
     bool mirrored() const { return connection == "Connected" && disk == "UpToDate" && peer_disk == "UpToDate"; }
@@ -37,6 +38,9 @@ struct ReleaseRecords {
     std::string releasing, released;
 };
 ReleaseRecords release_records(std::string const& state_directory, std::string const& name);
+
+// It exists while the keeper has suspended the writes, so that no other suspension is taken for its own.
+std::string own_suspension_record(std::string const& name);
 
 // What its configuration must have, or the cluster can't know which copy is old. `dump`: of `drbdadm -d dump NAME`; without -d, the settings
 // that the resource inherits from the section `common` are missing.

@@ -7,6 +7,7 @@
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/storage/disk_identity.hpp"
+#include "resources/storage/last_good_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/rescan.hpp"
@@ -87,10 +88,7 @@ void check_mirror_is_synchronized(std::string const& name, ReadinessCheck& check
                            "see dmesg. After replacing the disk: clusterctl mirror restore");
     check.doubt(fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
                 state.connection == "StandAlone"
-                    ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its "
-                                  "disk first. To discard them, run: drbdadm disconnect {0}; "
-                                  "drbdadm connect --discard-my-data {0}",
-                                  name)
+                    ? "clusterd connects it again by itself. If that does not succeed, check the mirror's link, and see dmesg"
                     : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
 }
 
@@ -120,15 +118,18 @@ void check_filesystem_readiness(ReadinessCheck& check) {
 void check_mirror_readiness(ReadinessCheck& check) {
     if (find_program("drbdadm").empty()) return check.require_program("drbdadm", machine::drbd_tools_package());
     std::string const name = check.attribute("drbd");
-    InspectionOutput const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
-    if (dump.exit_code != 0) {
-        std::string const first_line = dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300));
-        return check.fail(fmt::format("DRBD cannot load resource {} here: {}", name, first_line),
+    auto const settings = settings_of_mirror(name, [&name]() -> Result<std::string> {
+        InspectionOutput const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
+        if (dump.exit_code == 0) return dump.output;
+        return Error{dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300))};
+    });
+    if (!settings) {
+        return check.fail(fmt::format("DRBD cannot load resource {} here: {}", name, settings.error()),
                           "clusterctl mirror restore. If you configured DRBD by hand, "
                           "copy the DRBD resource's file in /etc/drbd.d from the other node. The option 'fencing' belongs "
                           "in the section 'disk' with DRBD 8.4, and in the section 'net' with DRBD 9");
     }
-    for (Finding& problem : what_mirror_lacks(dump.output)) check.found.lacks.push_back(std::move(problem));
+    for (Finding& problem : what_mirror_lacks(*settings)) check.found.lacks.push_back(std::move(problem));
     check_mirror_is_synchronized(name, check);
 }
 

@@ -17,6 +17,7 @@ ADDRESSES = ("10.0.0.11", "10.0.0.12")
 class Half:
     """One node's half of the mirror "files", in FOLDER/DRBD_VERSION/NODE."""
     suffix, place = "", {"disk": "/dev/vdb", "peer_disk": "/dev/vdb", "mount": "/run/files"}
+    has_addresses = True
 
     def __init__(self, bin_dir, folder, version, index):
         self.agent, self.version, self.index = pathlib.Path(bin_dir, "cluster-agent").resolve(), version, index
@@ -28,8 +29,9 @@ class Half:
         self.link = {"own": addresses[self.index], "peer": addresses[1 - self.index]}
 
     def run(self, *command, stdin=subprocess.DEVNULL):
+        addresses = " ".join(self.link.values()) if self.has_addresses else ""
         done = subprocess.run([pathlib.Path(__file__).with_name("mirror_machine"), self.folder, self.version, *command],
-                              stdin=stdin, env={"PATH": PATH, "ADDRESSES": " ".join(self.link.values())}, capture_output=True,
+                              stdin=stdin, env={"PATH": PATH, "ADDRESSES": addresses}, capture_output=True,
                               text=True, timeout=120, check=False)
         if done.returncode != 0:
             raise LabError(f"{command} failed on {self.name}: {done.stderr}")

@@ -33,6 +33,21 @@ def mirror_opens_at_any_address(half, recorded):
         expect_started(half, recorded["node_ids"])
 
 
+def starts_with_its_last_good_settings(half, record, node_ids):
+    """The node boots without its link's address. Then the shared settings have a typo, and the link is renumbered too."""
+    common, good = half.folder / "drbd.d/global_common.conf", "global { usage-count no; }\ncommon { net { max-buffers 8123; } }\n"
+    half.has_addresses = False
+    for text, addresses in ((good, NEW_ADDRESSES[0]), (good.replace("8123;", "9000"), NEW_ADDRESSES[1])):
+        common.write_text(text)
+        half.renumber(addresses)
+        half.step("start", record)
+        expect_started(half, node_ids)
+        if "--max-buffers=8123" not in half.calls():
+            raise LabError(f"{half.name} lacks the administrator's setting:\n{half.calls()}")
+    common.write_text(good)
+    half.has_addresses = True
+
+
 def later_position_refuses_it(half, record):
     """The release's disk comes back as a backup after the upgrade."""
     reply = half.step("start", record, required={"offset": 1 << 20, "number": 7})
@@ -68,6 +83,7 @@ def test():
         for name, recorded in report.items():
             half = halves[name]
             mirror_opens_at_any_address(half, recorded)
+            starts_with_its_last_good_settings(half, recorded["record"], recorded["node_ids"])
             later_position_refuses_it(half, recorded["record"])
             if node_ids := recorded["node_ids"]:
                 new_disk_gets_the_same_ids(half, recorded["record"], node_ids)

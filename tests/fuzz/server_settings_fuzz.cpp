@@ -11,6 +11,7 @@
 #include "clusterd/wire/machine_facts.hpp"
 #include "config/text/sizes.hpp"
 #include "resources/common/server_settings.hpp"
+#include "resources/storage/last_good_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <cstdlib>
@@ -22,6 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::nfsd_states_use_device(text, 8, 1);
     clusterd::mirror_obstacle(clusterd::read_mirror_state(text), "r0");
     clusterd::what_mirror_lacks(text);
+    if (clusterd::section_of_dump(text, "resource r0").size() > size || clusterd::addresses_in_dump(text).size() > size)
+        std::abort();
     if (auto const bytes = clusterd::parse_size(text); bytes && (*bytes <= 0 || *bytes % clusterd::mirror_file_unit != 0))
         std::abort();
     clusterd::MirrorReply used;

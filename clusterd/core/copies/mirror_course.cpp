@@ -12,8 +12,8 @@ constexpr Duration shortest_hang_of_standby = std::chrono::seconds(3);
 constexpr Duration standby_test_pause = std::chrono::seconds(5), pause_after_failed_test = std::chrono::seconds(1);
 // If its mark cannot be committed for so long, even a slow standby is better than none.
 constexpr Duration longest_chosen_suspension = std::chrono::seconds(15);
-// DRBD logs each refusal, and may send a mail.
-constexpr int most_failed_connections = 3;
+// DRBD logs each split brain, and may send a mail. A former owner meets one before it discards its changes.
+constexpr int most_repeated_splits = 2;
 constexpr Duration split_mirror_pause = std::chrono::hours(1);
 
 bool takes_turn(Instant& last, Instant now, Duration pause = mirror_step_pause) {
@@ -34,14 +34,12 @@ MirrorSteps MirrorCourse::next(Instant now, MirrorSight const& sight, MirrorFact
     bool const has_newest_data = sight.is_primary && sight.has_current_disk && facts.is_owner && !facts.is_marked;
     // DRBD calls no handler after an orderly disconnection, or when the peer only loses its disk.
     bool const writes_alone = has_newest_data && !sight.is_mirrored && !sight.is_suspended;
-    if (writes_alone && facts.peers_mark.empty() && takes_turn(last_suspension_, now)) {
-        has_suspended_ = true;
-        return {MirrorAct::suspend};
-    }
-    if (has_suspended_ && sight.is_mirrored && takes_turn(last_act_, now)) return {MirrorAct::resume};
+    if (writes_alone && facts.peers_mark.empty() && takes_turn(last_suspension_, now)) return {MirrorAct::suspend};
+    if (sight.is_suspended_by_keeper && sight.is_mirrored && takes_turn(last_act_, now)) return {MirrorAct::resume};
     if (has_newest_data && facts.is_committed) {
         if (gives_up_standby(now, sight, facts)) return {MirrorAct::disconnect};
-        MirrorSteps steps = sight.is_suspended ? end_suspension(now, facts) : keep_mark_true(now, sight, facts);
+        bool const awaits_mark = sight.is_suspended && !sight.is_suspended_by_user;
+        MirrorSteps steps = awaits_mark ? end_suspension(now, sight, facts) : keep_mark_true(now, sight, facts);
         if (steps.act || steps.marks_peer || !steps.withdrawn_mark.empty()) return steps;
     }
     return reconnect(now, sight, facts);
@@ -53,20 +51,19 @@ void MirrorCourse::note_sight(MirrorSight const& sight) {
 
 void MirrorCourse::observe(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
     note_sight(sight);
-    has_suspended_ = has_suspended_ && sight.is_suspended;
     if (suspended_since_ == forever) mark_at_suspension_ = facts.peers_mark;
     suspended_since_ = sight.is_primary && sight.is_suspended && !sight.is_mirrored ? std::min(suspended_since_, now) : forever;
     alone_since_ = sight.stands_alone ? std::min(alone_since_, now) : forever;
-    if (sight.is_connected || sight.is_primary || !facts.has_peer) failed_connections_ = 0;
+    if (sight.is_connected || sight.is_primary || !facts.has_peer) reported_splits_ = 0;
     has_begun_to_discard_ = has_begun_to_discard_ && sight.has_proof;
-    is_split_ = failed_connections_ >= most_failed_connections && (is_split_ || sight.stands_alone);
+    is_split_ = reported_splits_ >= most_repeated_splits && (is_split_ || (sight.stands_alone && sight.reports_split));
     if (pace_ != StandbyPace::given_up || !sight.stands_alone || !sight.is_primary)
         pace_ = sight.is_too_slow ? StandbyPace::slow : StandbyPace::normal;
 }
 
 // DRBD's handler usually does this first. It cannot run after a change of the host's name, and it gives up after a minute.
-MirrorSteps MirrorCourse::end_suspension(Instant now, MirrorFacts const& facts) {
-    if (suspended_since_ > (has_suspended_ ? now : now - fence_handler_patience)) return {};
+MirrorSteps MirrorCourse::end_suspension(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
+    if (suspended_since_ > (sight.is_suspended_by_keeper ? now : now - fence_handler_patience)) return {};
     if (facts.peers_mark.empty() || facts.peers_mark == mark_at_suspension_) return {.marks_peer = takes_turn(last_command_, now)};
     return takes_turn(last_act_, now) ? MirrorSteps{MirrorAct::resume} : MirrorSteps{};
 }
@@ -85,9 +82,11 @@ MirrorSteps MirrorCourse::keep_mark_true(Instant now, MirrorSight const& sight, 
 bool MirrorCourse::gives_up_standby(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
     Duration const limit = std::max(facts.permit, shortest_hang_of_standby);
     bool const hangs = sight.is_standbys_fault && sight.waited >= limit;
-    if (!sight.is_connected || !(hangs || (sight.is_too_slow && facts.gives_up_slow_standby))) return false;
+    // Nobody can take over from a node that commits decisions, so it need not wait for DRBD's own timeout.
+    bool const is_cut_off = facts.link_is_silent && sight.waited_for_any > facts.suspect / 2;
+    if (!sight.is_connected || !(is_cut_off || hangs || (sight.is_too_slow && facts.gives_up_slow_standby))) return false;
     if (!takes_turn(last_act_, now)) return false;
-    if (!facts.hears_peer) return true;  // It is gone, and not slow.
+    if (facts.link_is_silent) return true;  // It is gone, and not slow.
     pace_ = StandbyPace::given_up;
     pause_.begin(now);
     return true;
@@ -112,7 +111,7 @@ MirrorSteps MirrorCourse::reconnect(Instant now, MirrorSight const& sight, Mirro
         return {.tests_standby = !pause_.lasts(now) && takes_turn(last_test_, now, standby_test_pause)};
     if (!facts.is_committed || (sight.is_primary && !facts.is_owner)) return {};
     alone_since_ = now;
-    ++failed_connections_;
+    reported_splits_ += sight.reports_split ? 1 : 0;
     has_begun_to_discard_ = discards;
     return {discards ? MirrorAct::discard : MirrorAct::connect};
 }

@@ -13,6 +13,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace clusterd {
 
@@ -34,15 +35,23 @@ struct MirrorSight {
     std::string error = {};  // Of that act.
 
     bool is_primary = false, is_suspended = false;
+    bool is_suspended_by_keeper = false, is_suspended_by_user = false;  // Otherwise DRBD has done it.
     bool has_disk = false, has_current_disk = false;
     bool stands_alone = false;  // DRBD does not try to connect.
     bool is_connected = false;  // The halves have accepted each other.
     bool is_mirrored = false;
+    bool reports_split = false;  // DRBD has reported a split brain since it was last told to connect.
     bool is_being_released = false, has_proof = false;
 
     // See StandbyCost.
     Duration waited = {};  // The age of the present wait, if it is for the standby.
+    Duration waited_for_any =
+        {};  // The same for either half. Behind a dead link, requests also wait before they reach the own disk.
     bool is_standbys_fault = false, is_too_slow = false;
+
+    // From the mirror's settings.
+    std::string settings_fault = {};
+    std::vector<std::string> addresses = {};
     bool operator==(MirrorSight const&) const = default;
 };
 
@@ -51,11 +60,12 @@ struct MirrorFacts {
     bool is_owner = false;
     std::string peers_mark = {};  // It is empty unless the peer's half is marked as outdated.
     bool is_marked = false;
-    bool has_peer = false, hears_peer = false;  // Through the sync channel, and by its heartbeats.
-    bool users_are_killed = false;              // An emergency stop has killed every user of the mirror, and cannot finish.
+    bool has_peer = false;          // Through the sync channel.
+    bool link_is_silent = false;    // No heartbeat has crossed the mirror's link for the `suspect` time.
+    bool users_are_killed = false;  // An emergency stop has killed every user of the mirror, and cannot finish.
     bool is_in_maintenance = false;
     bool gives_up_slow_standby = false;
-    Duration permit = {};
+    Duration suspect = {}, permit = {};
 };
 
 struct MirrorSteps {
@@ -74,12 +84,12 @@ public:
     void note_failed_test(Instant now);  // The standby has answered in time, but its disk has not.
 
     [[nodiscard]] StandbyPace pace() const { return pace_; }
-    // DRBD keeps refusing to connect this standby, so a person has to decide.
+    // DRBD keeps reporting a split brain to this standby, so a person has to decide.
     [[nodiscard]] bool is_split() const { return is_split_; }
 
 private:
     void observe(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
-    MirrorSteps end_suspension(Instant now, MirrorFacts const& facts);
+    MirrorSteps end_suspension(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
     MirrorSteps keep_mark_true(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
     bool gives_up_standby(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
     MirrorSteps reconnect(Instant now, MirrorSight const& sight, MirrorFacts const& facts);
@@ -88,10 +98,9 @@ private:
     std::string mark_at_suspension_;
     std::string mark_before_look_;
     Instant last_act_ = long_ago, last_command_ = long_ago, last_test_ = long_ago, last_suspension_ = long_ago;
-    int failed_connections_ = 0;
+    int reported_splits_ = 0;  // Before the latest attempt to connect.
     bool is_split_ = false, has_begun_to_discard_ = false;
-    bool was_mirrored_ = false;   // In the last sight before DRBD lost its peer and suspended the writes.
-    bool has_suspended_ = false;  // The present suspension is this class's own.
+    bool was_mirrored_ = false;  // In the last sight before DRBD lost its peer and suspended the writes.
     StandbyPace pace_ = StandbyPace::normal;
     RejoinPause pause_;
 };

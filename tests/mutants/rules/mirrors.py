@@ -23,6 +23,13 @@ mutant("discarded-by-an-uncommitted-mark", "A mark that was only found in the st
        (COURSE, "if («!facts.is_committed» || (sight.is_primary", "false"))
 mutant("withdrawn-by-an-old-look", "A mark is withdrawn because the halves were mirrored before it.",
        (COURSE, "if («std::exchange(mark_before_look_, facts.peers_mark) != facts.peers_mark»)", "false"))
+mutant("split-by-a-guess", "A connection that fails for any reason counts as a split brain.",
+       (COURSE, "reported_splits_ += «sight.reports_split» ?", "true"),
+       (COURSE, "(sight.stands_alone && «sight.reports_split»)", "true"))
+mutant("administrators-suspension-lifted", "The keeper resumes writes that an administrator has suspended.",
+       (COURSE, "sight.is_suspended && «!sight.is_suspended_by_user»;", "true"))
+mutant("cut-off-without-evidence", "A standby is disconnected for a short wait, although its link works.",
+       (COURSE, "is_cut_off = «facts.link_is_silent» &&", "true"))
 mutant("mark-waits-for-the-peer", "An owner stays joined to a peer that cannot commit its mark.",
        (WATCH, "if («waited >= joint_mark_patience» &&", "false"))
 mutant("leaves-with-a-hung-store", "An owner that cannot store anything leaves its peer.",

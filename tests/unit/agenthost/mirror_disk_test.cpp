@@ -128,6 +128,8 @@ TEST(MirrorSettings, TheResyncRateYieldsToTheAdministratorsAndNoChecksumIsStored
     };
     EXPECT_THAT(text("common { disk {\n# c-min-rate\n} }"), testing::HasSubstr("c-min-rate 30M;"));
     EXPECT_THAT(text("common { disk { c-min-rate 4M; } }"), testing::Not(testing::HasSubstr("c-min-rate")));
+    EXPECT_THAT(text("common { net { ping-timeout 9; } }"), testing::HasSubstr("timeout 5; ko-count 84;"));
+    EXPECT_THAT(text("common { net {\tko-count 1; } }"), testing::Not(testing::HasSubstr("timeout 5; ko-count")));
     EXPECT_THAT(text(""), testing::Not(testing::HasSubstr("verify-alg")));
 }
 

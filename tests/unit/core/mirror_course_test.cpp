@@ -32,7 +32,7 @@ struct Half {
     }
 
     MirrorSight sight = mirrored_primary();
-    MirrorFacts facts{.is_committed = true, .is_owner = true, .has_peer = true, .hears_peer = true, .permit = 6s};
+    MirrorFacts facts{.is_committed = true, .is_owner = true, .has_peer = true, .suspect = 2s, .permit = 6s};
     MirrorCourse course = {};
     Instant now = {};
     bool has_marked = false, has_tested = false;
@@ -82,13 +82,13 @@ TEST(MirrorCourse, APrimaryWithoutMirrorAndMarkIsSuspendedUntilItHasOne) {
         EXPECT_EQ(half.acts_within(1min), Acts{});
         half.sight = primary_beside_failed_disk();
         EXPECT_EQ(half.step().act, MirrorAct::suspend);
-        half.sight.is_suspended = true;
+        half.sight.is_suspended = half.sight.is_suspended_by_keeper = true;
         EXPECT_TRUE(half.step().marks_peer);
         EXPECT_EQ(half.acts_within(1min), Acts{});
         if (gets_mark) half.facts.peers_mark = "new";
         half.sight.is_mirrored = !gets_mark;
         EXPECT_EQ(half.step().act, MirrorAct::resume);
-        half.sight.is_suspended = false;
+        half.sight.is_suspended = half.sight.is_suspended_by_keeper = false;
         EXPECT_EQ(half.acts_within(1min), Acts{});
     }
 }
@@ -100,11 +100,24 @@ TEST(MirrorCourse, AnOwnerWithoutQuorumIsSuspendedTooAndReleasedWithoutProof) {
     EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release});
 }
 
-TEST(MirrorCourse, AnAdministratorsSuspensionOfMirroredHalvesStays) {
+TEST(MirrorCourse, AnAdministratorsSuspensionStaysAlsoWithoutThePeer) {
     Half half;
-    half.sight.is_suspended = true;
+    half.sight.is_suspended = half.sight.is_suspended_by_user = true;
     EXPECT_EQ(half.acts_within(1min), Acts{});
     EXPECT_FALSE(half.has_marked);
+    half.sight.is_connected = half.sight.is_mirrored = false;
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+    EXPECT_TRUE(half.has_marked);
+    half.facts.peers_mark = "new";
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+    half.facts.users_are_killed = true;
+    EXPECT_EQ(half.step().act, MirrorAct::release);
+}
+
+TEST(MirrorCourse, ANewKeeperEndsTheSuspensionOfItsPredecessor) {
+    Half half;
+    half.sight.is_suspended = half.sight.is_suspended_by_keeper = true;
+    EXPECT_EQ(half.step().act, MirrorAct::resume);
 }
 
 TEST(MirrorCourse, ChangesAreDiscardedOnlyWithProofAndACommittedMark) {
@@ -126,8 +139,12 @@ TEST(MirrorCourse, AFormerOwnerDoesNotWaitForDrbdToRefuseIt) {
     EXPECT_EQ(half.acts_within(1min), Acts{});
 }
 
-TEST(MirrorCourse, AStandbyThatIsRefusedAgainAndAgainAsksForAPerson) {
+TEST(MirrorCourse, OnlyASplitThatDrbdReportsAsksForAPerson) {
     Half half{{.has_disk = true, .stands_alone = true}, {.is_committed = true, .is_marked = true, .has_peer = true}};
+    half.acts_within(2h);
+    EXPECT_FALSE(half.course.is_split());
+    EXPECT_EQ(half.acts_within(3s), Acts{MirrorAct::connect});
+    half.sight.reports_split = true;
     EXPECT_EQ(half.acts_within(1min), Acts{MirrorAct::connect});
     EXPECT_TRUE(half.course.is_split());
     EXPECT_EQ(half.acts_within(10min), Acts{});
@@ -200,6 +217,17 @@ TEST(MirrorCourse, AHungStandbyIsGivenUpUnlessTheOwnDiskIsSlowToo) {
     EXPECT_EQ(half.acts_within(1min), Acts{});
     half.sight.is_standbys_fault = true;
     EXPECT_EQ(half.step().act, MirrorAct::disconnect);
+}
+
+TEST(MirrorCourse, WritesDoNotWaitForAStandbyBehindASilentLink) {
+    for (unsigned known = 0; known < 8; ++known) {
+        Half half;
+        half.facts.link_is_silent = (known & 1U) != 0;
+        half.facts.is_committed = (known & 2U) != 0;
+        half.sight.waited_for_any = (known & 4U) != 0 ? 1200ms : 800ms;
+        EXPECT_EQ(half.acts_within(1min).contains(MirrorAct::disconnect), known == 7) << known;
+        EXPECT_EQ(half.course.pace(), StandbyPace::normal) << "the standby's disk is not at fault";
+    }
 }
 
 // One write follows another for 30 s.

@@ -9,6 +9,8 @@
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 namespace clusterd {
@@ -55,9 +57,6 @@ void MirrorKeeper::take(std::string const& line) {
     sight_ = *sight;
     course_.note_sight(sight_);
     std::optional<MirrorAct> const done = sight_.is_answer ? std::exchange(ordered_, std::nullopt) : std::nullopt;
-    auto const note = [this](Severity severity, std::string const& text) {
-        context_.recorder.record({.severity = severity, .message = fmt::format("mirror {}: {}", mirror_, text)});
-    };
     if (done == MirrorAct::test_disk)
         peers_test_(in_large_packets(line));
     else if (done && std::exchange(last_error_, sight_.error) != sight_.error && !last_error_.empty())
@@ -65,6 +64,10 @@ void MirrorKeeper::take(std::string const& line) {
     else if (done == MirrorAct::discard && last_error_.empty())
         note(Severity::info, "this former owner gives up its last writes, none of which was acknowledged");
     follow();
+}
+
+void MirrorKeeper::note(Severity severity, std::string const& text) const {
+    context_.recorder.record({.severity = severity, .message = fmt::format("mirror {}: {}", mirror_, text)});
 }
 
 void MirrorKeeper::follow() {
@@ -81,9 +84,14 @@ void MirrorKeeper::advance() {
     bool const is_settled = !sight_.stands_alone && (!sight_.is_primary || sight_.is_mirrored == facts.peers_mark.empty());
     if (writes_wait || !is_settled) timer_ = context_.loop.at(now + unsettled_mirror_pace, [this] { advance(); });
     MirrorSteps const steps = ordered_ ? MirrorSteps{} : course_.next(now, sight_, facts);
+    if (steps.act == MirrorAct::disconnect && facts.link_is_silent && sight_.is_primary)
+        note(Severity::info, fmt::format("its link between {} is silent, so the writes continue without the other half",
+                                         fmt::join(sight_.addresses, " and ")));
     if (steps.act) order(*steps.act);
     if (steps.tests_standby) test_standby();
-    if (std::vector<Finding> found = describe(*group); std::exchange(findings_, found) != found) findings_changed_();
+    std::vector<Finding> found = describe(*group);
+    if (!sight_.settings_fault.empty()) found.push_back(describe_settings(*group));
+    if (std::exchange(findings_, found) != found) findings_changed_();
     if (writes_wait) context_.order(event::WritesWait{group->name});
     if (steps.marks_peer) give_command(true, name_of(context_.node.spec(), other(context_.self)));
     if (!steps.withdrawn_mark.empty()) give_command(false, steps.withdrawn_mark);
@@ -102,11 +110,21 @@ MirrorFacts MirrorKeeper::facts_of(GroupSpec const& group) const {
             .peers_mark = has_mark && mark->second.node != context_.self ? mark->second.mark : "",
             .is_marked = has_mark && mark->second.node == context_.self,
             .has_peer = post_.has_peer(),
-            .hears_peer = node.hears_peer(),
+            .link_is_silent = sight_.waited_for_any > Duration{} && is_link_silent(),
             .users_are_killed = node.has_leftovers() && guard_stops_all,
             .is_in_maintenance = placed.maintenance_until != 0,
             .gives_up_slow_standby = node.spec().defaults >= Defaults::v0_6,
+            .suspect = node.timing().suspect,
             .permit = node.timing().permit};
+}
+
+// A hand-written resource may use a link without heartbeats.
+bool MirrorKeeper::is_link_silent() const {
+    if (!context_.node.hears_peer()) return true;
+    Status const status = context_.status();
+    return std::ranges::any_of(status.nodes[at(other(context_.self))].links, [this](LinkStatus const& link) {
+        return !link.up && std::ranges::count(sight_.addresses, link.address) > 0;
+    });
 }
 
 void MirrorKeeper::give_command(bool marks, std::string const& to) {
@@ -139,8 +157,26 @@ void MirrorKeeper::test_for_peer(DutyReply const& reply) {
     order(MirrorAct::test_disk);
 }
 
+Finding MirrorKeeper::describe_settings(GroupSpec const& group) const {
+    std::string const& node = name_of(context_.node.spec(), context_.self);
+    return {.cause = Cause::config_advice,
+            .message = fmt::format("DRBD's files on {} have an error, so the mirror {} keeps its last good settings: {}.", node,
+                                   mirror_, sight_.settings_fault),
+            .next = fmt::format("Correct the file. 'drbdadm dump' on {} tests it.", node),
+            .group = group.name,
+            .node = node};
+}
+
 std::vector<Finding> MirrorKeeper::describe(GroupSpec const& group) const {
     Spec const& spec = context_.node.spec();
+    if (sight_.is_primary && sight_.is_suspended_by_user)
+        return {{.cause = Cause::storage_stalled,
+                 .message = fmt::format("Somebody has suspended the writes to the mirror {} on {}.", mirror_,
+                                        name_of(spec, context_.self)),
+                 .next = fmt::format("When they may continue, run there: drbdadm resume-io {}", mirror_),
+                 .group = group.name,
+                 .node = name_of(spec, context_.self),
+                 .fault = FaultKind::writes_suspended}};
     // Every loss of the standby suspends the writes for about a permit.
     if (suspended_since_ < context_.loop.now().mono - (context_.node.timing().permit + std::chrono::seconds(8)))
         return {{.cause = Cause::storage_stalled,
@@ -157,13 +193,14 @@ std::vector<Finding> MirrorKeeper::describe(GroupSpec const& group) const {
     std::string next = fmt::format("See 'dmesg' on {}.", node);
     if (facts_of(group).is_marked)  // Only a mark says which half may be given up.
         next += fmt::format(
-            " After a split brain, back up that half, and then discard its changes on {}: drbdadm connect "
+            " Back up that half, and then discard its changes on {}: drbdadm connect "
             "--discard-my-data {}",
             node, mirror_);
     return {{.cause = Cause::mirror_split,
-             .message = fmt::format("DRBD refuses to connect the halves of {}. The half on {} is kept, because it may have writes "
-                                    "that exist nowhere else.",
-                                    mirror_, node),
+             .message =
+                 fmt::format("DRBD refuses to connect the halves of {}, because both have changed (split brain). The half on {} is "
+                             "kept, because it may have writes that exist nowhere else.",
+                             mirror_, node),
              .next = next,
              .group = group.name}};
 }

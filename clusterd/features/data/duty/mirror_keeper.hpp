@@ -21,10 +21,13 @@ private:
     void start_job();
     void order(MirrorAct act);
     void take(std::string const& line);
+    void note(Severity severity, std::string const& text) const;
     void advance();
     MirrorFacts facts_of(GroupSpec const& group) const;
+    bool is_link_silent() const;
     void give_command(bool marks, std::string const& to);
     void test_standby();
+    Finding describe_settings(GroupSpec const& group) const;
     std::vector<Finding> describe(GroupSpec const& group) const;
 
     DutyContext const& context_;

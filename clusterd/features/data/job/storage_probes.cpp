@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "resources/replication/postgres/formats.hpp"
+#include "resources/storage/drbd_commands.hpp"
 
 #include <fmt/format.h>
 
@@ -29,7 +30,7 @@ constexpr std::uint64_t least_working_space = 32U << 20U;
 std::string mirror_disk_path(std::string const& drbd, std::string const& known) {
     if (std::string link = mirrors::disk_link(drbd); ::access(link.c_str(), F_OK) == 0) return link;
     if (!known.empty()) return known;
-    auto const output = mirrors::try_tool({"drbdadm", "sh-ll-dev", drbd});
+    auto const output = mirrors::try_tool(drbdadm_command(drbd, {"sh-ll-dev"}));
     return output && output->starts_with("/dev/") ? output->substr(0, output->find('\n')) : "";
 }
 

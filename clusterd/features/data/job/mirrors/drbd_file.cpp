@@ -11,15 +11,26 @@
 namespace clusterd::mirrors {
 namespace {
 
-// By default, DRBD copies only 250 KiB a second while the disk is in use. This is about a quarter of a gigabit link.
 // A resource's settings would override the administrator's.
-std::string resync_settings(std::string_view common) {
+bool is_set_in(std::string_view common, std::string_view name) {
     std::string own;
-    for (std::string_view const line : split_lines(common)) own += line.substr(0, line.find('#'));
+    for (std::string_view const line : split_lines(common)) own += fmt::format("{} ", line.substr(0, line.find('#')));
+    std::ranges::replace_if(own, [](char each) { return each == '{' || each == ';'; }, ' ');
+    return std::ranges::count(split_blanks(own), name) > 0;
+}
+
+// By default, DRBD copies only 250 KiB a second while the disk is in use. This is about a quarter of a gigabit link.
+std::string resync_settings(std::string_view common) {
     std::string settings;
     for (auto const& [name, value] : {std::pair("c-min-rate", "30M"), std::pair("c-fill-target", "1M")})
-        if (own.find(name) == std::string::npos) settings += fmt::format(" {} {};", name, value);
+        if (!is_set_in(common, name)) settings += fmt::format(" {} {};", name, value);
     return settings;
+}
+
+// To close a connection whose buffer is full, DRBD 8.4 waits up to three times for `timeout`, which is 6 s by default. The product
+// of the two is how long it waits for a living peer's disk, and stays at the default of 42 s.
+std::string timeout_settings(std::string_view common) {
+    return is_set_in(common, "timeout") || is_set_in(common, "ko-count") ? "" : " timeout 5; ko-count 84;";
 }
 
 }  // namespace
@@ -66,7 +77,7 @@ resource "{name}" {{
   meta-disk internal;
   disk {{{disk_fencing}{rates} }}
   net {{
-    protocol C;{net_fencing}
+    protocol C;{net_fencing}{timeouts}
     ping-int 1;
     ping-timeout {ping};
     socket-check-timeout 5;
@@ -81,8 +92,8 @@ resource "{name}" {{
 )",
         fmt::arg("name", record.name), fmt::arg("number", record.number), fmt::arg("disk", disk_link(record.name)),
         fmt::arg("disk_fencing", machine.version_9 ? "" : fencing), fmt::arg("net_fencing", machine.version_9 ? fencing : ""),
-        fmt::arg("rates", rates), fmt::arg("ping", ping_tenths), fmt::arg("secret", record.secret),
-        fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
+        fmt::arg("rates", rates), fmt::arg("timeouts", timeout_settings(machine.common)), fmt::arg("ping", ping_tenths),
+        fmt::arg("secret", record.secret), fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
         fmt::arg("clusterctl", machine.clusterctl), fmt::arg("host", machine.host_name), fmt::arg("own", endpoint(link.own)),
         fmt::arg("peer", endpoint(link.peer)), fmt::arg("own_id", node_id(own_node_id(record))),
         fmt::arg("peer_id", node_id(1 - own_node_id(record))));

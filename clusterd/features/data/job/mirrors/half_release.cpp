@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/replication/detached_work.hpp"
+#include "resources/storage/drbd_commands.hpp"
 
 #include <fmt/format.h>
 
@@ -55,10 +56,6 @@ std::vector<std::string> mounts_on_mirror(MirrorState const& state) {
 
 }  // namespace
 
-void suspend_writes(MirrorState const& state) {
-    for (std::uint32_t const volume : state.minors) run_tool({"drbdsetup", "suspend-io", std::to_string(volume)});
-}
-
 void resume_writes(MirrorState const& state) {
     for (std::uint32_t const volume : state.minors) run_tool({"drbdsetup", "resume-io", std::to_string(volume)});
 }
@@ -99,7 +96,8 @@ void HalfRelease::advance(MirrorState const& state) {
     if (released_ && (state.primary || state.has_met_peer())) remove_release_record(paths_.released, released_);
     if (!releasing_ || !state.there) return;
     if (state.primary) {
-        (void)try_tool({"drbdadm", "secondary", mirror_});  // It fails until the guard has unmounted the filesystem.
+        // This fails until the guard has unmounted the filesystem.
+        for (auto const& command : role_commands(mirror_, state, "secondary")) (void)try_tool(command);
         return;
     }
     if (!state.has_disk()) return;

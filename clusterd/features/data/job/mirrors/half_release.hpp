@@ -10,8 +10,7 @@
 
 namespace clusterd::mirrors {
 
-// These throw std::runtime_error.
-void suspend_writes(MirrorState const& state);
+// It throws std::runtime_error.
 void resume_writes(MirrorState const& state);
 
 class HalfRelease {

@@ -7,6 +7,7 @@
 #include "clusterd/features/data/job/mirrors/logical_volume.hpp"
 #include "clusterd/features/data/job/mirrors/position_job.hpp"
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
+#include "clusterd/features/data/job/mirrors/settings_refresh.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/data/job/mirrors/verification.hpp"
 #include "clusterd/platform/machine/drbd_module.hpp"
@@ -14,9 +15,12 @@
 #include "clusterd/platform/os/systemctl.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/storage/drbd_commands.hpp"
+#include "resources/storage/last_good_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sys/stat.h>
 #include <sys/utsname.h>
@@ -26,8 +30,6 @@
 
 namespace clusterd::mirrors {
 namespace {
-
-constexpr char const* drbd_directory = "/etc/drbd.d/";
 
 // A plan is made before the tools are installed. Without them, nothing can be said about a device that exists.
 void load_drbd(bool is_for_plan = false) {
@@ -57,11 +59,13 @@ std::string shutdown_unit(std::string const& mirror) {
 // the primary would not have this copy marked as outdated. The command fails if the unit exists already.
 void stop_mirror_at_shutdown(MirrorRecord const& record) {
     if (!systemctl::is_available()) return;
+    std::vector<std::string> disconnect = drbdadm_command(record.name, {"disconnect", "--force"});
+    disconnect.front() = find_program("drbdadm");
     (void)try_tool({"systemd-run", "--no-block", "--collect", "--unit", shutdown_unit(record.name), "--description",
                     "The file of the mirror " + record.name, "--remain-after-exit", "--property=Before=clusterd.service",
                     "--property=After=network.target", "--property=IgnoreOnIsolate=yes",
                     "--property=RequiresMountsFor=" + record.disk,
-                    fmt::format("--property=ExecStop=-{} disconnect --force {}", find_program("drbdadm"), record.name),
+                    fmt::format("--property=ExecStop=-{}", fmt::join(disconnect, " ")),
                     fmt::format("--property=ExecStop=-{} down {}", find_program("drbdsetup"), record.name), "true"});
 }
 
@@ -169,7 +173,7 @@ private:
             reply.disk.bytes = bytes_of_drbd_device(*stored_);
             reply.disk.sector_bytes = number_in_file(fmt::format("/sys/block/drbd{}/queue/logical_block_size", stored_->number));
         }
-        if (auto const dump = try_tool({"drbdadm", "dump", "all"})) note_used_by_drbd(*dump, reply);
+        if (auto const dump = try_tool({"drbdadm", "-d", "dump", "all"})) note_used_by_drbd(*dump, reply);
         std::error_code absent;
         for (std::string_view const folder : {std::string_view(drbd_directory), mirror_files_directory})
             for (auto const& file : std::filesystem::directory_iterator(folder, absent))
@@ -248,7 +252,7 @@ private:
         if (has_file() && request_.overwrite == MirrorOverwrite::nothing) stored_->file_bytes = file_size();
         store_record();
         write_drbd_file();
-        run_tool({"drbdadm", "dump", name_});  // An error in any of DRBD's files should appear before the disk is touched.
+        run_tool({"drbdadm", "-d", "dump", name_});  // An error in any of DRBD's files should appear before the disk is touched.
         if (!record.mount.empty()) std::filesystem::create_directories(record.mount);
         if (is_group_volume()) std::filesystem::permissions(mirror_mounts_directory, std::filesystem::perms::owner_all);
         if (request_.overwrite == MirrorOverwrite::everything) record.file_bytes ? create_file() : erase_and_format();
@@ -299,9 +303,10 @@ private:
     // Returns whether the file has changed.
     bool write_drbd_file(bool with_fencing = true) const {
         std::string const text = drbd_file_text(*stored_, request_.surroundings, this_machine(), with_fencing);
-        if (read_inspected_file(drbd_path_) == text) return false;
-        value_or_throw(os::replace_file(drbd_path_, text));
-        return true;
+        bool const has_changed = read_inspected_file(drbd_path_) != text;
+        if (has_changed) value_or_throw(os::replace_file(drbd_path_, text));
+        refresh_settings(name_, Refresh::awaited);
+        return has_changed;
     }
 
     // The metadata decides. It differs if the mirror came to DRBD 9 after a renumbering. The record keeps the ID for a new disk.
@@ -351,7 +356,7 @@ private:
         MirrorState const now = state();
         if (!has_disk(now)) return {};
         if (now.primary && !now.mirrored()) return {.disk_state = now.disk, .went_backwards = true};
-        run_with_retries({"drbdadm", "detach", name_});
+        run_with_retries(drbdadm_command(name_, {"detach"}));
         std::filesystem::remove(link_);
         return {.error = why_not_current(), .went_backwards = true};
     }
@@ -373,9 +378,8 @@ private:
             adopt_node_id_of_disk();
             write_drbd_file();
         }
-        run_with_retries({"drbdadm", "adjust", name_});
-        // Without its address, DRBD gives up connecting and reports no error.
-        check_can_listen(link_in_use(*stored_, request_.surroundings).own, 0);
+        // Without its address, DRBD gives up connecting and reports no error. The keeper connects it later.
+        run_with_retries(drbdadm_command(name_, {"adjust"}));
     }
 
     void make_source() const {
@@ -389,7 +393,7 @@ private:
 
     void set_fencing(bool with_fencing) const {
         write_drbd_file(with_fencing);
-        run_with_retries({"drbdadm", "adjust", name_});
+        run_with_retries(drbdadm_command(name_, {"adjust"}));
     }
 
     // Two new files hold only zeros, so they are equal without a synchronisation, and the filesystem need not zero anything.
@@ -458,6 +462,7 @@ private:
         std::filesystem::remove(link_);
         std::filesystem::remove(verification_note(name_));
         std::filesystem::remove(drbd_path_);
+        std::filesystem::remove(last_good_settings_path(name_));
         std::filesystem::remove(record_path_);
         value_or_throw(os::sync_directory_of(record_path_));
     }

@@ -81,6 +81,10 @@ void check_can_listen(std::string const& address, std::uint16_t port) {
     if (error != 0) throw std::runtime_error(fmt::format("DRBD cannot listen on {}: {}", address, errno_text(error)));
 }
 
+bool has_own_address(std::string const& address) {
+    return try_endpoint(address, 0, ::bind) != EADDRNOTAVAIL;
+}
+
 void check_peer_port(std::string const& address, std::uint16_t port) {
     int const error = try_endpoint(address, port, ::connect);
     if (error != 0 && error != ECONNREFUSED)

@@ -11,6 +11,7 @@ void check_mount_point(std::string const& mount);
 // The address exists on this node, and the port is free. Port 0 is always free.
 void check_can_listen(std::string const& address, std::uint16_t port);
 // It notices a firewall that drops packets, but not one that answers like a closed port.
+bool has_own_address(std::string const& address);
 void check_peer_port(std::string const& address, std::uint16_t port);
 // For a mirror's file outside the usual folder: the directory must exist, and only root may be able to change the path.
 void check_chosen_directory(std::string const& file);

@@ -1,9 +1,11 @@
 #include "clusterd/features/data/job/mirrors/verification.hpp"
 
+#include "clusterd/features/data/job/mirrors/settings_refresh.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/storage/drbd_commands.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <filesystem>
@@ -22,17 +24,18 @@ bool shows_checksum(std::vector<std::string> const& command) {
 }
 
 bool has_configured_checksum(std::string const& mirror) {
-    return shows_checksum({"drbdadm", "-d", "dump", mirror});
+    refresh_settings(mirror, Refresh::awaited);
+    return shows_checksum(drbdadm_command(mirror, {"-d", "dump"}));
 }
 
 // Returns whether there was anything to do. A connection takes its settings from DRBD's files.
 bool remove_checksum(std::string const& mirror, MirrorState const& state) {
     if (state.connection == "StandAlone") {
-        run_tool({"drbdadm", "connect", mirror});
+        run_tool(drbdadm_command(mirror, {"connect"}));
         return true;
     }
     if (!shows_checksum({"drbdsetup", "show", mirror}) || has_configured_checksum(mirror)) return false;
-    run_tool({"drbdadm", "--", "--verify-alg=", "net-options", mirror});
+    run_tool(drbdadm_command(mirror, {"--", "--verify-alg=", "net-options"}));
     return true;
 }
 
@@ -57,8 +60,8 @@ void expect_verification(std::string const& mirror, bool is_hand_written) {
 // DRBD passes a new checksum on to a connected peer. Without a start, it would continue an interrupted verification.
 void begin_verification(std::string const& mirror) {
     if (!std::filesystem::exists(verification_note(mirror))) throw std::runtime_error("no verification was prepared");
-    if (!has_configured_checksum(mirror)) run_tool({"drbdadm", "--", "--verify-alg=sha256", "net-options", mirror});
-    run_tool({"drbdadm", "--", "--start=0", "verify", mirror});
+    if (!has_configured_checksum(mirror)) run_tool(drbdadm_command(mirror, {"--", "--verify-alg=sha256", "net-options"}));
+    run_tool(drbdadm_command(mirror, {"--", "--start=0", "verify"}));
 }
 
 std::optional<MirrorVerification> follow_verification(std::string const& mirror, bool is_hand_written) {

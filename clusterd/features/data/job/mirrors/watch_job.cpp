@@ -1,12 +1,18 @@
 #include "clusterd/core/copies/standby_cost.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/half_release.hpp"
+#include "clusterd/features/data/job/mirrors/own_suspension.hpp"
+#include "clusterd/features/data/job/mirrors/preconditions.hpp"
+#include "clusterd/features/data/job/mirrors/settings_refresh.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/data/job/storage_probes.hpp"
 #include "clusterd/features/data/model/messages/mirror_watch.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/storage/drbd_commands.hpp"
+
+#include <fmt/ranges.h>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -20,8 +26,9 @@ namespace {
 constexpr unsigned drbd_major_number = 147;
 constexpr Duration write_sample_pace = std::chrono::milliseconds(200);
 constexpr Duration unsettled_look_pace = std::chrono::seconds(1), settled_look_pace = std::chrono::seconds(10);
+constexpr Duration settings_refresh_pace = std::chrono::minutes(1);
 
-// `drbdsetup events2` prints a line for each change. The lines only say when to look.
+// `drbdsetup events2` prints a line for each change. The lines say when to look. Only a split brain leaves no trace in the state.
 class DrbdEvents {
 public:
     int fd() const { return output_ ? output_.get() : -1; }
@@ -42,21 +49,32 @@ public:
     // Call it when fd() is readable.
     bool has_news() {
         std::array<char, 16384> lines{};
-        if (::read(fd(), lines.data(), lines.size()) > 0) return true;
+        if (ssize_t const length = ::read(fd(), lines.data(), lines.size()); length > 0) {
+            constexpr std::string_view report = " helper:split-brain\n";
+            unsearched_.append(lines.data(), static_cast<std::size_t>(length));
+            has_seen_split_ = has_seen_split_ || unsearched_.find(report) != std::string::npos;
+            unsearched_.erase(0, unsearched_.size() - std::min(unsearched_.size(), report.size() - 1));
+            return true;
+        }
         output_.reset();
         process_ = {};
         return false;
     }
 
+    bool has_seen_split() const { return has_seen_split_; }
+    void forget_split() { has_seen_split_ = false; }
+
 private:
     UniqueFd output_;
     os::ChildProcess process_;
+    std::string unsearched_;  // A read may end within a line.
+    bool has_seen_split_ = false;
 };
 
 class MirrorWatch {
 public:
     MirrorWatch(JobChannel& channel, MirrorOrder const& first)
-        : channel_(channel), mirror_(first.mirror), release_(first.mirror, first.state_directory) {
+        : channel_(channel), mirror_(first.mirror), release_(first.mirror, first.state_directory), suspension_(first.mirror) {
         obey(first.act);
     }
 
@@ -82,10 +100,19 @@ private:
         state_ = ::access("/proc/drbd", F_OK) == 0 ? state_of_mirror(mirror_) : MirrorState{};
         looked_ = boot_now();
         release_.advance(state_);
+        suspension_.follow(state_);
+        if (state_.there) follow_settings();
         if (sends_writes()) return;
         cost_ = {};
         waiting_since_ = forever;
-        waited_ = {};
+        waited_ = waited_for_any_ = {};
+    }
+
+    void follow_settings() {
+        bool const is_due = refreshed_ < looked_ - settings_refresh_pace && !state_.frozen;
+        if (is_due) refreshed_ = looked_;
+        settings_ = refresh_settings(mirror_, is_due ? Refresh::always : Refresh::if_changed);
+        register_settings(mirror_, state_.minors, settings_);
     }
 
     // DRBD is asked whom the writes wait for only when the kernel's counters have stood still.
@@ -105,22 +132,29 @@ private:
         bool const is_long = waited >= StandbyCost::shortest_wait;
         bool const is_own = waited > Duration{} && state_of_mirror(mirror_).pending_on_own_disk > 0;
         cost_.sample(now, waited, is_own);
-        waited_ = is_long && !is_own ? waited : Duration{};
+        waited_for_any_ = is_long ? waited : Duration{};
+        waited_ = is_own ? Duration{} : waited_for_any_;
     }
 
     MirrorSight sight() const {
         return {.is_primary = state_.primary,
                 .is_suspended = state_.frozen,
+                .is_suspended_by_keeper = suspension_.lasts(),
+                .is_suspended_by_user = state_.frozen_by_command && !suspension_.lasts(),
                 .has_disk = state_.has_disk(),
                 .has_current_disk = state_.disk == "UpToDate",
                 .stands_alone = state_.there && (state_.connection == "StandAlone" || state_.connection.empty()),
                 .is_connected = state_.has_met_peer(),
                 .is_mirrored = state_.mirrored(),
+                .reports_split = events_.has_seen_split(),
                 .is_being_released = release_.lasts(),
                 .has_proof = release_.has_proof(state_),
                 .waited = waited_,
+                .waited_for_any = waited_for_any_,
                 .is_standbys_fault = cost_.is_standbys_fault(),
-                .is_too_slow = cost_.is_too_high()};
+                .is_too_slow = cost_.is_too_high(),
+                .settings_fault = settings_.fault,
+                .addresses = settings_.addresses};
     }
 
     void obey(MirrorAct act) {
@@ -142,22 +176,31 @@ private:
             case MirrorAct::look:
                 return;
             case MirrorAct::suspend:
-                return suspend_writes(state_);
+                return suspension_.begin(state_);
             case MirrorAct::resume:
                 return resume_writes(state_);
             case MirrorAct::release:
             case MirrorAct::release_with_proof:
                 return release_.begin(act == MirrorAct::release_with_proof);
             case MirrorAct::disconnect:
-                return run_tool({"drbdadm", "disconnect", "--force", mirror_});
+                return run_tool(drbdadm_command(mirror_, {"disconnect", "--force"}));
             case MirrorAct::connect:
-                return run_tool({"drbdadm", "connect", mirror_});
+                return connect({"connect"});
             case MirrorAct::discard:
                 if (!release_.has_proof(state_of_mirror(mirror_))) throw std::runtime_error("this node's half has changed");
-                return run_tool({"drbdadm", "connect", "--discard-my-data", mirror_});
+                return connect({"connect", "--discard-my-data"});
             case MirrorAct::test_disk:
                 return test_disk();
         }
+    }
+
+    // Without its address, DRBD would log the attempt and give up at once.
+    void connect(std::vector<std::string> const& words) {
+        events_.forget_split();
+        if (!settings_.addresses.empty() && std::ranges::none_of(settings_.addresses, has_own_address))
+            throw std::runtime_error(fmt::format("it connects when its link between {} has its address on this node again",
+                                                 fmt::join(settings_.addresses, " and ")));
+        run_tool(drbdadm_command(mirror_, words));
     }
 
     void test_disk() const {
@@ -170,16 +213,18 @@ private:
     JobChannel& channel_;
     std::string const mirror_;
     HalfRelease release_;
+    OwnSuspension suspension_;
     DrbdEvents events_;
+    SettingsInUse settings_;
     MirrorState state_;
     MirrorSight told_;
-    Instant looked_ = long_ago;
+    Instant looked_ = long_ago, refreshed_ = long_ago;
     bool has_just_changed_ = false;  // The last of several quick changes may come without a line.
 
     DiskCounters counters_;
     StandbyCost cost_;
     Instant sampled_ = long_ago, waiting_since_ = forever;
-    Duration waited_{};
+    Duration waited_{}, waited_for_any_{};
 };
 
 }  // namespace

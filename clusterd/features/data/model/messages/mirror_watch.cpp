@@ -8,7 +8,13 @@ BOOST_DESCRIBE_ENUM(MirrorAct, look, resume, release, release_with_proof, discon
 BOOST_DESCRIBE_STRUCT(MirrorOrder, (), (mirror, state_directory, act))
 BOOST_DESCRIBE_STRUCT(MirrorSight, (),
                       (is_answer, error, is_primary, is_suspended, has_disk, has_current_disk, stands_alone, is_connected,
-                       is_mirrored, is_being_released, has_proof, waited, is_standbys_fault, is_too_slow))
+                       is_mirrored, is_being_released, has_proof, waited, is_standbys_fault, is_too_slow, is_suspended_by_keeper,
+                       is_suspended_by_user, reports_split, settings_fault, addresses, waited_for_any))
+
+// The answer to a test of the standby's disk is a sight, and that of version 0.6.0 lacks these.
+template <>
+inline constexpr std::string_view json_fields::null_when_empty<MirrorSight> =
+    " is_suspended_by_keeper is_suspended_by_user reports_split settings_fault addresses waited_for_any_us ";
 
 std::string mirror_json(MirrorOrder const& order) {
     return json_fields::write(json_fields::object_of(order));

@@ -27,6 +27,7 @@ void mount_without_mirror(ResourceSpec const& mirror, ResourceSpec const& filesy
     Attributes const given(filesystem.attributes);
     std::string const point = given.text("mount");
     (void)mirrors::try_tool({"drbdsetup", "down", record.name});
+    std::filesystem::remove(mirror_file(mirror, ".last-good"));
     if (std::filesystem::exists(mirror_file(mirror, ".res")))
         std::filesystem::rename(mirror_file(mirror, ".res"), mirror_file(mirror, ".standalone"));
     lift_seal_of_mount_point(point);
