@@ -9,11 +9,13 @@ from scenarios.matrix.service_sites import SERVICE_SITES
 from scenarios.matrix.sites import SITES
 
 REGULAR = {
-    "recommended": """cable/owner cable/standby cable/both short-cable/owner power-cut/owner power-cut/standby power-cut/both
-        power-cut/vote reboot/owner renamed-peer/standby freeze/owner freeze/standby deaf/owner mute/owner link/both
-        heartbeat-port/standby sync-port/standby mirror-port/standby witness-port/owner large-packets/both slow-disk/standby
+    "recommended": """cable/owner cable/standby one-cable/owner one-cable/standby direct-cable/standby direct-link/standby
+        direct-cable-in-resync/standby one-cable-in-resync/standby cable-in-growth/owner direct-cable-in-growth/standby
+        power-cut/owner power-cut/standby power-cut/both power-cut/vote reboot/owner renamed-peer/standby freeze/owner
+        freeze/standby heartbeat-port/standby sync-port/standby mirror-port/standby witness-port/owner slow-disk/standby
         hung-disk/standby hung-disk/owner failing-disk/standby full-disk/standby killed/owner restarted/standby reloaded/both
         open-key-reload/owner drbd-disconnect/owner""",
+    "one-link": "cable/owner cable/both short-cable/owner deaf/owner mute/owner link/both large-packets/both",
     "classic": """power-cut/owner power-cut/both reboot/standby freeze/owner one-cable/owner cable/owner drop/owner link/both
         sync-port/standby large-packets/both hung-disk/vote failing-disk/vote failing-disk/owner hung-disk/standby killed/owner
         full-disk/owner""",
@@ -23,7 +25,7 @@ REGULAR = {
 }
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
-SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect")
+SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect", *(name for name in FAULTS if "-in-" in name))
 
 
 @dataclasses.dataclass(frozen=True)

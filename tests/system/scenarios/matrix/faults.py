@@ -7,7 +7,8 @@ import time
 from collections.abc import Callable
 
 from harness.network import THIRD, ip, switch_drops
-from scenarios.matrix.sites import GROUP, SITES
+from scenarios.matrix.sites import GROUP, MIRROR_FILE, SITES, VOLUME
+from tools import wait_for
 
 EITHER, NODES, ALL = ("owner", "standby"), ("owner", "standby", "both"), ("owner", "standby", "both", "vote")
 
@@ -35,15 +36,17 @@ def freeze(site, machine):
 
 
 @contextlib.contextmanager
-def cable(_site, machine, which=slice(None)):
-    """User-Mode Linux does not notice the missing carrier."""
+def cable(site, machine, which=slice(None)):
+    """User-Mode Linux notices a missing carrier only on the direct cable."""
     def plug(is_in):
         ip(*(f"link set {port} {'up' if is_in else 'down'}" for port in machine.ports()[which]))
         if hasattr(getattr(machine, "emulator", None), "tell"):
             machine.emulator.tell(f"set_link virtio-net-pci.0 {'on' if is_in else 'off'}")
-    plug(False)
-    yield
-    plug(True)
+    is_direct = site.direct_cable and machine.switches[which][-1] == "direct"
+    with site.direct_cable.without_carrier() if is_direct else contextlib.nullcontext():
+        plug(False)
+        yield
+        plug(True)
 
 
 @contextlib.contextmanager
@@ -51,6 +54,11 @@ def drop(_site, machine, sent=("",), received=("",)):
     with switch_drops(*(f'iifname "{machine.name}*" {match}' for match in sent), hook="prerouting"), \
          switch_drops(*(f'oifname "{machine.name}*" {match}' for match in received), hook="postrouting"):
         yield
+
+
+def direct_link(_site, machine):
+    """It keeps its carrier."""
+    return switch_drops(f"iifname {machine.ports()[1]}", f"oifname {machine.ports()[1]}")
 
 
 def between_nodes(site, machine, match=""):
@@ -118,6 +126,27 @@ def drbd_disconnected(_site, machine):
     yield
 
 
+@contextlib.contextmanager
+def in_resync(site, machine, fault):
+    """The target is the standby. Its copy is slowed down, so that the fault comes in time."""
+    machine.sh("drbdsetup disk-options 0 --c-max-rate=1M")
+    site.pair.other(machine).sh(f"drbdadm disconnect --force all; dd if=/dev/zero of={VOLUME}/behind bs=1M count=24 oflag=direct")
+    wait_for("the resynchronisation", lambda: "SyncTarget" in machine.sh("cat /proc/drbd"), 60, 0.3)
+    with fault(site, machine):
+        yield
+    wait_for("the standby", lambda: machine.sh("drbdsetup disk-options 0 --c-max-rate=100M; echo done"), 60, 1)
+
+
+@contextlib.contextmanager
+def in_growth(site, machine, fault):
+    """It strikes when the target's half has been enlarged, which is just before DRBD moves its metadata."""
+    size = int(machine.sh(f"stat -c %s {MIRROR_FILE}"))
+    machine.sh(f"systemd-run --collect clusterctl grow notes-volume-disk --size {(size >> 20) + 64}M --yes; "
+               f"timeout 60 sh -c 'while test $(stat -c %s {MIRROR_FILE}) = {size}; do sleep 0.05; done'")
+    with fault(site, machine):
+        yield
+
+
 @dataclasses.dataclass(frozen=True)
 class Fault:
     strike: Callable
@@ -136,7 +165,10 @@ def variant(function, **arguments):
     return functools.partial(function, **arguments)
 
 
-SHORT, WITH_WITNESS = 1 / 3, ("recommended", "containers")
+SHORT, CABLED = 1 / 3, ("recommended",)
+MIRRORED = (*CABLED, "one-link")
+WITH_WITNESS = (*MIRRORED, "containers")
+one_cable, direct_cable = variant(cable, which=slice(1)), variant(cable, which=slice(1, 2))
 # A link that half works is struck for longer than a copy's max-loss.
 FAULTS = {
     "power-cut": Fault(power_cut, permits=2),
@@ -145,7 +177,14 @@ FAULTS = {
     "freeze": Fault(freeze),
     "short-cable": Fault(cable, permits=SHORT),
     "cable": Fault(cable, permits=1, seconds=10),
-    "one-cable": Fault(variant(cable, which=slice(1)), EITHER, pairs=("classic",)),
+    "one-cable": Fault(one_cable, EITHER, pairs=(*CABLED, "classic")),
+    "direct-cable": Fault(direct_cable, ("standby",), "copy", seconds=30, pairs=CABLED),
+    "direct-link": Fault(direct_link, ("standby",), "copy", pairs=CABLED),
+    "one-cable-in-resync": Fault(variant(in_resync, fault=one_cable), ("standby",), permits=2, pairs=CABLED),
+    "direct-cable-in-resync": Fault(variant(in_resync, fault=direct_cable), ("standby",), "copy", permits=2, pairs=CABLED),
+    "cable-in-growth": Fault(variant(in_growth, fault=cable), EITHER, permits=2, pairs=MIRRORED),
+    "one-cable-in-growth": Fault(variant(in_growth, fault=one_cable), EITHER, permits=2, pairs=CABLED),
+    "direct-cable-in-growth": Fault(variant(in_growth, fault=direct_cable), ("standby",), "copy", permits=2, pairs=CABLED),
     "short-drop": Fault(drop, permits=SHORT),
     "drop": Fault(drop),
     "deaf": Fault(variant(drop, sent=()), (*EITHER, "vote")),
@@ -155,7 +194,7 @@ FAULTS = {
     "sync-port": Fault(closed("tcp", 7780), EITHER, "link", seconds=40),
     "sync-port-reload": Fault(reload_behind_firewall, EITHER, "link", seconds=40),
     "witness-port": Fault(closed("tcp", 7781), (*EITHER, "vote"), "vote", pairs=WITH_WITNESS),
-    "mirror-port": Fault(closed("tcp", 7789), EITHER, "copy", pairs=("recommended",)),
+    "mirror-port": Fault(closed("tcp", 7789), EITHER, "copy", pairs=MIRRORED),
     "database-port": Fault(closed("tcp", 5432), EITHER, "copy", pairs=("containers",)),
     "large-packets": Fault(large_packets, ALL, "link", seconds=40),
     "slow-disk": Fault(variant(disk, mode="slow 1000"), seconds=45, recovery_s=120),
@@ -166,6 +205,6 @@ FAULTS = {
     "restarted": Fault(variant(daemon, order="restart"), takes="copy", permits=1),
     "reloaded": Fault(variant(daemon, order="reload"), NODES, "", permits=2),
     "open-key-reload": Fault(reload_with_open_key, ("owner",), "", permits=2),
-    "renamed-peer": Fault(reboot_beside_renamed_peer, ("standby",), permits=1, pairs=("recommended",)),
-    "drbd-disconnect": Fault(drbd_disconnected, ("owner",), "copy", permits=1, pairs=("recommended",)),
+    "renamed-peer": Fault(reboot_beside_renamed_peer, ("standby",), permits=1, pairs=MIRRORED),
+    "drbd-disconnect": Fault(drbd_disconnected, ("owner",), "copy", permits=1, pairs=MIRRORED),
 }

@@ -27,7 +27,7 @@ def on(name, *values, suffix=""):
 
 
 HALVES = [on("recommended", slice(half, None, 2), suffix=f"-{half + 1}") for half in range(2)]
-SHARES = pytest.mark.parametrize("name, share", [*HALVES, on("classic", slice(None)), on("containers", slice(None))])
+SHARES = [*HALVES, on("classic", slice(None)), on("containers", slice(None))]
 
 
 def summary(cell, result):
@@ -78,12 +78,12 @@ class Run:
                 return
 
 
-@SHARES
+@pytest.mark.parametrize("name, share", [*SHARES, on("one-link", slice(None))])
 def test_regular(request, bin_dir, name, share):
     Run(request, bin_dir, continues=True).play(regular_cells(name)[share])
 
 
-@SHARES
+@pytest.mark.parametrize("name, share", SHARES)
 def test_others(request, bin_dir, name, share):
     Run(request, bin_dir, continues=True).play([cell for cell in all_cells(name) if cell not in regular_cells(name)][share])
 

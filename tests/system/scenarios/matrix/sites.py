@@ -1,7 +1,8 @@
-"""The three reference pairs. Each has the group "notes", and clients that write to it."""
+"""The reference pairs. Each has the group "notes", and clients that write to it."""
 import dataclasses
 
 from harness import classic_pair
+from harness.direct_cable import DirectCable, direct_address
 from harness.network import SERVICE
 from harness.protect_steps import patiently
 from harness.votes import QUORUM
@@ -9,12 +10,13 @@ from scenarios.matrix.clients import Client, ShareClient, install_application, r
 from tools import LabError
 
 GROUP = "notes"
+VOLUME, MIRROR_FILE = "/var/lib/clusterd-data/volumes/notes-volume", "/var/lib/clusterd-data/mirrors/notes-volume.img"
 ACCOUNT = "User=notes\nStateDirectory=notes"
 
 
 class Site:
     """`vote` is the witness's machine, or None for a quorum disk. Each machine has one disk for its system and its data."""
-    permit_s, vote = 6, None
+    permit_s, vote, direct_cable = 6, None, None
 
     def __init__(self, pair):
         self.pair, self.unguarded = pair, []  # The periods in which a kernel that lacks the address gate has resumed.
@@ -95,6 +97,19 @@ class Recommended(Site):
             raise LabError(f"DRBD reports {states}")
 
 
+class WithDirectCable(Recommended):
+    """`setup` finds the second cable, and puts the mirror on it."""
+
+    def build(self):
+        self.direct_cable = DirectCable(self.pair)
+        clients = super().build()
+        assert direct_address(self.pair.alpha) in self.pair.alpha.sh("cat /etc/drbd.d/*.res"), "the mirror is not on the cable"
+        return clients
+
+    def plug_in(self, node):
+        self.direct_cable.plug_in(node)
+
+
 class Containers(Site):
     options = {"release": "bare", "installed": ("python3", "python3-psycopg2", "postgresql")}
 
@@ -155,4 +170,4 @@ class Classic(Site):
                 raise LabError(f"{first} has written to the disk that {holder} had reserved")
 
 
-SITES = {"recommended": Recommended, "classic": Classic, "containers": Containers}
+SITES = {"recommended": WithDirectCable, "one-link": Recommended, "classic": Classic, "containers": Containers}

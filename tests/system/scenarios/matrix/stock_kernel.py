@@ -37,4 +37,4 @@ class OnLvm(Recommended):
 @pytest.mark.pair(**Recommended.options | {"machines": "qemu", "installed": ("python3", "lvm2")})
 def test_stock_kernel(request, bin_dir):
     blows = ("cable/owner", "hung-disk/owner", "hung-disk/standby", "freeze/owner")
-    Run(request, bin_dir, continues=False).play([Cell.named(f"recommended/{blow}") for blow in blows], OnLvm)
+    Run(request, bin_dir, continues=False).play([Cell.named(f"one-link/{blow}") for blow in blows], OnLvm)
