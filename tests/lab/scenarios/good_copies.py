@@ -1,6 +1,7 @@
 """The good copy of a directory survives a blackout and a restored backup."""
 from copied_data.backups import back_up, black_out, unpack_backup, use_copy
 from copied_data.plain_files import FilesPair
+from replication.pair import status_of
 from runner import scenario
 
 
@@ -31,6 +32,7 @@ def restore_owner_after_blackout(run, pair, before_start=lambda: None):
     before_start()
     for node in pair.nodes:
         node.start()
+    pair.wait("the nodes to join", lambda: all(status_of(node)["role"] == "joined" for node in pair.nodes))
     pair.wait("a question or a start", lambda: pair.findings(run.beta, "copy-unknown") or pair.group(run.beta)["state"] == "online")
     assert run.alpha.ctl("online", "app", "--timeout", "3s").returncode != 0, "the group has started without a choice"
     pair.await_finding(run.beta, "copy-unknown")
