@@ -253,6 +253,9 @@ void Replica::use_links(LinkSet const& set) {
 void Replica::use_timing(Timing const& timing) {
     impl_->channel.use_timing(timing);
 }
+void Replica::heard_peer() {
+    impl_->channel.heard_peer();
+}
 bool Replica::test_link(int link) {
     return impl_->channel.test_link(link);
 }

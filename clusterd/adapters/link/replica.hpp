@@ -40,6 +40,7 @@ public:
     void use_links(LinkSet const& set);
     void use_timing(Timing const& timing);
     bool test_link(int link);
+    void heard_peer();
     void use_keys(KeyRing const& cluster_keys);
     bool up() const;
     SyncInfo info() const;

@@ -76,6 +76,8 @@ struct SyncChannel::Impl : Session::Owner {
     SyncInfo info;
     Instant failing_since = forever;  // Connecting has failed since then, although heartbeats arrive.
     Instant large_frame_sent = forever;  // The first one of the current session.
+    Instant peer_heard = long_ago, heard_steadily_since = forever;  // On any link.
+    bool link_had_heartbeats = false;                               // During the current session.
     struct Stalls {                   // Consecutive sessions with the same peer that ended early while their link carried heartbeats.
         int count = 0;
         int link = 0;
@@ -284,6 +286,16 @@ struct SyncChannel::Impl : Session::Owner {
         begin(std::move(fd), static_cast<int>(i), true);
     }
 
+    // After a pause of either node, the links recover one after the other, so one heartbeat proves nothing.
+    void leave_silent_link() {
+        Instant const now = loop.now().mono;
+        if (std::exchange(peer_heard, now) < now - dead / 4) heard_steadily_since = now;
+        auto const session = current;
+        if (listens() || !session) return;
+        if (heartbeats_on(session->link())) link_had_heartbeats = true;
+        else if (link_had_heartbeats && heard_steadily_since <= now - dead / 4) session->close("its link has lost the heartbeats");
+    }
+
     // False: errno says why.
     static bool begin_connecting(End const& end, UniqueFd& fd) {
         fd = tcp_socket(end.own.family());
@@ -336,6 +348,7 @@ struct SyncChannel::Impl : Session::Owner {
             callbacks.down("the other node opened a new connection");
         }
         current = taken;
+        link_had_heartbeats = false;
         told.clear();
         failing_since = large_frame_sent = forever;
         info.problem.clear();
@@ -393,6 +406,9 @@ void SyncChannel::use_links(LinkSet const& set) {
 }
 void SyncChannel::use_timing(Timing const& timing) {
     impl_->use_timing(timing);
+}
+void SyncChannel::heard_peer() {
+    impl_->leave_silent_link();
 }
 bool SyncChannel::test_link(int link) {
     return impl_->test_link(link);

@@ -62,6 +62,8 @@ public:
     // Whether a TCP connection can be made over this link. If that is not known yet, a test begins: ask again later.
     // Only the node that connects can tell, so the first node always returns true.
     bool test_link(int link);
+    // Call it for each heartbeat. A session whose link has lost them moves to one that still has them, without waiting for its timeout.
+    void heard_peer();
     void use_keys(KeyRing const& cluster_keys);  // while the cluster's key is being changed there are two
     bool up() const;
     SyncInfo info() const;

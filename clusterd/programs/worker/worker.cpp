@@ -86,6 +86,7 @@ void Worker::observe(Now now, Event const& event) {
         guard_state_->action_ended(changed->action);
     }
     if (auto const* beat = std::get_if<event::HeartbeatReceived>(&event)) fences_->heard({beat->heartbeat.incarnation, now.mono});
+    if (std::holds_alternative<event::HeartbeatReceived>(event)) replica_->heard_peer();
     if (auto const* call = std::get_if<event::CopyCallEnded>(&event)) guard_state_->action_ended(call->action);
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_.spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok)

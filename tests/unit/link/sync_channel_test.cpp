@@ -370,5 +370,23 @@ TEST_F(SyncChannelTest, ADeadLinkIsLeftForOneThatWorks) {
     EXPECT_EQ(b->channel.info().link, 1);
 }
 
+TEST_F(SyncChannelTest, ALinkThatLosesItsHeartbeatsIsLeftOnlyWhileAnotherHasThem) {
+    std::uint16_t const port = test::free_port();
+    spec.nodes[0].links.push_back({"127.0.0.21", port});
+    spec.nodes[1].links.push_back({"127.0.0.22", port});
+    connect();
+    int const first = b->channel.info().link;
+    b->channel.heard_peer();
+    b->link_up = [first](int link) { return link != first; };
+    loop.run_for(std::chrono::milliseconds(400));
+    b->channel.heard_peer();
+    EXPECT_TRUE(b->downs.empty()) << "the first heartbeat after a pause has ended the session";
+    ASSERT_TRUE(loop.run_until([&] {
+        b->channel.heard_peer();
+        return b->channel.up() && b->channel.info().link != first;
+    }));
+    EXPECT_EQ(b->downs.size(), 1u);
+}
+
 }  // namespace
 }  // namespace clusterd
