@@ -9,11 +9,16 @@
 #include <fmt/format.h>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 namespace clusterd {
 
 std::string last_good_settings_path(std::string const& mirror) {
     return drbd_directory + mirror + ".last-good";
+}
+
+bool is_written_by_clusterd(std::string const& mirror) {
+    return ::access((drbd_directory + mirror + ".json").c_str(), F_OK) == 0;
 }
 
 std::string stamp_of_drbd_files() {

@@ -14,6 +14,7 @@ namespace clusterd {
 inline constexpr char const* drbd_directory = "/etc/drbd.d/";
 
 std::string last_good_settings_path(std::string const& mirror);
+bool is_written_by_clusterd(std::string const& mirror);  // Otherwise the resource is hand-written.
 
 // The copy's first line, as it would be now. It changes with DRBD's files and with the module's version.
 std::string stamp_of_drbd_files();

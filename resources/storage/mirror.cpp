@@ -74,7 +74,7 @@ public:
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().message + ": " + lacks.front().next), false};
         if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so the copy is missing data that the other node has", state->disk)), false};
-        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
+        if (!state->mirrored() && !drbd_asks_for_mark(*state) && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
         // A former owner whose disk hangs cannot step down. Without the connection, DRBD suspends its writes.
         if (state->peer_primary && peer_counts_as_old(shot, until)) {
             [[maybe_unused]] auto const cut = run(shot, "start", drbdadm_command(drbd_, {"disconnect", "--force"}), until);
@@ -133,6 +133,10 @@ private:
         return read_mirror_state(*events);
     }
 
+    // The promotion then waits for DRBD's handler. Only of a mirror that clusterd has started is it known that the kernel has the fencing of the files.
+    bool drbd_asks_for_mark(MirrorState const& state) const {
+        return state.connection == "Connecting" && state.peer_disk == "DUnknown" && is_written_by_clusterd(drbd_);
+    }
     // DRBD asks that itself, but for a peer that it remembers as outdated, of which the cluster may have been told otherwise since (accept-loss).
     bool peer_counts_as_old(OneShot& shot, Instant until) const {
         CommandSettings settings = settings_;

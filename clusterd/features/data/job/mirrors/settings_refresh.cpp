@@ -22,10 +22,6 @@ constexpr std::string_view fault_line_start = "# They are older than DRBD's file
 constexpr char const* registry_directory = "/run/drbd/";
 constexpr std::size_t longest_settings_fault = 300;
 
-bool is_written_by_clusterd(std::string const& mirror) {
-    return ::access((drbd_directory + mirror + ".json").c_str(), F_OK) == 0;
-}
-
 // The following lines quote the wrong word, which may be a secret.
 std::string place_of_error(std::string_view errors) {
     std::vector<std::string_view> const lines = split_lines(trim(errors));
