@@ -672,6 +672,9 @@ private:
             }
             if (intervention != Intervention::none || is_between_runs) which = 0;
             if (state && reconfiguration.follow(*bus, unit_, intervention == Intervention::stopped && !obeys_)) continue;
+            // A start that directly follows a person's stop erases the evidence of that stop.
+            if (state && obeys_ && !state->runs() && !state->job && which != 0 && has_exited_cleanly(*state))
+                if (auto const again = bus->state(unit_); again && (again->job || again->runs())) continue;
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which, has_exited_cleanly(*state) ? clean_exit() : how_it_ended(*state));
             if (state)
