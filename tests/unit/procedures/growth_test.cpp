@@ -26,7 +26,7 @@ public:
         ConfiguredWorld::equip(machine, performer);
         std::size_t const node = machine.name == "alpha" ? 0 : 1;
         performer.offer<RescanDisk>([=, this](auto const&) { return DiskSize{disk[node]}; });
-        performer.offer<MeasureMirror>([=, this](auto const&) { return MirrorSizes{disk[node], mirror, is_synchronised}; });
+        performer.offer<MeasureMirror>([=, this](auto const&) { return MirrorSizes{disk[node], mirror[node], is_synchronised}; });
         performer.offer<ReadMirror>([=, this](auto const&) {
             MirrorReply reply{.record = MirrorRecord{}};
             if (kind_ == GrownStorage::files) reply.record->keep_in_files(disk[node]);
@@ -38,10 +38,7 @@ public:
             EXPECT_THAT(reserved, testing::Each(action.bytes)) << "A file grows before both nodes have the room.";
             disk[node] = action.bytes;
         });
-        performer.offer<ResizeMirror>([=, this](auto const&) {
-            EXPECT_EQ(node, 1U);
-            mirror = mirror_capacity(std::min(disk[0], disk[1]));
-        });
+        performer.offer<ResizeMirror>([=, this](auto const& action) { resize(node, action); });
         performer.offer<MeasureFilesystem>([this](auto const&) { return FilesystemSizes{device(), filesystem}; });
         performer.offer<GrowFilesystem>([=, this](auto const&) {
             EXPECT_EQ(node, 1U);
@@ -66,12 +63,31 @@ public:
     bool is_complete() const override { return filesystem >= mirror_capacity(new_size); }
 
     std::array<std::int64_t, 2> disk{old_size, old_size}, reserved{};
-    std::int64_t mirror = mirror_capacity(old_size), filesystem = mirror, wanted = 0;
-    bool is_synchronised = true;
+    std::int64_t filesystem = mirror_capacity(old_size), wanted = 0;
+    std::array<std::int64_t, 2> mirror{filesystem, filesystem};
+    bool is_synchronised = true, has_old_standby = false, loses_link_in_resize = false;
+    std::string resized_by;
 
 private:
-    std::int64_t device() const { return kind_ == GrownStorage::shared ? disk[1] : mirror; }
+    std::int64_t device() const { return kind_ == GrownStorage::shared ? disk[1] : mirror[1]; }
 
+    // The owner is beta.
+    void resize(std::size_t node, ResizeMirror const& action) {
+        if (node == 0 && has_old_standby) throw Stop{exit_failed, refusal_of_old_standby};
+        if (node == 1 && action.by_standby) {
+            is_expected_ = true;
+            return;
+        }
+        EXPECT_TRUE(is_expected_) << "The owner's keeper could disconnect the standby while DRBD waits for the writes.";
+        resized_by += node == 0 ? "alpha" : "beta";
+        mirror[1] = mirror_capacity(std::min(disk[0], disk[1]));
+        if (loses_link_in_resize)
+            is_synchronised = false;
+        else
+            mirror[0] = mirror[1];
+    }
+
+    bool is_expected_ = false;
     GrownStorage kind_;
 };
 
@@ -85,6 +101,22 @@ void expect_no_growth(GrowthWorld& world, bool succeeds, std::string const& text
 TEST(Grow, SurvivesEveryMishap) {
     for (GrownStorage const kind : {GrownStorage::files, GrownStorage::disks, GrownStorage::shared})
         break_everywhere([kind] { return std::make_unique<GrowthWorld>(kind); });
+}
+
+TEST(Grow, TheOwnerResizesTheMirrorOnlyIfTheStandbyIsTooOld) {
+    for (bool const is_old : {false, true}) {
+        GrowthWorld world(GrownStorage::files);
+        world.has_old_standby = is_old;
+        EXPECT_TRUE(world.play({}));
+        EXPECT_TRUE(world.is_complete());
+        EXPECT_EQ(world.resized_by, is_old ? "beta" : "alpha");
+    }
+}
+
+TEST(Grow, TheFilesystemStaysUntilBothNodesHaveTheNewSize) {
+    GrowthWorld world(GrownStorage::files);
+    world.loses_link_in_resize = true;
+    expect_no_growth(world, false, "is not synchronised");
 }
 
 TEST(Grow, RefusesWhileOneNodeSeesTheSmallerDisk) {

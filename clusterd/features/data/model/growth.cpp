@@ -108,16 +108,34 @@ void survey_mirror(MachinePair& pair, GrowthSurvey& survey, std::int64_t file_by
     if (expected > std::min(sizes[0].usable, sizes[1].usable)) plan.mirror_bytes = expected;
 }
 
+// On a connected primary, DRBD 8.4 would wait for the writes in flight with a lock that is needed to end that wait.
+void resize_from_standby(MachinePair& pair, std::string const& owner, ResizeMirror resize) {
+    resize.by_standby = true;
+    pair.node(owner).perform(resize);
+    auto const failure = pair.attempt([&] { pair.nodes[pair.nodes[0]->name == owner ? 1 : 0]->perform(resize); });
+    if (!failure) return;
+    if (failure->message.find(refusal_of_old_standby) == std::string::npos) throw Stop{*failure};
+    resize.by_standby.reset();
+    pair.node(owner).perform(resize);
+}
+
+// A write behind the standby's end would break the connection, so both nodes must have the new size.
 void resize_mirror(MachinePair& pair, StorageGrowth const& plan) {
-    pair.node(plan.owner)
-        .perform(ResizeMirror{plan.mirror, plan.file_bytes != 0 ? std::optional(plan.file_bytes) : std::nullopt, plan.is_alone});
-    pair.await(
-        std::chrono::minutes(1),
-        [&] {
-            bool const has_grown = pair.node(plan.owner).perform(MeasureMirror{plan.mirror}).usable >= plan.mirror_bytes;
-            return has_grown ? "" : "DRBD has not enlarged the mirror. See 'dmesg' on both nodes";
-        },
-        exit_failed);
+    ResizeMirror const resize{plan.mirror, plan.file_bytes != 0 ? std::optional(plan.file_bytes) : std::nullopt, plan.is_alone};
+    if (plan.is_alone)
+        pair.node(plan.owner).perform(resize);
+    else
+        resize_from_standby(pair, plan.owner, resize);
+    for (Machine* const node : growing_nodes(pair, plan))
+        pair.await(
+            std::chrono::minutes(1),
+            [&] {
+                MirrorSizes const sizes = node->perform(MeasureMirror{plan.mirror});
+                if (sizes.usable >= plan.mirror_bytes) return "";
+                if (!sizes.is_synchronised) throw Stop{exit_failed, "the mirror is not synchronised. See 'clusterctl status'"};
+                return "DRBD has not enlarged the mirror. See 'dmesg' on both nodes";
+            },
+            exit_failed);
 }
 
 }  // namespace

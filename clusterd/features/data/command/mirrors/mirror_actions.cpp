@@ -58,7 +58,8 @@ void offer_mirror_actions(procedures::Performer& performer, NodeDuties const& du
         send({.step = MirrorStep::resize,
               .record = {.name = given.mirror},
               .file_bytes = given.enlarged_to,
-              .is_alone = given.is_alone});
+              .is_alone = given.is_alone,
+              .by_standby = given.by_standby});
     });
     performer.offer<MeasureMirrorRoom>(
         [=](auto const& given) { return send({MirrorStep::measure_room, given.record}).room.value(); });

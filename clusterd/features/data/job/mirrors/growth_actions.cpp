@@ -1,6 +1,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
+#include "clusterd/features/data/job/mirrors/drbd_file.hpp"
 #include "clusterd/features/data/job/mirrors/half_growth.hpp"
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
 #include "clusterd/features/data/model/messages/growth.hpp"
@@ -35,6 +36,7 @@ procedures::MirrorSizes measure_mirror(std::string const& name) {
     MirrorState const state = read_mirror_state(value_or_throw(try_tool({"drbdsetup", "events2", "--now", "--statistics", name})));
     std::int64_t const usable = static_cast<std::int64_t>(state.size_kib) * 1024;
     if (!state.mirrored()) return {.usable = usable};
+    if (std::filesystem::exists(disk_link(name))) return {rescanned_bytes(disk_link(name)), usable, true};
     std::string const output = value_or_throw(try_tool({"drbdadm", "sh-ll-dev", name}));
     std::vector<std::string_view> disks = split_lines(output);
     std::erase_if(disks, [](std::string_view line) { return !line.starts_with("/dev/"); });
@@ -69,6 +71,8 @@ void grow_filesystem(procedures::MountedFilesystem const& filesystem) {
     UniqueFd const lock = lock_growth();
     UniqueFd const held = hold_mount(filesystem);
     if (filesystem.type == "xfs") return run_tool({"xfs_growfs", "-d", filesystem.mount});
+    if (filesystem.mount.starts_with(mirror_mounts_directory))
+        zero_old_metadata(filesystem.mount.substr(mirror_mounts_directory.size()), filesystem.device);
     run_tool({"resize2fs", filesystem.device});
 }
 

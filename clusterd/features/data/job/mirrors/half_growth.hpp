@@ -15,7 +15,13 @@ void reserve_for_half(MirrorRecord const& record, std::int64_t bytes);
 void enlarge_half(MirrorRecord const& record, std::int64_t bytes);
 void resize_mirror(MirrorRequest const& request, std::optional<MirrorRecord> const& record);
 
-// No filesystem may grow into blocks that resize_mirror() is about to zero.
+// Call it before a forced disconnection. When DRBD 8.4 gets the standby's new size, the primary's receiver waits for the writes in
+// flight. A disconnection would wait for the receiver, with the lock that is needed to let those writes continue.
+void require_no_wait_for_size(std::string const& mirror);
+
+// DRBD does not copy the new part, which begins with its old metadata, and a verification would report that. Call it on the owner
+// of a group's volume, and hold the lock until its filesystem has grown.
+void zero_old_metadata(std::string const& mirror, std::string const& device);
 UniqueFd lock_growth();
 
 }  // namespace clusterd::mirrors

@@ -26,7 +26,7 @@ BOOST_DESCRIBE_STRUCT(MirrorRecord, (),
 BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
 BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
                       (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings, file_bytes,
-                       required, recheck, is_alone))
+                       required, recheck, is_alone, by_standby))
 BOOST_DESCRIBE_STRUCT(MirrorRoom, (), (ceiling, limit))
 BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem_bytes, mirror_id, fingerprint))
 BOOST_DESCRIBE_STRUCT(MirrorVerification, (), (is_running, has_read_all, percent, different_bytes))
@@ -184,7 +184,7 @@ CLUSTERD_MESSAGE(MakeMirrorSource, (record, filesystem));
 CLUSTERD_MESSAGE(InspectMirrorRoom, (record));
 CLUSTERD_MESSAGE(ReserveMirrorRoom, (mirror, bytes));
 CLUSTERD_MESSAGE(EnlargeMirrorFile, (mirror, bytes));
-CLUSTERD_MESSAGE(ResizeMirror, (mirror, enlarged_to, is_alone));
+CLUSTERD_MESSAGE(ResizeMirror, (mirror, enlarged_to, is_alone, by_standby));
 CLUSTERD_PACKABLE(MirrorRoom);
 CLUSTERD_MESSAGE(MeasureMirrorRoom, (record));
 CLUSTERD_MESSAGE(StartMirror, (mirror, reconnect));

@@ -101,6 +101,8 @@ struct MirrorRequest {
     std::optional<MirrorPosition> required = {};
     std::optional<bool> recheck = {};
     std::optional<bool> is_alone = {};  // `resize` does without the peer.
+    // A primary only expects the `resize`. Version 0.6.0 ignores this, and refuses the step on a standby.
+    std::optional<bool> by_standby = {};
 };
 
 struct MirrorDisk {
