@@ -1,5 +1,6 @@
 #include "clusterd/core/copies/standby_cost.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
+#include "clusterd/features/data/job/mirrors/half_growth.hpp"
 #include "clusterd/features/data/job/mirrors/half_release.hpp"
 #include "clusterd/features/data/job/mirrors/own_suspension.hpp"
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
@@ -183,6 +184,7 @@ private:
             case MirrorAct::release_with_proof:
                 return release_.begin(act == MirrorAct::release_with_proof);
             case MirrorAct::disconnect:
+                require_no_wait_for_size(mirror_);
                 return run_tool(drbdadm_command(mirror_, {"disconnect", "--force"}));
             case MirrorAct::connect:
                 return connect({"connect"});
