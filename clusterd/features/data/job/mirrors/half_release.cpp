@@ -14,14 +14,16 @@
 #include <sys/xattr.h>
 #include <filesystem>
 #include <set>
+#include <sstream>
 
 namespace clusterd::mirrors {
 namespace {
 
 constexpr char const* nothing_acknowledged = "nothing acknowledged\n";
 
-std::string counters_of_half(std::uint64_t different_kib, std::uint64_t written_kib) {
-    return fmt::format("out-of-sync:{} written:{}\n", different_kib, written_kib);
+// Version 0.6.0 stored no size.
+std::string counters_of_half(MirrorState const& state) {
+    return fmt::format("out-of-sync:{} written:{} size:{}\n", state.behind_kib, state.written_kib, state.size_kib);
 }
 
 void remove_release_record(std::string const& path, std::optional<std::string>& contents) {
@@ -93,7 +95,8 @@ void HalfRelease::begin(bool with_proof) {
 }
 
 void HalfRelease::advance(MirrorState const& state) {
-    if (released_ && (state.primary || state.has_met_peer())) remove_release_record(paths_.released, released_);
+    bool const has_rejoined = state.has_met_peer() && state.disk != "Outdated";  // Before that, DRBD only exchanges its bitmaps.
+    if (released_ && (state.primary || has_rejoined)) remove_release_record(paths_.released, released_);
     if (!releasing_ || !state.there) return;
     if (state.primary) {
         // This fails until the guard has unmounted the filesystem.
@@ -102,18 +105,25 @@ void HalfRelease::advance(MirrorState const& state) {
     }
     if (!state.has_disk()) return;
     if (releasing_ == nothing_acknowledged) {
-        std::string const counters = counters_of_half(state.behind_kib, state.written_kib);
+        std::string const counters = counters_of_half(state);
         value_or_throw(os::replace_file(paths_.released, counters));
         released_ = counters;
     }
     remove_release_record(paths_.releasing, releasing_);
 }
 
-// The count of written blocks starts at zero after a boot.
+// The count of written blocks starts at zero after a boot. An attempt to connect may finish an interrupted growth, and DRBD then
+// counts the new part as different. If only one half grows, DRBD adds the peer's differences too, and drops that connection.
 bool HalfRelease::has_proof(MirrorState const& state) const {
     if (!released_ || state.primary) return false;
-    std::string const counters = counters_of_half(state.behind_kib, state.written_kib);
-    return released_ == counters || (state.written_kib == 0 && released_->starts_with(counters.substr(0, counters.find(' ') + 1)));
+    std::istringstream record(*released_);
+    auto const read = [&record](std::uint64_t& kib) { return static_cast<bool>(record.ignore(16, ':') >> kib); };
+    std::uint64_t different = 0, written = 0, size = 0;
+    if (!read(different) || !read(written)) return false;
+    std::uint64_t const grown = read(size) && state.size_kib > size ? state.size_kib - size : 0;
+    if (grown > 0 && written > 0 && state.written_kib == written) return true;
+    return (state.written_kib == written || state.written_kib == 0) &&
+           (state.behind_kib == different || state.behind_kib == different + grown);
 }
 
 }  // namespace clusterd::mirrors
