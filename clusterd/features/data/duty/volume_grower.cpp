@@ -15,6 +15,9 @@ namespace {
 constexpr int quick_rise_percent = 3;  // Between two measurements, which are at most 10 s apart.
 constexpr Duration usual_catching_up = std::chrono::seconds(10);
 constexpr Duration pause_after_no_growth = std::chrono::minutes(1), longest_growth = std::chrono::minutes(45);
+// A measurement follows each 5 %, so it may miss the moment in which a write fails.
+constexpr int percent_of_overrun = 95;
+constexpr Duration warning_after_overrun = std::chrono::hours(1);
 
 }  // namespace
 
@@ -48,12 +51,16 @@ std::optional<Finding> VolumeGrower::follow(FilesystemSpace const& space) {
         volume.percent = space.percent();
         attempt(space.resource, threshold);
     }
+    if (job_ && resource_of_job_ == space.resource && space.percent() > before)
+        fullest_in_job_ = std::max(fullest_in_job_, space.percent());
     return describe(space, found.group->name);
 }
 
 void VolumeGrower::attempt(std::string const& resource, int percent) {
     std::string const order =
         procedures::pack(procedures::Texts{context_.paths.run_dir + "/clusterd.sock", resource, std::to_string(percent)});
+    resource_of_job_ = resource;
+    fullest_in_job_ = 0;
     job_ = context_.jobs.run("grow", order, longest_growth, [this, resource](Result<std::string> const& line) {
         finish(resource, line ? parse_growth_outcome(*line) : GrowthOutcome{procedures::exit_failed, line.error()});
         job_.reset();
@@ -66,18 +73,27 @@ void VolumeGrower::finish(std::string const& resource, GrowthOutcome const& outc
     volume.next = context_.loop.now().mono + (has_grown ? Duration{0} : pause_after_no_growth);
     volume.obstacle = outcome.code == 0 ? "" : outcome.message;
     volume.failures = outcome.code == 0 || outcome.code == procedures::exit_refused ? 0 : volume.failures + 1;
+    if (outcome.code != procedures::exit_refused && fullest_in_job_ >= percent_of_overrun)
+        overruns_[resource] = {fullest_in_job_, context_.loop.now().mono + warning_after_overrun};
     if (has_grown) context_.recorder.record({.severity = Severity::info, .message = outcome.message});
 }
 
 std::optional<Finding> VolumeGrower::describe(FilesystemSpace const& space, std::string const& group) const {
     Attempts const& volume = volumes_.at(space.resource);
-    if (volume.obstacle.empty() || (volume.failures < 2 && (!space.grows || space.percent() < percent_for_warning)))
-        return std::nullopt;
-    return advised({Cause::storage_filling,
-                    fmt::format("The filesystem {} is {} % full, and cannot grow by itself: {}.", space.resource, space.percent(),
-                                volume.obstacle),
-                    "", group, space.resource},
-                   "Remove that obstacle, or enlarge the filesystem now: " + ctl_step("grow " + space.resource, First::choice));
+    if (!volume.obstacle.empty() && (volume.failures >= 2 || (space.grows && space.percent() >= percent_for_warning)))
+        return advised({Cause::storage_filling,
+                        fmt::format("The filesystem {} is {} % full, and cannot grow by itself: {}.", space.resource,
+                                    space.percent(), volume.obstacle),
+                        "", group, space.resource},
+                       "Remove that obstacle, or enlarge the filesystem now: " + ctl_step("grow " + space.resource, First::choice));
+    auto const overrun = overruns_.find(space.resource);
+    if (overrun == overruns_.end() || context_.loop.now().mono >= overrun->second.shown_until) return std::nullopt;
+    return Finding{Cause::storage_filling,
+                   fmt::format("The filesystem {} filled faster than it could grow, and was {} % full. Writes may have failed with "
+                               "\"No space left on device\".",
+                               space.resource, overrun->second.percent),
+                   "Check the last restore or upload, and repeat it if it has failed. This warning ends after an hour.", group,
+                   space.resource};
 }
 
 }  // namespace clusterd

@@ -15,7 +15,7 @@ class VolumeGrower {
 public:
     VolumeGrower(DutyContext const& context, DutyPost& post) : context_(context), post_(post) {}
 
-    // Call it after each measurement. It returns a warning if the volume needs to grow, and cannot.
+    // Call it after each measurement. It returns a warning if the volume needs to grow and cannot, or has grown too late.
     std::optional<Finding> follow(FilesystemSpace const& space);
 
 private:
@@ -26,6 +26,12 @@ private:
         int failures = 0;  // In a row. A refusal is none.
     };
 
+    // A volume that has filled up during a growth.
+    struct Overrun {
+        int percent = 0;
+        Instant shown_until = long_ago;
+    };
+
     void attempt(std::string const& resource, int percent);
     void finish(std::string const& resource, GrowthOutcome const& outcome);
     std::optional<Finding> describe(FilesystemSpace const& space, std::string const& group) const;
@@ -34,7 +40,10 @@ private:
     DutyPost& post_;
     std::map<std::string, Attempts> volumes_;
     std::map<std::string, int> last_percent_;
+    std::map<std::string, Overrun> overruns_;
     std::unique_ptr<Job> job_;
+    int fullest_in_job_ = 0;  // In percent.
+    std::string resource_of_job_;
 };
 
 }  // namespace clusterd
