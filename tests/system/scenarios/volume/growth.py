@@ -24,6 +24,17 @@ with open(path, "rb" if is_check else "ab") as file:
         if not is_check and (last - number) % int(sys.argv[4]) == 1:
             os.fsync(file.fileno())
 """
+RESTORE = """import os, sys, time
+path, mib, began, size = sys.argv[1], int(sys.argv[2]), time.monotonic(), 0
+with open(path, "wb", buffering=0) as file:
+    for number in range(mib):
+        time.sleep(max(0, began + number * (1 << 20) / 50e6 - time.monotonic()))
+        assert file.write(bytes([number % 256]) * (1 << 20)) == 1 << 20
+        space = os.statvfs(path)
+        if size != (size := space.f_blocks >> 8):
+            print(f"After {time.monotonic() - began:.1f} s and {number} MiB, the filesystem has {size} MiB.")
+print(f"{mib} MiB were written at {mib * 1.048576 / (time.monotonic() - began):.0f} MB/s.")
+"""
 
 
 class Filler:
@@ -70,6 +81,16 @@ def test_three_times_the_first_size(pair):
     await_owner(beta, "notes")
     data.check(beta)
     assert "mount -t ext4" in beta.sh(f"mount --bind / /mnt; cat /mnt{folder}/*; umount /mnt")
+
+
+@pytest.mark.pair(**Recommended.options, stage="off")
+def test_restore(pair):
+    """The restore is larger than the new mirror, and writes 50 MB a second without flushing."""
+    site, folder, alpha = UnderLoad(pair), "/var/lib/notes", pair.alpha
+    await_redundancy(site, 300)
+    first = size_of(alpha, folder)
+    say(alpha.run(["python3", "-c", RESTORE, folder + "/restored", str(first * 5 // 4)], timeout=900).stdout)
+    assert size_of(alpha, folder) > first * 3 // 2
 
 
 def cut_power_at(pair, program, argument, cause):
