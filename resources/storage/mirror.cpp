@@ -7,6 +7,7 @@
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/drbd_commands.hpp"
 #include "resources/storage/last_good_settings.hpp"
+#include "resources/storage/lone_promotion.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
@@ -81,8 +82,9 @@ public:
         }
         if (std::error_code why; std::filesystem::exists(records_.released, why) && ((!std::filesystem::remove(records_.released, why) && why) || !os::sync_directory_of(records_.released)))
             return {ResourceState::failed, say(records_.released + " cannot be removed"), false};
+        LonePromotion const hurried(drbd_, *state, [&](std::vector<std::string> argv) { (void)run(shot, "status", std::move(argv), boot_now() + look_takes); });
         for (auto const& command : role_commands(drbd_, *state, "primary"))
-            if (auto const done = run(shot, "start", command, until); !done) return {ResourceState::failed, say(done.error()), false};
+            if (auto const done = promote(shot, command, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
 
@@ -143,6 +145,18 @@ private:
         settings.env.push_back("DRBD_RESOURCE=" + drbd_);
         OneShotResult const result = shot.run(resource_.name, "start", {clusterctl(), "mirror", "fence-peer"}, settings, until);
         return result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 4;
+    }
+
+    // SELinux may deny DRBD's handler the daemon's socket. In this state, --force does only what the handler's answer would have done.
+    Result<std::string> promote(OneShot& shot, std::vector<std::string> command, Instant until) const {
+        auto done = run(shot, "start", command, until);
+        auto const is_whole_and_alone = [&] {
+            auto const state = look(shot, until);
+            return state && state->is_whole_and_alone();
+        };
+        if (done || !is_whole_and_alone() || !peer_counts_as_old(shot, until) || !is_whole_and_alone()) return done;
+        command.emplace_back("--force");
+        return run(shot, "start", std::move(command), until);
     }
 
     DriverOutcome watched() {

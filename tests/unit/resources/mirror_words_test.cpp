@@ -31,6 +31,17 @@ TEST(MirrorWords, APrimaryWithoutADiskLeavesOnlyForACurrentPeer) {
     EXPECT_EQ(obstacle("UpToDate", "Diskless"), "");
 }
 
+TEST(MirrorWords, OnlyAWholeHalfWithoutItsPeerMayBePromotedWithoutTheHandler) {
+    auto const may = [](std::string const& connection, std::string const& disk, std::string const& peer) {
+        return read_mirror_state(events("role:Secondary suspended:no", "connection:" + connection, disk, "peer-disk:" + peer)).is_whole_and_alone();
+    };
+    EXPECT_TRUE(may("Connecting", "UpToDate", "DUnknown"));
+    EXPECT_TRUE(may("StandAlone", "Consistent", "DUnknown"));
+    for (char const* const disk : {"Outdated", "Inconsistent", "Diskless"}) EXPECT_FALSE(may("Connecting", disk, "DUnknown")) << disk;
+    EXPECT_FALSE(may("Connected", "Consistent", "DUnknown"));
+    EXPECT_FALSE(may("Connecting", "UpToDate", "Outdated"));
+}
+
 TEST(MirrorWords, TroubleIsTold) {
     auto const told = [](std::string const& resource, std::string const& connection, std::string const& peer, double speed = 0) {
         MirrorState const s = read_mirror_state(events(resource, connection, "UpToDate", peer));

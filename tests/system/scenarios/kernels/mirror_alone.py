@@ -4,7 +4,7 @@ import time
 import pytest
 
 from harness.output import announce, say
-from scenarios.kernels.steps import await_status, output_of
+from scenarios.kernels.steps import await_status, deny_handler, output_of
 from scenarios.matrix.faults import FAULTS
 from scenarios.matrix.judge import await_redundancy, await_service
 from scenarios.matrix.sites import GROUP, VOLUME, WithDirectCable
@@ -59,6 +59,23 @@ def lose_link_under_large_write(site, owner):
         assert "takes far longer" not in output_of(owner, "clusterctl status --verbose"), "the standby's disk is blamed"
 
 
+def take_over_without_the_handler(site, owner):
+    announce("DRBD's handler is denied the daemon's socket, and the owner is lost")
+    standby = site.pair.other(owner)
+    deny_handler(standby)
+    with site.pair.expecting("takeover"):
+        owner.power_cut(at_once=True)
+        await_service(site, 40)
+    assert "Forced" in standby.sh("dmesg")
+    site.pair.boot(owner)
+    await_redundancy(site)
+    announce("The handler is still denied, and the standby is lost")
+    owner.power_cut(at_once=True)
+    wait_for("the mark", lambda: "old_copies" in standby.status(), 40, 1)
+    await_service(site, 40)
+    site.pair.boot(owner)
+
+
 def mistype(node):
     node.sh(f"sed -i 's/8123;/9000/' {COMMON}; sync")
     await_status(node, f"keeps its last good settings: {COMMON}:2")
@@ -100,7 +117,8 @@ def boot_with_a_typo(site, owner):
 
 def test_only_its_disk(pair):
     site = WithDirectCable(pair)
-    for step in (boot_alone, lose_link_under_large_write, take_over_with_a_typo, lose_network_with_a_typo, boot_with_a_typo):
+    for step in (boot_alone, lose_link_under_large_write, take_over_without_the_handler, take_over_with_a_typo,
+                 lose_network_with_a_typo, boot_with_a_typo):
         step(site, await_redundancy(site, 300))
         await_service(site, 60)
         expect_every_write(site)

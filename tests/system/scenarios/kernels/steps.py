@@ -17,6 +17,10 @@ CONFIGURATION = """<cluster name="site">
   {elements}
 </cluster>
 """
+DENIED_HANDLER = """#!/bin/sh
+[ "$1" = fence-peer ] || exec drbdadm "$@"
+DRBD_RESOURCE=any exec setpriv --reuid nobody clusterctl --socket /run/denied/clusterd.sock mirror fence-peer
+"""
 
 
 def with_kernels(*packages, **options):
@@ -38,6 +42,13 @@ def start(pair, elements, permit_s=15):
                                     elements=elements), "site")
     for group in re.findall(r'<group name="(.*?)"', elements):
         pair.await_online(group, on=pair.alpha, limit=300)
+
+
+def deny_handler(node):
+    """Until the next boot, the handler that the kernel runs may not open the daemon's socket, as under LINBIT's SELinux policy."""
+    (node.shared / "denied").write_text(DENIED_HANDLER)
+    node.sh("install /host/denied /usr/local/sbin; mkdir -p -m 700 /run/denied; "
+            "printf /usr/local/sbin/denied >/sys/module/drbd/parameters/usermode_helper")
 
 
 def await_owner(node, name="app"):
