@@ -1,6 +1,9 @@
-// DRBD's kernel module: which package has it, and whether the next boot will have it. clusterd never installs that package.
+// DRBD's kernel module: which package has it, which metadata it reads, and whether the next boot will have one that fits.
+// clusterd never installs that package.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,7 +20,19 @@ std::string drbd_tools_package(std::string const& repositories = "/etc/yum.repos
 
 bool has_drbd_devices();
 
-// It is empty unless DRBD is in use, and the newest kernel that was installed since the boot lacks the module.
+// The formats of DRBD's metadata, as drbdmeta names them.
+enum class DrbdFormat : std::uint8_t { v08, v09 };
+
+// Of the metadata at the end of this disk. The disk may be in use.
+std::optional<DrbdFormat> drbd_format_on(std::string const& disk);
+
+bool runs_drbd_9();
+
+// DRBD 9 reads the older format only if it was built for that, and has drbd-utils 9.32 or later.
+bool loaded_drbd_reads(DrbdFormat format);
+
+// Two or more sentences without the last full stop. It is empty unless DRBD is in use, and the next boot lacks the module, or has
+// one that cannot read a mirror's metadata.
 std::string drbd_obstacle_to_reboot();
 
 }  // namespace clusterd::machine

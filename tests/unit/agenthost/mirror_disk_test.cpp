@@ -1,7 +1,9 @@
 // The disk below a mirror, with loop devices and the real drbdmeta and drbdadm. The suite vm-file-server has DRBD's kernel module.
 #include "clusterd/features/data/job/mirrors/backing_disk.hpp"
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
+#include "clusterd/features/data/job/mirrors/metadata_format.hpp"
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
+#include "clusterd/platform/machine/drbd_module.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/mirror_words.hpp"
 #include "tests/loop_device.hpp"
@@ -56,6 +58,34 @@ TEST_F(MirrorDisks, RemovingMetadataThatIsNotThereLeavesTheFilesystemAlone) {
     EXPECT_EQ(before.filesystem_bytes, before.bytes);
     overwrite_disk(disk.path, MirrorOverwrite::metadata);
     EXPECT_EQ(examine_disk(disk.path).fingerprint, before.fingerprint);
+}
+
+TEST_F(MirrorDisks, AConversionKeepsTheIdAndTheGenerations) {
+    for (std::uint8_t const own_id : {0, 1}) {
+        LoopDevice const disk(directory + "/" + std::to_string(own_id), "");
+        if (disk.path.empty()) GTEST_SKIP() << "no loop device";
+        MirrorRecord record = sample_record();
+        record.node_id = own_id;
+        auto const drbdmeta = [&](std::string const& format, std::vector<std::string> argv) {
+            argv.insert(argv.begin(), {"drbdmeta", "--force", "-", format, disk.path, "internal"});
+            return run_for_inspection(argv).output;
+        };
+        EXPECT_THROW(convert_metadata(disk.path, record), std::runtime_error);
+        EXPECT_EQ(machine::drbd_format_on(disk.path), std::nullopt);
+        std::string const generations = "00000000000000A0:00000000000000B0:00000000000000C0:0000000000000000:1:1:0:";
+        drbdmeta("v08", {"create-md"});
+        drbdmeta("v08", {"write-dev-uuid", record.id});
+        drbdmeta("v08", {"set-gi", generations + "0:1:1:0"});  // The peer needs a full copy, and is outdated.
+
+        convert_metadata(disk.path, record);
+        EXPECT_EQ(machine::drbd_format_on(disk.path), machine::DrbdFormat::v09);
+        EXPECT_THAT(drbdmeta("v09", {"--node-id=" + std::to_string(1 - own_id), "get-gi"}),
+                    testing::AllOf(testing::StartsWith(generations), testing::HasSubstr(":0:1:1:1\n")));
+        convert_metadata(disk.path, record);
+        EXPECT_EQ(machine::drbd_format_on(disk.path), machine::DrbdFormat::v08);
+        EXPECT_THAT(drbdmeta("v08", {"get-gi"}), testing::StartsWith(generations + "0:1:0:0"));
+        EXPECT_EQ(examine_disk(disk.path).mirror_id, record.id);
+    }
 }
 
 TEST_F(MirrorDisks, TheIdAndTheCapacityAgreeWithDrbdmeta) {

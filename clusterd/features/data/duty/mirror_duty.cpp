@@ -268,6 +268,13 @@ private:
              ctl_step("mirror accept-loss " + name, First::peer_lost, node), node});
     }
 
+    Advice conversion_of(std::string const& name, MirrorReply const& failure) const {
+        if (!failure.needs_conversion) return {};
+        std::string const& node = context_.node.spec().nodes[at(context_.self)].name;
+        return advice_from("Run '{}' on {}, which keeps the data, or boot the earlier version of DRBD again.",
+                           {ctl_step("mirror convert " + name, First::choice, node), node});
+    }
+
     void report() {
         std::erase_if(failures_,
                       [this](auto const& failure) { return failure.second.error.empty() || !is_configured(failure.first); });
@@ -278,7 +285,7 @@ private:
                                         .message = fmt::format("{} cannot start the mirror {}: {}.",
                                                                spec.nodes[at(context_.self)].name, name, failure.error),
                                         .group = group_of_mirror(spec, name)->name},
-                                       failure.went_backwards ? choices_for_old_half(name) : Advice()));
+                                       failure.went_backwards ? choices_for_old_half(name) : conversion_of(name, failure)));
         for (auto const& [name, file] : files_)
             if (!file.failure.empty() && is_configured(name))
                 findings.push_back({.cause = Cause::storage_filling,

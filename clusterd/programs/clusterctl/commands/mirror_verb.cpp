@@ -2,11 +2,10 @@
 // operator can do without what a copy lacks.
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
+#include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
-#include "clusterd/features/data/command/disks/disk_commands.hpp"
-#include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <fmt/format.h>
@@ -48,8 +47,10 @@ int fence_peer(Options options) {
     options.silent = true;
     for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until;
          std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+        bool has_access = false;
         try {
             Status const s = status_of(options);
+            has_access = true;
             if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0)
                 until = std::chrono::steady_clock::now() + patience;
             else if (s.old_copies.contains(mirror) && s.old_copies.at(mirror).node == s.self)
@@ -58,6 +59,7 @@ int fence_peer(Options options) {
                 return peer_is_outdated;
         } catch (Stop const& stop) {
             std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
+            if (!has_access && stop.code == exit_refused) return no_word;  // As under SELinux. The daemon does without the handler.
         }
     }
     return no_word;
@@ -92,12 +94,15 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
     add("accept-loss",
         "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation",
         &accept_loss);
+    add("convert", "Convert this node's metadata after a change between DRBD 8.4 and DRBD 9, if the loaded module cannot read it",
+        &convert_mirror);
     verb.add_subcommand("fence-peer",
                         "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated")
         .internal()
         .callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
     add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated",
-        &mark).internal();
+        &mark)
+        .internal();
     auto const caught_up = verb.add_subcommand(
         "caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
     caught_up.internal();

@@ -16,6 +16,9 @@ std::string with_growing_mirrors(Options const& options, std::string const& xml,
 // `copy verify`. It returns false unless the name is that of a mirror, or of a filesystem or directory on one.
 bool verify_mirror(Options const& options, std::string const& name);
 
+// `mirror convert`, for this node's half. It returns the exit code.
+int convert_mirror(Options const& options, std::string const& mirror);
+
 // The part of `mirror accept-loss` for a half of this node that went backwards. It returns false if there is no such half.
 bool accept_restored_half(Options const& options, std::string const& mirror);
 

@@ -15,7 +15,8 @@ namespace {
 bool is_set_in(std::string_view common, std::string_view name) {
     std::string own;
     for (std::string_view const line : split_lines(common)) own += fmt::format("{} ", line.substr(0, line.find('#')));
-    std::ranges::replace_if(own, [](char each) { return each == '{' || each == ';'; }, ' ');
+    std::ranges::replace_if(
+        own, [](char each) { return each == '{' || each == ';'; }, ' ');
     return std::ranges::count(split_blanks(own), name) > 0;
 }
 
@@ -93,7 +94,8 @@ resource "{name}" {{
         fmt::arg("name", record.name), fmt::arg("number", record.number), fmt::arg("disk", disk_link(record.name)),
         fmt::arg("disk_fencing", machine.version_9 ? "" : fencing), fmt::arg("net_fencing", machine.version_9 ? fencing : ""),
         fmt::arg("rates", rates), fmt::arg("timeouts", timeout_settings(machine.common)), fmt::arg("ping", ping_tenths),
-        fmt::arg("secret", record.secret), fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
+        fmt::arg("secret", record.secret),
+        fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; auto-promote-timeout 0; }" : ""),
         fmt::arg("clusterctl", machine.clusterctl), fmt::arg("host", machine.host_name), fmt::arg("own", endpoint(link.own)),
         fmt::arg("peer", endpoint(link.peer)), fmt::arg("own_id", node_id(own_node_id(record))),
         fmt::arg("peer_id", node_id(1 - own_node_id(record))));

@@ -5,6 +5,7 @@
 #include "clusterd/features/data/job/mirrors/drbd_file.hpp"
 #include "clusterd/features/data/job/mirrors/half_growth.hpp"
 #include "clusterd/features/data/job/mirrors/logical_volume.hpp"
+#include "clusterd/features/data/job/mirrors/metadata_format.hpp"
 #include "clusterd/features/data/job/mirrors/position_job.hpp"
 #include "clusterd/features/data/job/mirrors/preconditions.hpp"
 #include "clusterd/features/data/job/mirrors/settings_refresh.hpp"
@@ -63,8 +64,8 @@ void stop_mirror_at_shutdown(MirrorRecord const& record) {
     disconnect.front() = find_program("drbdadm");
     (void)try_tool({"systemd-run", "--no-block", "--collect", "--unit", shutdown_unit(record.name), "--description",
                     "The file of the mirror " + record.name, "--remain-after-exit", "--property=Before=clusterd.service",
-                    "--property=After=network.target", "--property=IgnoreOnIsolate=yes",
-                    "--property=RequiresMountsFor=" + record.disk,
+                    "--property=After=network.target drbd-graceful-disconnect.service drbd-graceful-down.service",
+                    "--property=IgnoreOnIsolate=yes", "--property=RequiresMountsFor=" + record.disk,
                     fmt::format("--property=ExecStop=-{}", fmt::join(disconnect, " ")),
                     fmt::format("--property=ExecStop=-{} down {}", find_program("drbdsetup"), record.name), "true"});
 }
@@ -127,6 +128,8 @@ public:
                 break;
             case MirrorStep::measure_room:
                 return {.room = room_of_half(request_.record)};
+            case MirrorStep::convert:
+                return convert();
             case MirrorStep::reserve:
                 reserve();
                 break;
@@ -374,12 +377,25 @@ private:
         if (now.there && std::filesystem::is_symlink(link_) && !changed && !reconnect) return;
         if (!has_disk(now)) {
             std::filesystem::remove(link_);
-            point_link_at(find_current_disk());
+            std::string const disk = find_current_disk();
+            require_readable_metadata(disk);
+            point_link_at(disk);
             adopt_node_id_of_disk();
             write_drbd_file();
+            attach_old_metadata(*stored_, link_in_use(*stored_, request_.surroundings));
         }
         // Without its address, DRBD gives up connecting and reports no error. The keeper connects it later.
         run_with_retries(drbdadm_command(name_, {"adjust"}));
+    }
+
+    MirrorReply convert() {
+        if (!stored_) throw std::runtime_error("clusterd has made no mirror named " + name_ + " on this node");
+        load_drbd();
+        if (has_disk(state())) return {};
+        std::string const disk = find_current_disk();
+        if (auto const format = machine::drbd_format_on(disk); format && machine::loaded_drbd_reads(*format)) return {};
+        convert_metadata(disk, *stored_);
+        return {.needs_conversion = true};
     }
 
     void make_source() const {
@@ -487,6 +503,8 @@ void clusterd::run_mirror_job(JobChannel& channel) {
         reply = mirrors::Half(request).perform();
     } catch (mirrors::WentBackwards const& error) {
         reply = {.error = error.what(), .went_backwards = true};
+    } catch (mirrors::NeedsConversion const& error) {
+        reply = {.error = error.what(), .needs_conversion = true};
     } catch (std::runtime_error const& error) {
         reply.error = error.what();
     }

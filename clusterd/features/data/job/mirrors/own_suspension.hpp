@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/features/data/job/mirrors/storage_tools.hpp"
+#include "clusterd/platform/machine/drbd_module.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
 #include <fcntl.h>
@@ -18,7 +19,12 @@ public:
     void begin(MirrorState const& state) {
         UniqueFd const record(::open(record_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
         lasts_ = true;
-        for (std::uint32_t const volume : state.minors) run_tool({"drbdsetup", "suspend-io", std::to_string(volume)});
+        for (std::uint32_t const volume : state.minors) {
+            // DRBD 9.3 would first flush the filesystem, and so acknowledge writes. Older tools lack the option.
+            if (machine::runs_drbd_9() && try_tool({"drbdsetup", "suspend-io", std::to_string(volume), "--bdev-freeze=no"}))
+                continue;
+            run_tool({"drbdsetup", "suspend-io", std::to_string(volume)});
+        }
     }
 
     // A look that has failed proves nothing.

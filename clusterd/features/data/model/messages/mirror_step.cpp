@@ -13,7 +13,7 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove, inspect_room, reserve, enlarge, resize,
-                    expect_verification, verify, follow_verification, measure_room)
+                    expect_verification, verify, follow_verification, measure_room, convert)
 BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
 BOOST_DESCRIBE_STRUCT(MirrorPosition, (), (offset, number))
 BOOST_DESCRIBE_STRUCT(MirrorMemory, (), (mirror, own, peer, alone_from, alone_to))
@@ -32,7 +32,7 @@ BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem
 BOOST_DESCRIBE_STRUCT(MirrorVerification, (), (is_running, has_read_all, percent, different_bytes))
 BOOST_DESCRIBE_STRUCT(MirrorReply, (),
                       (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports, has_file, went_backwards,
-                       missing_packages, verification, room))
+                       missing_packages, verification, room, needs_conversion))
 
 namespace {
 
@@ -155,7 +155,7 @@ Result<MirrorRequest> parse_mirror_request(std::string_view text) {
     auto request = parse_mirror_message<MirrorRequest>(text, "the request");
     if (!request) return request;
     using enum MirrorStep;
-    constexpr std::array by_name{look, start, reserve, enlarge, resize, expect_verification, verify, follow_verification};
+    constexpr std::array by_name{look, start, reserve, enlarge, resize, expect_verification, verify, follow_verification, convert};
     bool const name_suffices = std::ranges::count(by_name, request->step) > 0;
     if (name_suffices ? !is_plain_mirror_word(request->record.name) : !is_complete_mirror_record(request->record))
         return Error{"the mirror has an invalid name, address or path"};

@@ -75,6 +75,8 @@ enum class MirrorStep : std::uint8_t {
     follow_verification,
     // Version 0.5.0 lacks this step, and enlarges no logical volume.
     measure_room,
+    // Version 0.6.0 lacks this step. It converts the metadata only if the loaded module cannot read it.
+    convert,
 };
 
 enum class MirrorOverwrite : std::uint8_t { nothing, metadata, everything };
@@ -141,6 +143,7 @@ struct MirrorReply {
     std::optional<std::vector<std::string>> missing_packages = {};  // After `look`.
     std::optional<MirrorVerification> verification = {};            // The duty follows it until it is absent.
     std::optional<MirrorRoom> room = {};
+    std::optional<bool> needs_conversion = {};  // `start` has failed for that reason, or `convert` has acted.
 
     bool has_disk() const { return !disk_state.empty() && disk_state != "Diskless"; }
 };

@@ -1,6 +1,7 @@
 // Checks that the next boot would get as far as clusterd.
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
 #include "clusterd/platform/machine/drbd_module.hpp"
+#include "clusterd/platform/machine/system.hpp"
 
 #include <fmt/format.h>
 
@@ -50,6 +51,8 @@ void check_fstab_devices(SelfCheckRequest const& request, SelfCheckResult& resul
 void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result) {
     check_fstab_devices(request, result);
     watch_for_self_check("/boot", result);
+    if (machine::has_drbd_devices())
+        for (std::string const& modules : machine::paths_matching("/lib/modules/*")) watch_for_self_check(modules, result);
     if (std::string const obstacle = machine::drbd_obstacle_to_reboot(); !obstacle.empty()) {
         std::size_t const end = obstacle.find(". ");
         result.needs.push_back({.message = obstacle.substr(0, end), .next = obstacle.substr(end + 2) + "."});
