@@ -21,7 +21,7 @@ exec /busybox switch_root /new $first
 """
 # With random addresses, QEMU translates the libraries again for every process. The kernel must log every denial of AppArmor.
 QEMU_KERNEL_OPTIONS = ("console=ttyS0 panic=-1 no_timer_check tsc=reliable norandmaps mitigations=off cryptomgr.notests "
-                       "net.ifnames=0 sysctl.kernel.printk_ratelimit=0")
+                       "possible_cpus=1 net.ifnames=0 sysctl.kernel.printk_ratelimit=0")
 
 
 def require_programs(option, *names):
@@ -96,7 +96,9 @@ class Qemu:
         devices = [f"-drive file={image},format=raw,if=virtio,cache=unsafe,discard=unmap,file.locking=off" for image in images]
         devices += [f"-virtfs local,path={folder},mount_tag=t{digest([folder])},security_model=none" for folder in folders]
         devices += [f"-nic tap,ifname={tap},script=no,downscript=no,model=virtio-net-pci,mac={mac}" for tap, mac in cards]
-        return ["qemu-system-x86_64", "-accel", "tcg", "-cpu", "qemu64", "-m", self.machine.memory, "-nodefaults", "-no-reboot",
+        # With room for only one processor, QEMU 7 omits the guest's memory barriers, and a busy virtio queue can stall for good.
+        return ["qemu-system-x86_64", "-accel", "tcg", "-cpu", "qemu64", "-smp", "1,maxcpus=2",
+                "-m", self.machine.memory, "-nodefaults", "-no-reboot",
                 "-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci", "-kernel", self.kernel / "vmlinuz",
                 "-initrd", self.kernel / "initrd",
                 "-append", f"{QEMU_KERNEL_OPTIONS} {self.machine.kernel_options} first={first_process}",
