@@ -134,7 +134,8 @@ def in_resync(site, machine, fault):
     wait_for("the resynchronisation", lambda: "SyncTarget" in machine.sh("cat /proc/drbd"), 60, 0.3)
     with fault(site, machine):
         yield
-    wait_for("the standby", lambda: machine.sh("drbdsetup disk-options 0 --c-max-rate=100M; echo done"), 60, 1)
+    for node in site.pair.both:  # DRBD has sent the rate to the peer.
+        wait_for(node.name, lambda node=node: node.sh("drbdsetup disk-options 0 --c-max-rate=100M; echo done"), 60, 1)
 
 
 @contextlib.contextmanager
