@@ -22,12 +22,12 @@ namespace {
 
 // A kernel that was there at the last boot, and was not chosen, will hardly be chosen at the next.
 std::string newest_kernel_since_boot() {
-    struct sysinfo running {};
+    struct sysinfo running{};
     ::sysinfo(&running);
     std::string newest;
     for (std::string const& path : paths_matching("/boot/vmlinu[xz]-[1-9]*")) {
         std::string const kernel = path.substr(path.find('-') + 1);
-        struct stat file {};
+        struct stat file{};
         if (::stat(path.c_str(), &file) != 0 || file.st_ctime < std::time(nullptr) - running.uptime) continue;
         if (::strverscmp(kernel.c_str(), newest.c_str()) > 0) newest = kernel;
     }

@@ -61,7 +61,7 @@ TEST_F(MirrorDisks, RemovingMetadataThatIsNotThereLeavesTheFilesystemAlone) {
 }
 
 TEST_F(MirrorDisks, AConversionKeepsTheIdAndTheGenerations) {
-    for (std::uint8_t const own_id : {0, 1}) {
+    for (std::uint8_t own_id = 0; own_id < 2; ++own_id) {
         LoopDevice const disk(directory + "/" + std::to_string(own_id), "");
         if (disk.path.empty()) GTEST_SKIP() << "no loop device";
         MirrorRecord record = sample_record();

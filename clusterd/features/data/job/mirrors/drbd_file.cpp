@@ -15,8 +15,7 @@ namespace {
 bool is_set_in(std::string_view common, std::string_view name) {
     std::string own;
     for (std::string_view const line : split_lines(common)) own += fmt::format("{} ", line.substr(0, line.find('#')));
-    std::ranges::replace_if(
-        own, [](char each) { return each == '{' || each == ';'; }, ' ');
+    std::ranges::replace_if(own, [](char each) { return each == '{' || each == ';'; }, ' ');
     return std::ranges::count(split_blanks(own), name) > 0;
 }
 
