@@ -12,7 +12,9 @@ from harness.given_drbd import COMPATIBLE, PLAIN, STOCK, VARIABLE, install_modul
 from harness.network import SERVICE, link_cut
 from harness.output import announce, say
 from harness.protect_steps import CLIENT_ERRORS, audit, await_finding, install, settle
+from scenarios.kernels.mirror_alone import LOSS_OF_THE_OWNER
 from scenarios.kernels.steps import await_owner, deny_handler, output_of, succeeds
+from scenarios.matrix.faults import freeze
 from scenarios.protect.own_unit import OwnUnit
 from tools import wait_for
 
@@ -130,15 +132,17 @@ def pull_cable(site):
 
 
 def lose_owner(site, meanwhile):
-    """The former owner awakes with suspended writes. It must be demoted, and must then give up its half."""
+    """The former owner awakes with suspended writes, and its own half is mounted until it is demoted. It must then give that up."""
     owner = site.owner
-    with site.pair.expecting("takeover", "permit-ended"), meanwhile:
-        owner.emulator.tell("stop")
-        await_owner(site.standby, site.app.group)
-        site.await_writes()
-        owner.emulator.tell("cont")
+    with site.pair.expecting(*LOSS_OF_THE_OWNER, "crash"), meanwhile:
+        with freeze(site, owner):
+            await_owner(site.standby, site.app.group)
+            site.await_writes()
         wait_for("the demotion", lambda: f"{MIRROR} role:Secondary" in owner.sh(f"drbdsetup events2 --now {MIRROR}"), 60, 2)
         owner.collect_events()
+    for (_, _, message), kind in site.pair.incidents.seen.items():
+        assert "both nodes have the address" not in message
+        assert kind != "crash" or "status=6/ABRT" in message  # The freeze outlasts the permit, and so systemd's watchdog.
 
 
 def awake_alone(site):
