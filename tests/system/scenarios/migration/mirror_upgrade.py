@@ -46,9 +46,11 @@ def cut_power(site, owner):
 @pytest.mark.load(1)
 @pytest.mark.pair(**WithDirectCable.options, stage="off")
 def test_under_a_writer(older, pair):
+    current, pair.package = pair.package, package_of(older)  # The witness gets it too, and keeps it.
     for node in pair.both:
-        shutil.copy(package_of(older), node.root + "/root/clusterd.deb")
+        shutil.copy(pair.package, node.root + "/root/clusterd.deb")
     site = WithDirectCable(pair)
+    pair.package = current
     alpha, beta = pair.both
     assert await_redundancy(site, 300) is alpha
     for step, node in ((install, beta), (restart, beta), (grow, alpha), (move, alpha), (grow, beta), (cut_power, beta),
