@@ -91,7 +91,7 @@ class Run(unittest.TestCase):
 
     @needs_root
     def test_a_broken_promise_fails_the_run(self):
-        self.script("tests/system/run", 'echo "asked for $*"; exit 1')
+        self.script("tests/system/run", 'echo "asked for $*"; test "$1" != --promises')
         for options, asked in (([], "basic --bin"), (["--ci"], "ci --bin"), (["--ci", "--until", "7"], "ci --until 7"),
                                (["--promises", "--afresh", "--until", "7"], "all --afresh --bin")):
             self.assert_fails(self.run_script(*options), "asked for --promises " + asked)

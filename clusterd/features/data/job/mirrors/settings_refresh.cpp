@@ -2,7 +2,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/storage/last_good_settings.hpp"
 
@@ -21,6 +21,7 @@ namespace {
 constexpr std::string_view fault_line_start = "# They are older than DRBD's files: ";
 constexpr char const* registry_directory = "/run/drbd/";
 constexpr std::size_t longest_settings_fault = 300;
+constexpr int cannot_be_run = 127;
 
 // The following lines quote the wrong word, which may be a secret.
 std::string place_of_error(std::string_view errors) {
@@ -35,16 +36,12 @@ std::string place_of_error(std::string_view errors) {
 std::optional<Result<std::string>> dump_with(std::string const& mirror, std::string const& settings) {
     std::vector<std::string> argv{"drbdadm", "-d", "dump", "all"};
     if (!settings.empty()) argv.insert(argv.begin() + 1, {"-c", "-"});
-    std::vector<std::string> const environment{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"};
-    auto const done = os::run_child({.argv = argv, .program = find_program("drbdadm"), .environment = environment},
-                                    {.timeout = std::chrono::minutes(1),
-                                     .max_output = largest_inspected_text,
-                                     .input = settings,
-                                     .errors = os::ErrorOutput::separate});
-    if (!done || done->end != os::RunEnd::exited) return std::nullopt;
-    if (!done->success()) return Error{place_of_error(done->errors)};
-    if (section_of_dump(done->output, "resource " + mirror).empty()) return Error{"they do not define the resource " + mirror};
-    return done->output;
+    os::ProgramResult const done = os::run_program(
+        argv, {.max_output = largest_inspected_text, .input = settings, .searches_path = false, .ends_with_caller = false});
+    if (done.code < 0 || done.code == cannot_be_run) return std::nullopt;
+    if (done.code != 0) return Error{place_of_error(done.err)};
+    if (section_of_dump(done.out, "resource " + mirror).empty()) return Error{"they do not define the resource " + mirror};
+    return done.out;
 }
 
 // The dump leaves out the option that names udev's links. Without the check of addresses, a disk attaches while its link is down.
