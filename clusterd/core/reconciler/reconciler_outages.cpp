@@ -18,6 +18,12 @@ constexpr Duration request_after_crash = std::chrono::seconds(5), time_for_the_d
 constexpr Duration start_limit_tolerance = std::chrono::seconds(1);  // A driver answers shortly before its deadline.
 constexpr Duration time_to_correct_a_change = std::chrono::minutes(15);
 
+void record_stay(Now now, Outage& outage, Stay stay, Instant until) {
+    if (std::exchange(outage.stay, stay) == stay) return;
+    bool const has_deadline = stay == Stay::short_outage || stay == Stay::shared_change;
+    outage.stays_until_wall_ms = has_deadline ? now.wall_ms + to_ms(until - now.mono) : 0;
+}
+
 }  // namespace
 
 void Reconciler::on_compared(Now now, event::FilesCompared const& compared) {
@@ -109,8 +115,9 @@ void Reconciler::follow_outage(Now now, Local& local, Effects& out) const {
         local.fault.has_served = false;
     }
     bool const keeps_crashing = has_outages(local) && now.mono < outage.crash_asks_until;
-    if ((is_overdue || keeps_crashing) && !outage.asks_for_failover) ask_for_failover(now, local, is_overdue, out);
-    outage.asks_for_failover = (is_overdue || keeps_crashing) && !local.fault.lasts();
+    bool const has_reached_limit = is_overdue || keeps_crashing;
+    if (has_reached_limit && !outage.asks_for_failover) ask_for_failover(now, local, is_overdue, out);
+    outage.asks_for_failover = has_reached_limit && !local.fault.lasts();
 
     Instant until = forever;
     if (excuse == Stay::shared_change) until = outage.broken_since + time_to_correct_a_change;
@@ -119,10 +126,7 @@ void Reconciler::follow_outage(Now now, Local& local, Effects& out) const {
     if (is_down && local.fault.lasts()) outage.next_look = std::min(outage.next_look, now.mono + local.spec->restart.period / 2);
     Stay stay = excuse;
     if (outage.clock.is_running()) stay = is_overdue || local.restarts.gave_up() ? Stay::no_standby : Stay::short_outage;
-    if (local.fault.lasts()) stay = Stay::none;
-    bool const has_deadline = stay == Stay::short_outage || stay == Stay::shared_change;
-    if (std::exchange(outage.stay, stay) != stay)
-        outage.stays_until_wall_ms = has_deadline ? now.wall_ms + to_ms(until - now.mono) : 0;
+    record_stay(now, outage, local.fault.lasts() ? Stay::none : stay, until);
 }
 
 void Reconciler::ask_for_failover(Now now, Local& local, bool is_overdue, Effects& out) const {
