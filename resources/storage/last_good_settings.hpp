@@ -6,8 +6,6 @@
 
 #include <functional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 namespace clusterd {
 
@@ -18,12 +16,6 @@ bool is_written_by_clusterd(std::string const& mirror);  // Otherwise the resour
 
 // The copy's first line, as it would be now. It changes with DRBD's files and with the module's version.
 std::string stamp_of_drbd_files();
-
-// Of `drbdadm dump`, the section with a heading such as "common" or "resource r0", or nothing. Pure.
-std::string_view section_of_dump(std::string_view dump, std::string const& heading);
-
-// Both nodes' IP addresses in a resource's section. Pure.
-std::vector<std::string> addresses_in_dump(std::string_view section);
 
 // The resource's section, with what it inherits. `dump` runs `drbdadm -d dump MIRROR`, and is called only if the copy is stale.
 Result<std::string> settings_of_mirror(std::string const& mirror, std::function<Result<std::string>()> const& dump);

@@ -31,7 +31,7 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/redis/info resources/replication/redis/replica_losses resources/replication/redis/records resources/replication/redis/file_formats
       resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
-      clusterd/features/data/job/mirrors/drbd_file
+      clusterd/features/data/job/mirrors/drbd_file resources/storage/drbd_dump
       clusterd/features/standby/job/clients/answers clusterd/features/standby/job/clients/mentions clusterd/features/standby/job/clients/share_list
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
       resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/common/tool_records resources/storage/mirror_words)

@@ -11,7 +11,7 @@
 #include "clusterd/wire/machine_facts.hpp"
 #include "config/text/sizes.hpp"
 #include "resources/common/server_settings.hpp"
-#include "resources/storage/last_good_settings.hpp"
+#include "resources/storage/drbd_dump.hpp"
 #include "resources/storage/mirror_words.hpp"
 
 #include <cstdlib>

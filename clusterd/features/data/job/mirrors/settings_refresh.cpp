@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_program.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/storage/drbd_dump.hpp"
 #include "resources/storage/last_good_settings.hpp"
 
 #include <fmt/format.h>
