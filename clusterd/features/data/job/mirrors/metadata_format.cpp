@@ -61,7 +61,7 @@ void convert_metadata(std::string const& disk, MirrorRecord const& record) {
     if (!format) throw std::runtime_error(record.disk + " lacks the mirror's metadata");
     std::string const peer = fmt::format("--node-id={}", 1 - own_node_id(record));
     bool const is_old = format == DrbdFormat::v08;
-    run_drbdmeta(*format, disk, {"apply-al"});  // It fails unless the metadata is valid. Otherwise, create-md would start anew.
+    run_drbdmeta(*format, disk, {"apply-al"});  // It fails unless the metadata is valid. Otherwise, create-md would replace it.
     std::string const printed =
         run_drbdmeta(*format, disk, is_old ? std::vector<std::string>{"get-gi"} : std::vector<std::string>{peer, "get-gi"});
     std::vector<std::string> const fields = machine::words_between(printed, ":\n");
