@@ -82,7 +82,9 @@ public:
         }
         if (std::error_code why; std::filesystem::exists(records_.released, why) && ((!std::filesystem::remove(records_.released, why) && why) || !os::sync_directory_of(records_.released)))
             return {ResourceState::failed, say(records_.released + " cannot be removed"), false};
-        LonePromotion const hurried(drbd_, *state, [&](std::vector<std::string> argv) { (void)run(shot, "status", std::move(argv), boot_now() + look_takes); });
+        LonePromotion const hurried(drbd_, *state, [&](std::vector<std::string> argv) {
+            (void)run(shot, "status", std::move(argv), boot_now() + look_takes);
+        });
         for (auto const& command : role_commands(drbd_, *state, "primary"))
             if (auto const done = promote(shot, command, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();

@@ -28,7 +28,10 @@ struct MirrorState {
     bool has_disk() const { return disk == "UpToDate" || disk == "Consistent" || disk == "Outdated" || disk == "Inconsistent"; }
     bool has_met_peer() const { return connection == "Connected" && replicates; }  // DRBD compares the halves after it has connected.
     // DRBD refuses to promote such a half only until its handler has answered that the peer is outdated.
-    bool is_whole_and_alone() const { return connection != "Connected" && peer_disk == "DUnknown" && minors.size() == 1 && (disk == "UpToDate" || disk == "Consistent"); }
+    bool is_whole_and_alone() const {
+        return connection != "Connected" && peer_disk == "DUnknown" && minors.size() == 1 &&
+               (disk == "UpToDate" || disk == "Consistent");
+    }
     bool mirrored() const { return connection == "Connected" && disk == "UpToDate" && peer_disk == "UpToDate"; }
 };
 
