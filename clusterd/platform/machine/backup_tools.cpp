@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
 #include <set>
 #include <span>
@@ -92,6 +93,35 @@ BackupRun backup_in_settings(BackupRun run, std::string text) {
     return run;
 }
 
+// Before version 1.9, a database's hook implies --one-file-system.
+bool dumps_databases(std::string_view settings) {
+    return std::ranges::any_of(split_lines(settings), [](std::string_view line) {
+        return is_listed(trim(line),
+                         "postgresql_databases: mysql_databases: mariadb_databases: mongodb_databases: sqlite_databases:");
+    });
+}
+
+// Bacula and Bareos stay on one filesystem unless a file set says otherwise. Their keywords ignore case and blanks.
+std::vector<BackupRun> backups_in_file_sets(BackupRun const& model, std::string_view settings) {
+    std::vector<BackupRun> runs;
+    bool is_excluding = false;
+    for (std::string_view const whole : split_lines(settings)) {
+        std::string_view const line = whole.substr(0, whole.find('#'));
+        std::string key;
+        for (unsigned char const letter : line.substr(0, line.find('=')))
+            if (std::isspace(letter) == 0) key += static_cast<char>(std::tolower(letter));
+        std::string value(trim(line.substr(std::min(line.find('='), line.size()))));
+        std::erase_if(value, [](char letter) { return letter == '=' || letter == '"' || letter == ';'; });
+        value = trim(value);
+        if (key == "fileset{" && runs.size() < 100) runs.push_back(model);
+        if (key == "include{" || key == "exclude{" || key == "fileset{") is_excluding = key == "exclude{";
+        if (runs.empty()) continue;
+        if (key == "onefs") runs.back().stays_on_filesystem = !is_listed(value, "no No false");
+        if (key == "file" && value.starts_with('/')) (is_excluding ? runs.back().excluded : runs.back().roots).push_back(value);
+    }
+    return runs;
+}
+
 class BackupReader {
 public:
     explicit BackupReader(ReadFiles const& read) : read_(read) {}
@@ -137,12 +167,31 @@ private:
             if (is_script || (text.starts_with("#!") && text.find("sh") < text.find('\n'))) read_script(path, text, depth);
     }
 
+    BackupRun run_of(std::string const& tool, std::string const& file, std::string_view settings) {
+        bool const is_bound =
+            tool == "borgmatic" && dumps_databases(settings) &&
+            std::ranges::any_of(
+                std::array{"/usr/lib", "/usr/local/lib", "/root/.local/*/venvs/borgmatic/lib",
+                           "/root/.local/share/*/venvs/borgmatic/lib"},
+                [this](char const* place) {
+                    return !files(place + std::string("/python3*/*-packages/borgmatic-1.[0-8].*-info/entry_points.txt")).empty();
+                });
+        return {.tool = tool, .file = file, .stays_on_filesystem = is_bound};
+    }
+
     bool read_tool(std::string const& file, std::string const& name, Arguments words) {
+        if (name == "bacula-dir" || name == "bareos-dir") {
+            std::string const tool = name.substr(0, name.find('-'));
+            for (auto const& [path, text] : files(tool == "bacula" ? bacula_settings : bareos_file_sets))
+                for (BackupRun& run : backups_in_file_sets({.tool = tool, .file = path, .stays_on_filesystem = true}, text))
+                    add(std::move(run));
+            return true;
+        }
         for (auto const& [tool, usual] : tools_with_settings) {
             if (tool != name) continue;
             Words const given = sorted_arguments({tool, "", "c", "--config"}, words).values("-c --config");
             for (std::string const& pattern : given.empty() ? split_blanks(usual) : given)
-                for (auto const& [path, text] : files(absolute(pattern))) add(backup_in_settings({name, path}, text));
+                for (auto const& [path, text] : files(absolute(pattern))) add(backup_in_settings(run_of(name, path, text), text));
             return true;
         }
         auto const* const tool = std::ranges::find(backup_tools, name, &BackupTool::name);

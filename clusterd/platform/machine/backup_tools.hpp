@@ -11,6 +11,10 @@ struct BackupRun {
     bool stays_on_filesystem = false;
 };
 
+// A director schedules its backups itself. A script with its name, bacula-dir or bareos-dir, stands for them.
+inline constexpr char bacula_settings[] = "/etc/bacula/bacula-dir.conf";
+inline constexpr char bareos_file_sets[] = "/etc/bareos/bareos-dir.d/fileset/*.conf";
+
 // The texts of the files that match a pattern, by path.
 using ReadFiles = std::function<std::map<std::string, std::string>(std::string const& pattern)>;
 

@@ -53,6 +53,24 @@ TEST(BackupTools, ScriptsListsAndSettingsAreFollowed) {
     EXPECT_EQ(summary_of("/usr/bin/rsnapshot daily", files), "rsnapshot /srv");
 }
 
+TEST(BackupTools, AnOldBorgmaticStaysOnItsFilesystemIfItDumpsADatabase) {
+    std::string const plain = "source_directories:\n  - /var\n", hooked = plain + "hooks:\n  mysql_databases:\n    - name: all\n";
+    std::string const old = "/usr/lib/python3/dist-packages/borgmatic-1.7.7.egg-info/entry_points.txt";
+    EXPECT_EQ(summary_of("borgmatic", {{"/etc/borgmatic/config.yaml", hooked}, {old, ""}}), "borgmatic -x /var");
+    EXPECT_EQ(summary_of("borgmatic", {{"/etc/borgmatic/config.yaml", plain}, {old, ""}}), "borgmatic /var");
+    EXPECT_EQ(summary_of("borgmatic", {{"/etc/borgmatic/config.yaml", hooked}}), "borgmatic /var");
+}
+
+TEST(BackupTools, BaculaStaysOnItsFilesystemByDefault) {
+    auto const with_options = [](std::string const& options) {
+        return summary_of("bacula-dir",
+                          {{bacula_settings, "FileSet {\n Include {\n  Options {\n" + options +
+                                                 "  }\n# File = /srv\n  File = \"/var\"\n }\n Exclude {\n  File = /tmp\n }\n}"}});
+    };
+    EXPECT_EQ(with_options(""), "bacula -x /var !/tmp");
+    EXPECT_EQ(with_options("One FS = no\n"), "bacula /var !/tmp");
+}
+
 TEST(BackupTools, AnUnfinishedOrExplodingScriptEnds) {
     std::string doubling = "A=xx\n";
     for (int line = 0; line < 100; ++line) doubling += "A=$A$A\n";

@@ -37,6 +37,9 @@ public:
              {"/etc/cron.*", machine::system_names().cron_tables, "/etc/systemd/system", "/etc/systemd/system/timers.target.wants"})
             for (std::string const& path : machine::paths_matching(pattern)) watch(path);
         for (std::string const& path : machine::cron_files()) read_cron_file(path);
+        watch(bacula_settings);
+        judge(bacula_settings, bacula_settings, "bacula-dir");
+        judge("/etc/bareos/bareos-dir.d", "/etc/bareos/bareos-dir.d", "bareos-dir");
         if (systemctl::is_available())
             for (auto& timer : procedures::value_or_stop(
                      systemctl::properties_of_all("*.timer", "Id,Unit,ActiveState", systemctl::query_timeout)))

@@ -66,3 +66,21 @@ def test_jobs(pair):
     run(["cp", "-a", beta.root + "/saved", plain.root])
     for restore in RESTORES:
         assert plain.sh(f"{SECRETS}cd $(mktemp -d); {restore} >&2; cat srv/notes/notes").endswith("<1><2>")
+
+
+@pytest.mark.pair(release="bookworm", storage="shared-disk", stage="paired",
+                  installed=("python3", "cron", "e2fsprogs", "borgmatic", "bacula-director-sqlite3", "bacula-director"))
+def test_tools_that_enter_no_mount_by_default(pair):
+    alpha = pair.alpha
+    install_application(alpha, f"Environment=STATE_DIRECTORY={DATA}")
+    alpha.write("/etc/cron.d/borgmatic", "0 3 1 1 * root borgmatic\n")
+    alpha.write("/etc/borgmatic/config.yaml", "location:\n  source_directories:\n    - /srv\n")
+    alpha.sh(f"mkdir {DATA}; systemctl enable --now notes")
+    patiently("the application", lambda: request("files/1", alpha.address))
+    alpha.clusterctl(f"add filesystem {pair.unused_disks.pop()} --mount /mnt/volume --group main --protection permit --yes")
+    assert "enters no mount" not in " ".join(alpha.clusterctl("protect notes --group main --dry-run").split())
+    alpha.sh("""printf 'hooks:\\n  postgresql_databases:\\n    - name: all\\n' >>/etc/borgmatic/config.yaml
+        sed -i 's|File = /usr/sbin|File = /srv|' /etc/bacula/bacula-dir.conf""")
+    plan = " ".join(alpha.clusterctl("protect notes --group main --dry-run").split())
+    for job in ("borgmatic backup /etc/cron.d/borgmatic", "bacula backup /etc/bacula/bacula-dir.conf"):
+        assert f"{job} on alpha enters no mount, so it skips {DATA}" in plan
