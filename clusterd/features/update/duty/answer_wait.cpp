@@ -40,14 +40,14 @@ void AnswerWait::finish(Result<std::string> const& line, Duration waited) {
         failing_ = fmt::format("{} still gets {}", clients::request_text(open.back()), open.back().answer.text);
 }
 
-void AnswerWait::amend(effect::CommandUpdate& success) const {
+void AnswerWait::amend(effect::CommandUpdate& success, Duration unhealthy_for) const {
     if (success.code != ReasonCode::move_done || success.fields.size() != 3) return;
     std::string const &group = success.fields[0], &node = success.fields[1];
     if (!failing_.empty())
         success.message = fmt::format("{} is online on {}, but after {} s, {}. Read the service's log there", group, node,
                                       clients::seconds_for_usual_answers, failing_);
     else if (auto const down = parse_integer(success.fields[2]))
-        success.message = text_of(reasons::move_done(group, node, *down + to_ms(waited_)));
+        success.message = text_of(reasons::move_done(group, node, *down + to_ms(std::max(waited_, unhealthy_for))));
 }
 
 }  // namespace clusterd::ops

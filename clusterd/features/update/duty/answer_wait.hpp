@@ -17,7 +17,7 @@ public:
 
     bool is_waiting() const { return is_waiting_; }
     // Corrects the downtime in the core's report of the move.
-    void amend(effect::CommandUpdate& success) const;
+    void amend(effect::CommandUpdate& success, Duration unhealthy_for) const;
 
 private:
     void finish(Result<std::string> const& line, Duration waited);

@@ -188,10 +188,12 @@ private:
         }
         if (!verdict.is_final) return std::nullopt;
         if (checked.answers && checked.answers->is_waiting()) return announce_wait(checked, view.now.mono);
-        if (checked.answers) checked.answers->amend(checked.success);
+        bool const was_slow = checked.unhealthy_for >= notable_health_wait;
+        if (checked.answers) checked.answers->amend(checked.success, was_slow ? checked.unhealthy_for : Duration{});
         std::string remarks = remarks_on_connections(view, checked.arrival.groups, checked.earlier_moves) + checked.stop_warnings;
-        if (checked.unhealthy_for >= notable_health_wait)
-            remarks.insert(0, fmt::format(". Its health checks passed only {} s later", to_ms(checked.unhealthy_for) / 1000));
+        if (was_slow)
+            remarks.insert(
+                0, fmt::format(". Its health checks passed only {} s after its start", to_ms(checked.unhealthy_for) / 1000));
         if (!remarks.empty() && checked.success.message.ends_with('.')) checked.success.message.pop_back();
         checked.success.message += remarks;
         return checked.success;
