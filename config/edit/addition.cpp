@@ -368,13 +368,15 @@ private:
         return std::nullopt;
     }
 
-    // The kernel assigns the ports from 32768 on, so they may differ after the next start.
+    // The kernel assigns the ports from 32768 to 60999, so they may differ after the next start. MQTT is only a side entrance of
+    // a server for XMPP or AMQP.
     int lowest_port_at(IpAddress const& address) const {
         std::set<int> ports;
         for (auto const& [listening, port] : wanted_.listeners)
-            if (port < 32768 &&
+            if ((port < 32768 || port > 60999) &&
                 (listening.empty() || (listening == "0.0.0.0" && !address.v6) || listening == format_address(address)))
                 ports.insert(port);
+        if (ports.contains(5222) || ports.contains(5672)) ports.erase(1883);
         return ports.empty() ? 0 : *ports.begin();
     }
 

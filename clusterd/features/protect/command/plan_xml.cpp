@@ -118,7 +118,8 @@ Names units_before_address(Plan const& plan, Profiles const& profiles) {
 std::optional<int> port_on_loopback(UnitFacts const& unit, Profile const& profile) {
     std::set<int> ports;
     for (auto const& [address, port] : unit.listeners)
-        if (port < 32768 && (address.empty() || address == "0.0.0.0" || address == "127.0.0.1")) ports.insert(port);
+        if ((port < 32768 || port > 60999) && (address.empty() || address == "0.0.0.0" || address == "127.0.0.1"))
+            ports.insert(port);
     if (profile.port != 0 && (unit.listeners.empty() || ports.contains(profile.port))) return profile.port;
     return ports.empty() ? std::nullopt : std::optional(*ports.begin());
 }
