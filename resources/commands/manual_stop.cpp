@@ -129,11 +129,25 @@ bool ManualStop::has_spread(SystemdManager& bus, std::string const& unit, int de
 
 char const* ManualStop::start_mode(SystemdManager& bus, std::string const& unit) const {
     if (!condition_.any_is_held()) return "replace";
-    auto const is_held = [this](std::string const& other) { return condition_.is_held(other); };
     for (char const* const relation : {"Wants", "Requires", "BindsTo"})
         for (std::string const& other : bus.related(unit, relation))
-            if (is_held(other) || std::ranges::any_of(bus.related(other, "ConsistsOf"), is_held)) return "ignore-requirements";
+            if (would_end_hold(bus, other)) return "ignore-requirements";
     return "replace";
+}
+
+bool ManualStop::would_end_hold(SystemdManager& bus, std::string const& unit) const {
+    auto const is_held = [this](std::string const& other) { return condition_.is_held(other); };
+    return is_held(unit) || std::ranges::any_of(bus.related(unit, "ConsistsOf"), is_held);
+}
+
+Result<Done> ManualStop::start_requirements(SystemdManager& bus, std::string const& unit) const {
+    for (std::string_view const relation : {"Requires", "BindsTo", "Wants"})
+        for (std::string const& other : bus.related(unit, relation.data())) {
+            if (other.starts_with(hold_companion_prefix) || would_end_hold(bus, other)) continue;
+            if (auto const state = state_unless_slice(bus, other); !state || state->runs()) continue;
+            if (auto started = bus.start(other, start_mode(bus, other)); !started && relation != "Wants") return started;
+        }
+    return Done{};
 }
 
 }  // namespace clusterd

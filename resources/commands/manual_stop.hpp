@@ -37,8 +37,11 @@ public:
     bool is_deliberate(SystemdManager& bus, UnitState const& state) const;
     // systemd's mode for a start. It must not start a unit that has a hold.
     char const* start_mode(SystemdManager& bus, std::string const& unit) const;
+    // Starts the units that such a start would skip, apart from the held ones.
+    Result<Done> start_requirements(SystemdManager& bus, std::string const& unit) const;
 
 private:
+    bool would_end_hold(SystemdManager& bus, std::string const& unit) const;
     // It has the time of the companion's start, if the cluster's own stop has ended that run.
     std::filesystem::path note_about(std::string const& companion) const;
     bool has_spread(SystemdManager& bus, std::string const& unit, int depth) const;

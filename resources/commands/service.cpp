@@ -12,6 +12,7 @@
 #include "resources/commands/failed_change.hpp"
 #include "resources/commands/manual_stop.hpp"
 #include "resources/commands/package_reconfiguration.hpp"
+#include "resources/commands/pulled_steps.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_daemons.hpp"
@@ -281,6 +282,8 @@ private:
     Result<Done> start_unit(SystemdManager& bus) const {
         std::string_view const mode = manual_.start_mode(bus, unit_);
         if (holds_ && mode != "replace") manual_.arm(bus);
+        if (mode != "replace")
+            if (auto started = manual_.start_requirements(bus, unit_); !started) return started;
         return bus.start(unit_, mode.data());
     }
     Result<Done> stop_units(SystemdManager& bus) const {
@@ -447,7 +450,7 @@ private:
         auto const state = bus.state(unit_);
         if (!state || (only_if_kept_ && state->load != "loaded")) return state;
         for (Result<bool> const& written : {holds_ ? manual_.install(state->id) : Result<bool>(manual_.uninstall()),
-                                            install_condition(bus, *state), confine_triggered(bus, *state),
+                                            install_condition(bus, *state), confine_triggered(bus, *state), confine_steps(bus, *state),
                                             take_restart(supervision_drop_in(*state, holds_ ? manual_.dependency() : "", keeps_restart_) + (obeys_ ? least_timeout_lines(bus, *state, drop_in()) : ""))}) {
             changed = changed || (written ? *written : !only_if_kept_);
             if (!written) return Error{say(written.error())};
@@ -468,6 +471,13 @@ private:
         UniqueFd const lock = only_if_kept_ ? os::lock_kept_units() : UniqueFd();
         if (only_if_kept_ && !os::is_kept_unit(state.id)) return false;
         return warm_ ? Result<bool>(condition_.uninstall(triggered->id)) : condition_.confine_restarts(triggered->id, triggered->has_own_root);
+    }
+
+    Result<bool> confine_steps(SystemdManager& bus, UnitState const& state) const {
+        if (!obeys_ || state.load != "loaded" || is_trigger_unit(state.id)) return false;
+        UniqueFd const lock = only_if_kept_ ? os::lock_kept_units() : UniqueFd();
+        if (only_if_kept_ && !os::is_kept_unit(state.id)) return false;
+        return confine_pulled_steps(bus, state.id, condition_);
     }
 
     std::string drop_in() const { return units_directory() + "/" + unit_ + ".d/zzz-clusterd.conf"; }  // read last
