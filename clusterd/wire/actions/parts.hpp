@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/wire/actions/call.hpp"
+#include "clusterd/wire/actions/service_states.hpp"
 
 namespace clusterd::procedures {
 
@@ -15,7 +16,7 @@ struct DescribeParts {
         Texts watched = {};  // The reply is out of date when the stamp of these paths changes.
         std::uint32_t stamp = 0;
     };
-    Texts names = {};   // Paths and packages.
+    Texts names = {};   // Paths, packages, and those of service_states.hpp.
     Texts hashed = {};  // The states of these files have a digest.
 };
 

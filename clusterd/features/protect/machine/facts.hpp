@@ -106,6 +106,7 @@ struct UnitFacts {
     Texts needs = {};                 // The other units that it is a client of. They come earlier in Facts::units.
     Names bound_sockets = {};         // These of its sockets start and stop with it, so they are no resources.
     std::string linked_file = {};     // Its unit file, if systemd reaches that through a link.
+    bool is_pulled_in = false;        // Another of the units requires or wants it.
 };
 
 struct ContainerFacts {
@@ -143,6 +144,25 @@ struct ClientFacts {
     std::string reason = {};  // A clause.
     std::string group = {};
     bool is_monitor = false;  // Each node has its own.
+};
+
+// Another service of this machine, for which the rest of the facts has no place.
+struct BystanderFacts {
+    std::string unit = {};
+    std::string use = {};  // How the application relies on it, as a clause. Otherwise it is empty.
+};
+
+// This machine's mail transfer agent.
+struct MailFacts {
+    std::string kind = {}, name = {};
+    std::string unit = {}, queue = {};  // A forwarder has neither, and an agent that is stopped has no unit.
+    std::string route = {};             // See service_states.hpp.
+    std::string obstacle = {};          // Why its settings would not work on the other node, as a clause.
+    bool forwards = false;              // `sendmail` also works while the queue is sealed.
+    bool is_fixed = false;              // clusterd cannot change its settings.
+    std::string package = {};
+    Names packages = {};  // With its plug-ins.
+    Texts files = {};     // Its settings.
 };
 
 // What an <accounts> for all ordinary accounts would select now.
@@ -195,6 +215,11 @@ struct Facts {
     Names settings_files = {};                          // What they name is in `named`.
     std::vector<AddedCertificate> certificates = {};
     std::vector<SiblingFacts> siblings = {};
+    Names own_packages = {};  // Those of `packages` that the application is made of.
+    Names steps = {};         // Its units pull these in, and only their files follow.
+    std::vector<BystanderFacts> bystanders = {};
+    std::optional<MailFacts> mail = {};
+    bool sends_mail = false;  // It is seen or configured to do so through this machine.
 };
 
 }  // namespace clusterd::applications

@@ -19,6 +19,7 @@ struct MachineInventory {
     machine::SocketTables sockets = {};
     std::map<std::string, machine::Package> packages = {};
     std::vector<Profile> profiles = {};
+    std::optional<MailFacts> mail = {};
     mutable std::map<std::string, UnitMentions> mentions = {};  // See mentions.hpp.
 };
 
@@ -27,6 +28,9 @@ MachineInventory look_at_machine(int looks);
 
 // Every machine runs its own, for all its programs.
 bool is_shared_server(std::string const& unit);
+
+// It watches the machine on which it runs.
+bool is_monitor(std::string const& unit);
 
 // "openvpn" for openvpn@office.service.
 std::string stem_of_unit(std::string const& unit);

@@ -1,5 +1,6 @@
 #include "clusterd/features/protect/machine/siblings.hpp"
 
+#include "clusterd/features/protect/machine/mentions.hpp"
 #include "clusterd/features/protect/machine/plan.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -38,15 +39,32 @@ std::string other_unit_naming(std::string const& directory, Names const& own_uni
     return {};
 }
 
+// Who owns a directory says nothing if two applications share an account. The result has the paths that the other's settings name.
+std::map<std::string, std::string> paths_of_namesakes(Facts const& facts, SiblingMarks const& marks) {
+    std::map<std::string, std::string> units;
+    for (std::string const& file : machine::paths_matching("/etc/systemd/system/*.target.wants/*.service")) {
+        std::string const unit = file_name_of(file), text = machine::text_of_file(file);
+        auto const runs_as = [&text](std::uint32_t id) {
+            passwd const* const user = ::getpwuid(id);
+            return user != nullptr && text.find(fmt::format("\nUser={}\n", user->pw_name)) != std::string::npos;
+        };
+        if (marks.units.contains(unit) || text.find("oneshot") != std::string::npos || std::ranges::none_of(facts.users, runs_as))
+            continue;
+        for (std::string const& path : mentions_of_unit(marks.inventory, unit).paths) units[path] = unit;
+    }
+    return units;
+}
+
 class TreeDivision {
 public:
     TreeDivision(std::string tree, Facts const& facts, FoundPaths const& paths, SiblingMarks const& marks)
-        : tree_(std::move(tree)), facts_(facts), paths_(paths), marks_(marks) {
-        if (status_of_entry(tree_).st_uid != 0) return;
+        : tree_(std::move(tree)), facts_(facts), paths_(paths), marks_(marks), namesakes_(paths_of_namesakes(facts, marks)) {
+        bool const is_roots = status_of_entry(tree_).st_uid == 0;
         std::string const name = file_name_of(tree_), package = marks.inventory.packages.contains(name) ? name : package_of(tree_);
-        is_lent_ = lies_within(tree_, "/var/lib") && !package.empty() && !marks.packages.contains(package);
+        is_lent_ = is_roots && lies_within(tree_, "/var/lib") && !package.empty() && !marks.packages.contains(package);
         // Apache's stock settings name /var/www.
-        if ((is_lent_ || is_common_place(tree_)) && (!is_named_whole() || tree_ == "/var/www"))
+        is_common_ = is_roots && (is_lent_ || is_common_place(tree_));
+        if ((is_common_ || !namesakes_.empty()) && (!is_named_whole() || tree_ == "/var/www"))
             sort_entries(tree_, is_lent_ ? 2 : 1);
     }
 
@@ -91,9 +109,21 @@ private:
         return {};
     }
 
+    // The directory itself is among the application's paths, merely because its account owns it.
+    std::string namesake_in(std::string const& directory) const {
+        auto const is_inside = [&directory](std::string const& path) { return lies_within(path, directory); };
+        auto const below = facts_.named.lower_bound(directory + "/");
+        if (std::ranges::any_of(paths_.mentioned(), is_inside) || (below != facts_.named.end() && is_inside(below->first)))
+            return {};
+        auto const named = std::ranges::find_if(namesakes_, [&is_inside](auto const& entry) { return is_inside(entry.first); });
+        return named == namesakes_.end() ? "" : named->second;
+    }
+
     std::string owner_of_sibling(std::string const& path, std::set<uid_t> const& authors) const {
         struct stat const status = status_of_entry(path);
-        if (!S_ISDIR(status.st_mode) || is_touched(path)) return {};
+        if (!S_ISDIR(status.st_mode)) return {};
+        if (std::string unit = namesake_in(path); !unit.empty()) return unit;
+        if (!is_common_ || is_touched(path)) return {};
         if (is_lent_) return package_named(file_name_of(path));
         auto const may_write = [&](std::uint32_t user) { return ServiceAccount{user, facts_.groups}.can_change(path); };
         if (std::ranges::any_of(facts_.users, may_write)) return {};
@@ -128,7 +158,9 @@ private:
     Facts const& facts_;
     FoundPaths const& paths_;
     SiblingMarks const& marks_;
-    bool is_lent_ = false;  // Another package provides the tree for several applications, as dbconfig-common does.
+    std::map<std::string, std::string> const namesakes_;
+    bool is_common_ = false;  // Its name does not say that it is one application's.
+    bool is_lent_ = false;    // Another package provides the tree for several applications, as dbconfig-common does.
     std::vector<SiblingFacts> siblings_;
     Texts own_;
 };
