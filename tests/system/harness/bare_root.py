@@ -34,9 +34,9 @@ def digest(words):
 
 
 @contextlib.contextmanager
-def locked(path):
+def locked(path, kind=fcntl.LOCK_EX):
     with open(path, "w", encoding="ascii") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+        fcntl.flock(lock, kind)
         yield
 
 

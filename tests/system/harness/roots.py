@@ -1,4 +1,5 @@
 """What a new machine has on its disk: this machine's own files, or a bare Debian with packages that were installed once."""
+import fcntl
 import os
 import pathlib
 import shutil
@@ -100,7 +101,8 @@ class DebianRoot(BareRoot):
         archive = self.folder / f"installed-{digest([self.path.name, name, str(is_different), *packages])}.tar"
         with locked(f"{archive}.lock"):
             if not archive.exists():
-                with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
+                # A download would change the repository's index under apt.
+                with locked(self.folder / "lock", fcntl.LOCK_SH), tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
                     run(["mount", "-t", "tmpfs", "none", folder])
                     try:
                         changes = self._install_in(pathlib.Path(folder), name, packages, is_different)
