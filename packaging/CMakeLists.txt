@@ -16,7 +16,7 @@ install(CODE [[
 install(PROGRAMS clusterd-generator DESTINATION lib/systemd/system-generators)
 install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
 install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
-file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager)
+file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager mail-agent)
 install(PROGRAMS ${scripts} DESTINATION libexec/clusterd)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 foreach(script IN LISTS scripts)

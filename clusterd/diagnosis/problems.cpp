@@ -47,14 +47,21 @@ bool follows_from_disk(Status const& status, Finding const& disk, Finding const&
            (finding.cause == Cause::storage_filling || is_inspection_of_disk(finding));
 }
 
+// A disk that was added to a data directory is also what its copy leaves out.
+bool is_about_same_data(Finding const& state, Finding const& copy) {
+    return copy.cause == Cause::data_not_copied && !state.about.empty() && copy.about == state.about && copy.node == state.node;
+}
+
 bool may_have_consequences(Finding const& finding) {
-    return is_disk_fault(finding) || is_lost_contact(finding.cause) || is_vote_fault(finding.cause) ||
+    return finding.cause == Cause::state_unprotected || is_disk_fault(finding) || is_lost_contact(finding.cause) ||
+           is_vote_fault(finding.cause) ||
            has_cause_among(finding,
                            {Cause::data_not_copied, Cause::outdated_replica, Cause::filesystem_damaged, Cause::quorum_forced});
 }
 
 bool follows_from(Status const& status, Finding const& cause, Finding const& finding) {
     if (is_disk_fault(cause)) return follows_from_disk(status, cause, finding);
+    if (cause.cause == Cause::state_unprotected) return is_about_same_data(cause, finding);
     if (cause.cause == Cause::filesystem_damaged) return finding.cause == Cause::group_offline && finding.group == cause.group;
     // Their own advice, to bring the peer back, is dangerous without the warning.
     if (cause.cause == Cause::quorum_forced) return has_cause_among(finding, {Cause::peer_down, Cause::peer_stopped});

@@ -20,7 +20,8 @@ struct SeenWrite {
 struct StateOrder {
     std::string xml = {}, state_directory = {};
     Texts groups = {};
-    std::vector<SeenWrite> writes = {};  // They are added to those in the state directory.
+    std::vector<SeenWrite> writes = {};          // They are added to those in the state directory.
+    std::optional<bool> compares_services = {};  // A worker of 0.6.0 would misread the answers about them.
 };
 
 // Where a group's state could appear next.
@@ -81,10 +82,10 @@ struct StandbyDirectory {
 };
 using StandbyDirectories = std::vector<StandbyDirectory>;
 
-// A unit that has failed because a path was sealed. Without a unit, the node's `sendmail` needs that path.
+// A unit that has failed because a path was sealed.
 struct SealVictim {
     std::string path = {}, unit = {};
-    std::string remedy = {};  // Only for the mail.
+    std::string remedy = {};  // It is empty, but a worker of 0.6.0 expects it.
 };
 
 }  // namespace clusterd::procedures

@@ -37,6 +37,23 @@ std::string local_disk_on(std::string const& point) {
     return mount.root == "/" || is_subvolume ? mount.source : "";
 }
 
+// Linux cannot move a mount whose parent is shared.
+void move_disk(std::string const& from, std::string const& to) {
+    std::string const disk = local_disk_on(from);
+    if (!mounts_on(to).empty() && local_disk_on(to) != disk)
+        throw std::runtime_error(
+            fmt::format("{} cannot move from {} to {}, where another filesystem is mounted. Unmount one of them", disk, from, to));
+    UniqueFd const source = open_real_directory(from), target = open_real_directory(to, true);
+    change_fstab_point(from, to);
+    if (mounts_on(to).empty())
+        require_call(::mount(os::path_of_descriptor(source.get()).c_str(), os::path_of_descriptor(target.get()).c_str(), nullptr,
+                             MS_BIND, nullptr) == 0,
+                     "mount " + disk + " on", to);
+    require_call(::umount2(from.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0, "unmount", from);
+}
+
+}  // namespace
+
 void change_fstab_point(std::string const& from, std::string const& to) {
     if (std::ranges::count(read_fstab(), from, &FstabEntry::point) == 0) return;
     std::string const path = std::filesystem::canonical(fstab_path());
@@ -56,23 +73,6 @@ void change_fstab_point(std::string const& from, std::string const& to) {
     if (auto const stored = os::replace_file(path, after, {.mode = mode}); !stored) throw std::runtime_error(stored.error());
     if (systemctl::is_available()) systemctl::run({"daemon-reload"});
 }
-
-// Linux cannot move a mount whose parent is shared.
-void move_disk(std::string const& from, std::string const& to) {
-    std::string const disk = local_disk_on(from);
-    if (!mounts_on(to).empty() && local_disk_on(to) != disk)
-        throw std::runtime_error(
-            fmt::format("{} cannot move from {} to {}, where another filesystem is mounted. Unmount one of them", disk, from, to));
-    UniqueFd const source = open_real_directory(from), target = open_real_directory(to, true);
-    change_fstab_point(from, to);
-    if (mounts_on(to).empty())
-        require_call(::mount(os::path_of_descriptor(source.get()).c_str(), os::path_of_descriptor(target.get()).c_str(), nullptr,
-                             MS_BIND, nullptr) == 0,
-                     "mount " + disk + " on", to);
-    require_call(::umount2(from.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0, "unmount", from);
-}
-
-}  // namespace
 
 OwnDisk::OwnDisk(std::string path) : path_(std::move(path)), folder_(data_disk_folder(path_)) {}
 

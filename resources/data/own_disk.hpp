@@ -9,6 +9,9 @@
 
 namespace clusterd {
 
+// Does nothing unless /etc/fstab has that mount point.
+void change_fstab_point(std::string const& from, std::string const& to);
+
 class OwnDisk {
 public:
     explicit OwnDisk(std::string path);

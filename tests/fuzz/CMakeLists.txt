@@ -21,7 +21,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/features/setup/command/answers clusterd/features/setup/command/remote/join_cipher clusterd/features/setup/command/remote/messages
       clusterd/platform/machine/backup_tools clusterd/platform/machine/script_commands
       clusterd/platform/machine/cron_text clusterd/features/protect/machine/places clusterd/features/protect/machine/preparation_text
-      clusterd/features/protect/machine/trust_stores
+      clusterd/features/protect/machine/trust_stores clusterd/features/protect/machine/answer_rules
       clusterd/features/protect/machine/containers/inspection clusterd/features/protect/machine/containers/podman_command
       clusterd/platform/os/child_process clusterd/platform/os/run_child clusterd/platform/os/run_program clusterd/platform/os/selinux
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table

@@ -1,5 +1,6 @@
-// Any bytes as a profile, a preparation, a cron file, a backup script, apt's sources, a trust store and a server's configuration.
-// A guard keeps the jobs, and is added only once.
+// Any bytes as a profile, a preparation, a cron file, a backup script, apt's sources, a trust store, debconf's answers
+// and a server's configuration. A guard keeps the jobs, and is added only once.
+#include "clusterd/features/protect/machine/answer_rules.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/preparation_text.hpp"
 #include "clusterd/features/protect/machine/trust_stores.hpp"
@@ -70,6 +71,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         if (certificate.size() > text.size() || common_name_of(certificate).find('\n') != std::string::npos) std::abort();
     check_backups(text);
     check_mentions(text);
+    if (travelling_answers(text, {"alpha"}).find("\\\n") != std::string::npos) std::abort();
     check_preparation(text);
     check_repository(text);
     if (commands_in(text).contains("")) std::abort();

@@ -16,7 +16,7 @@ inline std::uint32_t stamp_of(std::string const& path) {
     if (struct stat status{}; path.starts_with("/proc/")) {
         UniqueFd const file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
         if (auto const text = os::read_up_to(file.get(), 16U << 10U)) state = *text;
-    } else if (::stat(path.c_str(), &status) == 0) {
+    } else if (::stat(path.c_str(), &status) == 0 || ::lstat(path.c_str(), &status) == 0) {
         state = std::to_string(status.st_ino) + " " + std::to_string(status.st_size) + " " + std::to_string(status.st_ctim.tv_sec) +
                 " " + std::to_string(status.st_ctim.tv_nsec);
     }

@@ -2,13 +2,16 @@
 
 #include "agents/text.hpp"
 #include "clusterd/platform/net/curl_library.hpp"
+#include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
+#include "config/profiles/profile.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <unistd.h>
 #include <algorithm>
 #include <array>
 #include <ctime>
@@ -115,6 +118,19 @@ Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
     return Done{};
 }
 
+// This node's own mail server moves with a group, and `protect` has made sendmail reach it from the standby.
+bool is_served_by_the_owner(MailSpec const& mail) {
+    return mail.user.empty() && matches_any({"smtp://localhost*", "smtp://127.*", "smtp://\\[::1]*"}, mail.server) &&
+           ::access("/usr/sbin/sendmail.distrib", F_OK) == 0;
+}
+
+std::string hand_to_sendmail(host::Alert const& alert, std::vector<std::string> command, std::string const& sender,
+                             std::string text) {
+    std::erase(text, '\r');
+    command.insert(command.begin(), {"/usr/sbin/sendmail", "-i", "-f", sender, "--"});
+    return one_line(os::run_program(command, {.timeout = alert.timeout, .input = text, .ends_with_caller = false}).failure);
+}
+
 // Returns the error, or nothing if the server has accepted the mail for at least one recipient.
 std::string submit_mail(host::Alert const& alert, std::vector<std::string> const& addresses, MailReplies& replies) {
     if (auto const loaded = load_curl(); !loaded) return loaded.error();
@@ -141,6 +157,8 @@ std::string submit_mail(host::Alert const& alert, std::vector<std::string> const
     curl().easy_setopt(easy.get(), CURLOPT_HEADERDATA, &replies);
     CURLcode const code = curl().easy_perform(easy.get());
     if (code == CURLE_OK) return {};
+    if (code == CURLE_COULDNT_CONNECT && is_served_by_the_owner(alert.mail))
+        return hand_to_sendmail(alert, addresses, sender, text);
     if (!replies.last_refusal.empty()) return "the mail server answered: " + replies.last_refusal;
     return one_line(error[0] != 0 ? error.data() : curl().easy_strerror(code));
 }

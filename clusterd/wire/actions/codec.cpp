@@ -86,6 +86,11 @@ CLUSTERD_MESSAGE(InspectDataTarget::Reply, (obstacle, free_bytes, free_entries, 
 CLUSTERD_MESSAGE(PrepareData, (place));
 CLUSTERD_MESSAGE(RetireData, (place, keeps_partial));
 CLUSTERD_MESSAGE(YieldDataDisk, (place));
+BOOST_DESCRIBE_STRUCT(AddedDisk, (), (point, device, is_seen))
+CLUSTERD_PACKABLE(std::vector<AddedDisk>);
+CLUSTERD_MESSAGE(FindAddedDisks, (path));
+CLUSTERD_MESSAGE(AdoptDisk, (place, point, copies));
+CLUSTERD_MESSAGE(AdoptDisk::Reply, (parking, replaced));
 BOOST_DESCRIBE_ENUM(TransferStage, early, consent, last, cancel, finish)
 CLUSTERD_MESSAGE(TransferData, (place, stage));
 CLUSTERD_MESSAGE(TransferData::Reply, (written, kept));
@@ -104,7 +109,7 @@ CLUSTERD_MESSAGE(ReleaseJobs, (unit));
 CLUSTERD_MESSAGE(SandboxedStart, (obstacle, has_started, read, written));
 CLUSTERD_MESSAGE(SeenWrite, (group, path));
 CLUSTERD_PACKABLE(std::vector<SeenWrite>);
-CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes));
+CLUSTERD_MESSAGE(StateOrder, (xml, state_directory, groups, writes, compares_services));
 BOOST_DESCRIBE_STRUCT(WatchedGroup, (), (name, units, users, candidates, settled))
 BOOST_DESCRIBE_STRUCT(UnprotectedState, (), (group, resource, name, reason, command, is_advice, is_part, remedy, is_definite))
 BOOST_DESCRIBE_STRUCT(ExpectedPart, (), (name, state, finding))
@@ -132,6 +137,9 @@ BOOST_DESCRIBE_STRUCT(PackageOffer, (), (name, version, maintainer))
 CLUSTERD_MESSAGE(FindOffers, (packages, repositories));
 CLUSTERD_MESSAGE(FindOffers::Reply, (installed, offers, repositories));
 CLUSTERD_MESSAGE(AddRepository, (file));
+CLUSTERD_MESSAGE(StoreAnswers, (answers));
+CLUSTERD_MESSAGE(AdoptMailSettings, (keeps_reach));
+CLUSTERD_MESSAGE(ForwardMail, (server, source));
 CLUSTERD_MESSAGE(DescribeParts, (names, hashed));
 CLUSTERD_MESSAGE(DescribeParts::Reply, (states, administrators_homes, watched, stamp));
 CLUSTERD_MESSAGE(ReloadUnitFiles, ());

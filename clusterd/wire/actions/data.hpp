@@ -100,6 +100,28 @@ struct RetireData {
     std::optional<bool> keeps_partial = {};  // An unfinished copy stays, so that the next attempt continues it.
 };
 
+// resources/data/added_disks.hpp describes the next three.
+struct AddedDisk {
+    std::string point = {}, device = {};
+    bool is_seen = false;  // It is mounted, and nothing hides it.
+};
+
+struct FindAddedDisks {
+    static constexpr char const* name = "find_added_disks";
+    using Reply = std::vector<AddedDisk>;
+    std::string path;
+};
+
+struct AdoptDisk {
+    static constexpr char const* name = "adopt_disk";
+    struct Reply {
+        std::string parking = {}, replaced = {};
+    };
+    DataPlace place;
+    std::string point;
+    bool copies = false;
+};
+
 // Allows the node to move the local disk that is mounted on the path out of the data's way. RetireData takes that back.
 struct YieldDataDisk {
     static constexpr char const* name = "yield_data_disk";

@@ -2,6 +2,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/added_disk_adoption.hpp"
 #include "clusterd/features/data/command/copy_effort.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/data/command/data_planning.hpp"
@@ -84,6 +85,7 @@ private:
         bool const same_storage = requested_.storage.empty() || requested_.storage == storage ||
                                   (requested_.storage == mirror_storage && rests_on_mirror(home, known));
         std::string const fact = fmt::format("{} is already the resource {} in the group {}", path_, known.name, home.name);
+        if (auto const code = home.name == running_.name ? adopt_added_disks(*this, known) : std::nullopt) return *code;
         if (same_storage && home.name == running_.name) return pair_.finish(fact + ". Nothing to do.");
         if (known.traits.copied && home.name == running_.name) return leave_copies(*this);
         throw data_refusal(fmt::format("{}, with storage=\"{}\". To change that, first run 'clusterctl remove {} --hand-back'",

@@ -1,4 +1,5 @@
 #include "clusterd/features/data/job/jobs.hpp"
+#include "resources/data/added_disks.hpp"
 #include "resources/data/data_home.hpp"
 #include "resources/data/data_survey.hpp"
 
@@ -13,6 +14,8 @@ void offer_data_actions(Performer& performer) {
     performer.offer<RetireData>(
         [](auto const& action) { return DataHome(action.place).lock().retire(action.keeps_partial.value_or(false)); });
     performer.offer<YieldDataDisk>([](auto const& action) { DataHome(action.place).lock().yield_disk(); });
+    performer.offer<FindAddedDisks>([](auto const& action) { return disks_added_to(action.path); });
+    performer.offer<AdoptDisk>(adopt_added_disk);
     performer.offer<TransferData>([](auto const& action) { return DataHome(action.place).lock().transfer(action.stage); });
     performer.offer<CopyDataBack>([](auto const& action) { return DataHome(action.place).lock().copy_back(action.is_last); });
     performer.offer<DiscardCopyBack>([](auto const& action) { DataHome(action.place).lock().discard_copy_back(); });

@@ -2,6 +2,7 @@
 
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/stages.hpp"
+#include "clusterd/features/protect/machine/installation_answers.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
@@ -53,6 +54,9 @@ void install_other_packages(DaemonPair& pair, Spec const& spec, Texts const& nam
     auto const preview = pair.nodes[1]->perform(procedures::PreviewRequirements{equipment});
     if (preview.installed.empty()) return;
     equipment.upgrades = preview.upgraded;
+    if (procedures::StoreAnswers const answers{answers_for_peer({preview.installed.begin(), preview.installed.end()})};
+        !answers.answers.empty())
+        pair.nodes[1]->perform(answers);
     pair.say(fmt::format("Installing {} on {}", listed(names), pair.nodes[1]->name));
     pair.nodes[1]->perform(procedures::ProvisionPeer{equipment});
     for (GroupSpec const& group : spec.groups)
@@ -65,8 +69,7 @@ int equip_peer(Options const& options, Texts const& packages) {
     Site const site{*pair, &*pair, parsed_configuration(pair->nodes[0]->configuration())};
     pair->nodes[1]->perform(procedures::ReloadUnitFiles{});
     for (GroupSpec const& group : site.active.spec.groups) {
-        bool const has_data = std::ranges::count(group.resources, "data", &ResourceSpec::type) > 0;
-        if (first_service_of(group).empty() || (packages.empty() && !has_data)) continue;
+        if (first_service_of(group).empty()) continue;
         if (auto const failure = pair->attempt([&] { equip_for_application(site, group); }))
             pair->warn(fmt::format("The new machine may lack something that {} needs: {}", group.name, failure->message));
     }

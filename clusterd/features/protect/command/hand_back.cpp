@@ -8,8 +8,10 @@
 #include "clusterd/features/databases/command/hand_back.hpp"
 #include "clusterd/features/protect/command/request.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
+#include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/model/hand_back_steps.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
+#include "clusterd/wire/actions/packages.hpp"
 #include "clusterd/wire/actions/protection.hpp"
 #include "config/file_sets.hpp"
 #include "config/profiles/database_type.hpp"
@@ -96,10 +98,21 @@ public:
             if (auto const second = procedures::failure_from([&] { serve_without_peer(procedure); })) pair_.warn(second->message);
             throw Stop{*failure};
         }
+        end_forwarding_of_mail();
         return pair_.finish(summary());
     }
 
 private:
+    void end_forwarding_of_mail() const {
+        auto const is_queue = [](procedures::HandedData const& each) { return applications::is_mail_queue(each.place.path); };
+        if (std::ranges::none_of(plan_.directories, is_queue)) return;
+        for (auto const& node : pair_.nodes) pair_.attempt([&node] { node->perform(procedures::ForwardMail{}); });
+        pair_.warn(
+            fmt::format("The mail server of {} is disabled, so nothing delivers that machine's own mail. Give it settings of "
+                        "its own and enable it, or remove it.",
+                        peer()));
+    }
+
     std::string const& peer() const { return pair_.nodes[pair_.nodes[0]->name == plan_.owner ? 1 : 0]->name; }
 
     // The runner needs both journals, but the clients must not wait for a lost standby.

@@ -5,6 +5,7 @@
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/protect/command/container_stages.hpp"
 #include "clusterd/features/protect/command/package_choices.hpp"
+#include "clusterd/features/protect/machine/installation_answers.hpp"
 #include "clusterd/features/protect/machine/named_accounts.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -148,6 +149,16 @@ std::string foreign_format_of_unit(std::string const& unit) {
     return {};
 }
 
+// An earlier version installed the application's own packages without their answers. A peer of that version takes none.
+void send_answers(procedures::MachinePair& pair, Protection const& protection) {
+    Names packages = protection.facts.own_packages;
+    packages.insert(protection.surroundings.equipment.installed.begin(), protection.surroundings.equipment.installed.end());
+    procedures::StoreAnswers const action{answers_for_peer(packages)};
+    if (auto const failure = action.answers.empty() ? std::nullopt : pair.attempt([&] { pair.nodes[1]->perform(action); });
+        failure && failure->message.find(procedures::StoreAnswers::name) == std::string::npos)
+        throw Stop{*failure};
+}
+
 bool has_unpacked_all(procedures::MachinePair& pair, Protection const& protection) {
     procedures::DescribeParts question;
     for (procedures::NeededPackage const& each : protection.equipment.packages)
@@ -187,6 +198,7 @@ void preview_installation(procedures::MachinePair& pair, Protection& protection,
 void provision_with_packages(procedures::MachinePair& pair, Protection const& protection,
                              std::function<void()> const& copy_settings) {
     procedures::Machine& peer = *pair.nodes[1];
+    send_answers(pair, protection);
     send_packages(pair, protection);
     procedures::ProvisionPeer const provision{protection.equipment};
     if (auto const failure = pair.attempt([&] { peer.perform(provision); })) {

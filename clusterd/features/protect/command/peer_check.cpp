@@ -17,19 +17,6 @@ namespace {
 constexpr std::size_t most_named_differences = 10;
 constexpr char host_keys_entry[] = "setting:ssh-server";
 
-// Nothing if the node's version of clusterd is too old.
-std::optional<PartStates> states_on_peer(procedures::MachinePair& pair, procedures::DescribeParts const& question) {
-    Texts answers;
-    if (auto const failure = procedures::failure_from([&] { answers = pair.nodes[1]->perform(question).states; })) {
-        if (failure->message.find(procedures::DescribeParts::name) == std::string::npos) throw Stop{*failure};
-        return std::nullopt;
-    }
-    PartStates states;
-    for (std::size_t index = 0; index < std::min(answers.size(), question.names.size()); ++index)
-        states[question.names[index]] = answers[index];
-    return states;
-}
-
 std::string target_of(Part const& link) {
     return link.facts.state.substr(std::string_view(link_state).size());
 }
@@ -125,6 +112,18 @@ bool will_be_supplied(Part const& part, Protection const& protection) {
 }
 
 }  // namespace
+
+std::optional<PartStates> states_on_peer(procedures::MachinePair& pair, procedures::DescribeParts const& question) {
+    Texts answers;
+    if (auto const failure = procedures::failure_from([&] { answers = pair.nodes[1]->perform(question).states; })) {
+        if (failure->message.find(procedures::DescribeParts::name) == std::string::npos) throw Stop{*failure};
+        return std::nullopt;
+    }
+    PartStates states;
+    for (std::size_t index = 0; index < std::min(answers.size(), question.names.size()); ++index)
+        states[question.names[index]] = answers[index];
+    return states;
+}
 
 void supply_missing_parts(Site const& site, ProtectOptions const& requested, Protection& protection) {
     compare_host_keys(site.pair, requested, protection);

@@ -5,6 +5,9 @@
 
 namespace clusterd::tool::protect {
 
+// Nothing if the node's version of clusterd is too old.
+std::optional<PartStates> states_on_peer(procedures::MachinePair& pair, procedures::DescribeParts const& question);
+
 // Adds the packages, links and directories that the other node lacks to the plan, and lists the parts.
 void supply_missing_parts(Site const& site, ProtectOptions const& requested, Protection& protection);
 

@@ -117,6 +117,21 @@ Names fixed_parts(Plan const& plan, Facts const& facts) {
     return fixed;
 }
 
+void add_row_of_mail(RowAdder& add, Plan const& plan, MailFacts const& agent, std::string const& peer) {
+    Texts sources;
+    for (auto const& entry : plan.mail_sources) sources.push_back(entry.second);
+    if (plan.mail == MailPlan::own_agent)
+        add.option("Mail",
+                   fmt::format("{} gets its own {} with this node's settings, under its own name. Mail leaves it {}", peer,
+                               agent.name, procedures::route_in_words(agent.route)),
+                   procedures::mail_entry);
+    if (plan.mail == MailPlan::forwarding)
+        add.option("Mail",
+                   fmt::format("The standby hands its own mail to the owner. For that, both nodes get msmtp, and {} relays for {}",
+                               agent.name, listed(sources)),
+                   procedures::mail_entry);
+}
+
 void add_rows_of_peer(RowAdder& add, Plan const& plan, Surroundings const& surroundings) {
     std::string const peer = "On " + surroundings.peer;
     auto const& equipment = surroundings.equipment;
@@ -203,8 +218,10 @@ std::vector<PlanRow> plan_rows(Plan const& plan, Facts const& facts, Surrounding
     std::erase_if(timers, is_cron_unit);
     add.list("Jobs", timers, ": on the owner only");
     add.list("Jobs", plan.cron_files, ": edited to run on the owner only");
+    if (facts.mail) add_row_of_mail(add, plan, *facts.mail, surroundings.peer);
     add_rows_of_peer(add, plan, surroundings);
     add.list("Stays", plan.local, "", fixed, false);
+    add("Stays", fmt::format("Services that {} does not run: ", surroundings.peer), listed(plan.staying));
     add("Backups", "", surroundings.backups);
     for (std::string const& risk : surroundings.backup_risks) add("At risk", "", risk);
     // A form lists the risks apart from the rows.
@@ -237,6 +254,7 @@ JsonObject plan_members(Plan const& plan, Surroundings const& surroundings) {
     for (LeftBehind const& each : plan.left) left.push_back(JsonObject{{"name", each.name}, {"reason", each.reason}});
     Texts settings = each_of(plan.settings, &ServerSetting::name);
     if (!plan.synced.empty()) settings.emplace_back(sync_setting);
+    if (plan.mail != MailPlan::none) settings.emplace_back(procedures::mail_entry);
     JsonObject checks;
     for (auto const& [unit, words] : surroundings.checks) checks.add(unit, words);
     return {{"group", plan.group},
@@ -246,6 +264,7 @@ JsonObject plan_members(Plan const& plan, Surroundings const& surroundings) {
             {"files", each_of(plan.files, &FilesSpec::path)},
             {"jobs", jobs_of(plan)},
             {"stays", plan.local},
+            {"staying_services", plan.staying},
             {"at_risk", left},
             {"backups", surroundings.backups},
             {"backup_risks", surroundings.backup_risks},

@@ -14,10 +14,8 @@ namespace clusterd::tool::protect {
 namespace {
 
 std::string downtime_of(Protection const& protection) {
-    Plan const& plan = protection.plan;
-    bool const restarts = !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() ||
-                          !plan.settings.empty() || !plan.synced.empty();
-    if (!restarts) return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
+    if (!protection.restarts())
+        return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
     return std::string("The application will be down for one restart") +
            (protection.tests() ? ", and for two test moves." : ". No test move will be made.");
 }

@@ -12,6 +12,7 @@
 #include "clusterd/features/protect/command/conversion.hpp"
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/peer_check.hpp"
+#include "clusterd/features/protect/command/services_plan.hpp"
 #include "clusterd/features/protect/command/stored_database.hpp"
 #include "clusterd/features/protect/machine/account_rights.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
@@ -258,6 +259,7 @@ void connect_to_pair(std::optional<DaemonPair>& pair, Options const& options, bo
 void provision_peer_for(DaemonPair& pair, Protection const& protection, std::function<void()> const& copy_settings) {
     Plan const& plan = protection.plan;
     provision_with_packages(pair, protection, copy_settings);
+    set_up_mail(pair, protection);
     require_mappable_accounts(pair, protection.storage, plan);
     // An engine makes the parents of its volumes itself.
     procedures::AccessOrder order{procedures::AccessStep::adopt};

@@ -13,9 +13,11 @@
 #include "clusterd/features/protect/command/own_command.hpp"
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/peer_check.hpp"
+#include "clusterd/features/protect/command/services_plan.hpp"
 #include "clusterd/features/protect/command/stored_database.hpp"
 #include "clusterd/features/protect/machine/containers/containers.hpp"
 #include "clusterd/features/protect/machine/followers.hpp"
+#include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/observation.hpp"
 #include "clusterd/features/protect/machine/processes.hpp"
@@ -96,10 +98,12 @@ public:
         preview_containers(site_.pair, found_.facts, found_.plan);
         preview_files();
         preview_backups();
+        plan_services(site_, requested_, found_);
         supply_missing_parts(site_, requested_, found_);
         preview_requirements();
         list_differences(site_.pair, found_, false);
         preview_configuration();
+        found_.is_interactive = site_.pair.dialog.asks() && !found_.request.requested.yes;
         survey_answers(site_, found_);
         return std::move(found_);
     }
@@ -313,7 +317,8 @@ private:
         for (std::string const& unit : units)
             if (GroupSpec const* const other = group_of_unit(spec_, unit); other != nullptr && other != group)
                 throw data_refusal(fmt::format("{} is already in the group {}. Give that group's address", unit, other->name));
-        if (units.empty() && requested_.with.empty()) return {};
+        if (units.empty() && requested_.with.empty())
+            return {.packages = group == nullptr ? Names() : packages_of_group(look_at_machine(1), spec_, *group)};
         if (!units.empty()) site_.pair.say(fmt::format("Watching {}.", listed(units)));
         Facts facts = observe(units, requested_, spec_);
         start_databases_first(facts.units, requested_.unreplicated);
@@ -507,13 +512,11 @@ private:
         return points;
     }
 
-    // The plan passes over the servers and jobs that the group has already, but a replaced node lacks their packages.
-    Names packages_of_protected_parts() const {
+    // The plan passes over the jobs that the group has already, but a replaced node lacks their packages.
+    Names packages_of_protected_jobs() const {
         Names packages;
         GroupSpec const* const group = find_group(spec_, group_);
         if (group == nullptr) return packages;
-        for (ServerFacts const& server : found_.facts.servers)
-            if (server.group == group_) packages.insert(server.packages.begin(), server.packages.end());
         for (JobFacts const& job : found_.facts.jobs) {
             if (group_of_unit(spec_, job.name) != group && std::ranges::count(group->files, job.name, &FilesSpec::path) == 0)
                 continue;
@@ -540,7 +543,7 @@ private:
         for (procedures::NeededLink const& link : plan.links) paths.push_back(link.path);
         bool const needs_cron = !plan.cron_files.empty() || group_of_unit(spec_, cron_unit_of(group_)) != nullptr;
         if (needs_cron) plan.packages.insert(machine::system_names().cron_package);
-        for (std::string const& name : packages_of_protected_parts())
+        for (std::string const& name : packages_of_protected_jobs())
             if (std::ranges::count(requested_.without, std::string(package_prefix) + name) == 0) plan.packages.insert(name);
         procedures::PeerRequirements& equipment = found_.equipment = requirements_for(found_.facts, plan.packages, paths);
         if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);

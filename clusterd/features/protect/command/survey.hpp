@@ -28,6 +28,7 @@ struct Protection {
     bool changes_configuration = false;
     std::vector<procedures::ServiceAnswer> answers = {};  // The application gave them before any change.
     std::string database_port = {};                       // Of the plan's database, if it has one.
+    bool is_interactive = false;
 
     bool installs() const { return !surroundings.equipment.installed.empty(); }
     bool equips() const {
@@ -35,7 +36,14 @@ struct Protection {
                !surroundings.repositories.empty();
     }
     bool changes() const { return plan.changes() || equips() || changes_configuration; }
-    bool tests() const { return (plan.changes() || installs()) && plan.left.empty() && !request.requested.no_test; }
+    bool restarts() const {
+        return !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() ||
+               !plan.settings.empty() || !plan.synced.empty();
+    }
+    // Released scripts rely on the test, so only a person is spared it when nothing restarts.
+    bool tests() const {
+        return (is_interactive ? restarts() : plan.changes() || installs()) && plan.left.empty() && !request.requested.no_test;
+    }
 };
 
 // With `observed`, the application is not observed again.

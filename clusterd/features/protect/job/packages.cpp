@@ -344,6 +344,16 @@ void add_repository(AddRepository const& action) {
     if (!result.failure.empty()) throw Stop{exit_failed, result.failure};
 }
 
+// debconf's complaints quote the line, which may have a password.
+void store_answers(std::string const& answers) {
+    await_earlier_installation();
+    await_other_installer();
+    os::ProgramOptions options = installation_tool;
+    options.input = answers;
+    if (os::run_program({"debconf-set-selections"}, options).code != 0)
+        throw Stop{exit_failed, "debconf did not store the packages' answers. If another program uses it, end that one first"};
+}
+
 std::string incoming_archive() {
     return fmt::format("{}/incoming-image.tar", data_directory);
 }

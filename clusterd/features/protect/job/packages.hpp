@@ -15,6 +15,7 @@ void install_packages(PeerRequirements const& equipment);
 
 FindOffers::Reply find_offers(FindOffers const& question);
 void add_repository(AddRepository const& action);
+void store_answers(std::string const& answers);
 
 // The file that StoreImagePart writes.
 std::string incoming_archive();

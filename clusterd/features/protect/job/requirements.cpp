@@ -3,6 +3,7 @@
 #include "clusterd/features/protect/job/needed_places.hpp"
 #include "clusterd/features/protect/job/packages.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
+#include "clusterd/features/protect/machine/mail_agent.hpp"
 #include "clusterd/features/protect/machine/ways.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -13,6 +14,7 @@
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_aliases.hpp"
 #include "clusterd/wire/actions/applications.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -74,8 +76,28 @@ PreviewRequirements::Reply preview_requirements(PreviewRequirements const& actio
     return preview;
 }
 
-void provision_node(ProvisionPeer const& action) {
+void require_system_service() {
     if (!os::is_system_service()) throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
+}
+
+void adopt_mail_settings(AdoptMailSettings const& action) {
+    require_system_service();
+    auto const failure = failure_from(
+        [&] { applications::run_mail_script({"adopt", incoming_archive(), action.keeps_reach ? "same" : "loopback"}); });
+    std::filesystem::remove(incoming_archive());
+    if (failure) throw Stop{*failure};
+}
+
+// The addresses become words of a script.
+void forward_mail(ForwardMail const& action) {
+    require_system_service();
+    if (action.server.empty()) return applications::run_mail_script({"release"});
+    applications::run_mail_script({"forward", format_address(value_or_stop(parse_address(action.server))),
+                                   format_address(value_or_stop(parse_address(action.source)))});
+}
+
+void provision_node(ProvisionPeer const& action) {
+    require_system_service();
     PeerRequirements const& equipment = action.equipment;
     for (NeededAccount const& account : equipment.accounts)
         if (!account_exists(account)) create_account(account);
@@ -107,9 +129,15 @@ void offer_requirement_actions(Performer& performer) {
     performer.offer<DescribeParts>(applications::describe_parts);
     performer.offer<FindOffers>(find_offers);
     performer.offer<AddRepository>([](AddRepository const& action) {
-        if (!os::is_system_service()) throw Stop{exit_failed, "clusterd does not run as clusterd.service"};
+        require_system_service();
         add_repository(action);
     });
+    performer.offer<StoreAnswers>([](StoreAnswers const& action) {
+        require_system_service();
+        store_answers(action.answers);
+    });
+    performer.offer<AdoptMailSettings>(adopt_mail_settings);
+    performer.offer<ForwardMail>(forward_mail);
     performer.offer<ReleaseJobs>([](auto const& action) { applications::release_cron_jobs(action.unit); });
     performer.offer<ReloadUnitFiles>(
         [](ReloadUnitFiles const&) { value_or_stop(systemctl::order({"daemon-reload"}, installation_tool.timeout)); });

@@ -1,5 +1,6 @@
 #include "clusterd/features/protect/machine/inventory.hpp"
 
+#include "clusterd/features/protect/machine/mail_agent.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 
@@ -11,6 +12,7 @@ MachineInventory look_at_machine(int looks) {
     MachineInventory inventory{.sockets = machine::read_socket_tables(),
                                .packages = machine::package_manager().installed(),
                                .profiles = machine::load_profiles().profiles};
+    inventory.mail = find_mail_agent(inventory.packages);
     for (int look = 0; look < looks; ++look) {
         if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(250));
         machine::describe_running_services(
@@ -39,6 +41,12 @@ bool is_shared_server(std::string const& unit) {
                         "nfs-blkmap.*", "nfs-ganesha-lock.*",
                         "nfsdcld.*",    "fsidd.*",
                         "gssproxy.*"},
+                       unit);
+}
+
+bool is_monitor(std::string const& unit) {
+    return matches_any({"*exporter*", "telegraf*", "netdata*", "zabbix-agent*", "collectd*", "munin-node*", "monit.*", "datadog*",
+                        "nagios-nrpe*", "check?mk*", "snmpd*"},
                        unit);
 }
 

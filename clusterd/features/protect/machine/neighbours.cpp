@@ -2,6 +2,7 @@
 
 #include "clusterd/features/protect/machine/database_choice.hpp"
 #include "clusterd/features/protect/machine/homes.hpp"
+#include "clusterd/features/protect/machine/mail_agent.hpp"
 #include "clusterd/features/protect/machine/mentions.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/protect/machine/plan.hpp"
@@ -26,12 +27,6 @@ constexpr std::uint32_t nobody_user_id = 65534;
 bool serves_the_machine(std::string const& unit) {
     return matches_any(
         {"postfix*", "exim*", "sendmail*", "opensmtpd*", "unbound*", "named.*", "dnsmasq*", "winbind*", "*node?exporter*"}, unit);
-}
-
-bool is_monitor(std::string const& unit) {
-    return matches_any({"*exporter*", "telegraf*", "netdata*", "zabbix-agent*", "collectd*", "munin-node*", "monit.*", "datadog*",
-                        "nagios-nrpe*", "check?mk*", "snmpd*"},
-                       unit);
 }
 
 // A client that connects to a virtual address finds its server on either node.
@@ -67,17 +62,6 @@ Texts packages_with(Names const& files) {
     for (auto const& [path, package] : machine::package_manager().owners(files).value_or(std::map<std::string, std::string>()))
         packages.insert(package);
     return {packages.begin(), packages.end()};
-}
-
-// A machine that has replaced a node needs them. The package with the unit also creates the server's account.
-Texts packages_of_replicated(MachineInventory const& inventory, ResourceSpec const& resource) {
-    auto const server = inventory.services.find(machine::process_unit(resource.name));
-    if (server == inventory.services.end()) return {};
-    Names files = server->second.programs;
-    for (char const* const suffix : {".service", "-server.service"})
-        files.insert("/usr/lib/systemd/system/" + resource.type + suffix);
-    if (resource.type == "mariadb") files.insert("/usr/bin/mariadb-backup");
-    return packages_with(files);
 }
 
 }  // namespace
@@ -167,7 +151,8 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
         server.is_used = named.contains(unit) || uses(unit) || has_library_for(unit);
         server.is_unrelated =
             !server.is_used && !units_.empty() && (!paths_.mentions_database(server.database) || is_passed_over(unit));
-        if (server.database.empty() && (!server.is_used || serves_the_machine(unit))) continue;
+        bool const is_machines = serves_the_machine(unit) && group_of_unit(spec_, unit) == nullptr;
+        if (server.database.empty() && (!server.is_used || is_machines)) continue;
         if (GroupSpec const* const group = group_of_unit(spec_, unit)) server.group = group->name;
         Names files = service.programs;
         files.insert(properties_of(unit)["FragmentPath"]);
@@ -179,9 +164,12 @@ std::vector<ServerFacts> Neighbours::servers(Names const& named) const {
         for (ResourceSpec const& each : group.resources)
             if (each.traits.replicated)
                 servers.push_back({each.type + ".service", each.type,
-                                   uses(machine::process_unit(each.name)) || has_library_for(each.type + ".service"), group.name,
-                                   packages_of_replicated(inventory_, each)});
+                                   uses(machine::process_unit(each.name)) || has_library_for(each.type + ".service"), group.name});
     return servers;
+}
+
+std::string Neighbours::delivery_of(std::string const& unit, Facts const& facts, Names const& packages) const {
+    return inventory_.mail && inventory_.mail->unit == unit ? delivery_to(*inventory_.mail, facts, packages, inventory_) : "";
 }
 
 // Another instance of a template is another application, unless the two share their data.
@@ -198,6 +186,7 @@ std::string Neighbours::kinship_of(std::string const& unit, Facts const& facts, 
             return "it runs from " + tree->first;
     if (std::string const path = data_in_settings_of(profile_of_unit(inventory_.profiles, unit), facts); !path.empty())
         return "its configuration names " + path;
+    if (std::string reason = delivery_of(unit, facts, packages); !reason.empty()) return reason;
     if (unit.find('@') != std::string::npos) return {};
     auto properties = properties_of(unit);
     if (properties["UnitFileState"] == "disabled") return {};

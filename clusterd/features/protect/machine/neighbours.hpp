@@ -24,6 +24,10 @@ public:
     // Whether a person or another server has the account too.
     bool shares_account(std::uint32_t user) const;
 
+    // How the unit delivers mail to the application, if it is the mail transfer agent. Otherwise the text is empty.
+    std::string delivery_of(std::string const& unit, Facts const& facts, Names const& packages) const;
+
+    Names const& used() const { return used_; }
     bool uses(std::string const& unit) const { return used_.contains(unit); }
 
 private:

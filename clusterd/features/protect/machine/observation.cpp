@@ -1,11 +1,14 @@
 #include "clusterd/features/protect/machine/observation.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/protect/machine/bystanders.hpp"
+#include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/features/protect/machine/homes.hpp"
 #include "clusterd/features/protect/machine/host_names.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/late_settings.hpp"
 #include "clusterd/features/protect/machine/logins.hpp"
+#include "clusterd/features/protect/machine/mail_agent.hpp"
 #include "clusterd/features/protect/machine/neighbours.hpp"
 #include "clusterd/features/protect/machine/packages.hpp"
 #include "clusterd/features/protect/machine/places.hpp"
@@ -68,6 +71,8 @@ public:
         facts_.is_stateless = true;
         for (std::string const& unit : units)
             if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
+        pulled_ = units_pulled_in_by(units_);
+        for (std::string const& unit : pulled_.passing) observe_step(unit);
         for (std::string const& file : requested_.written) paths_.add_written(file);
         for (std::string const& path : requested_.shared) paths_.add_exactly(path, Clue::written);
         observe_accounts();
@@ -85,6 +90,8 @@ public:
         for (auto const& [unit, main] : named_units_)
             if (!units_.contains(unit) && group_of_unit(spec_, unit) == nullptr && properties_of(unit)["ActiveState"] == "active")
                 found[unit] = "it shares the state of " + main;
+        for (auto const& [unit, reason] : pulled_.lasting)
+            if (group_of_unit(spec_, unit) == nullptr && database_type_of(unit).empty()) found[unit] = reason;
         for (std::string const& name : requested_.without) found.erase(editing::unit_name(name));
         return found;
     }
@@ -112,8 +119,12 @@ public:
         Neighbours const around = neighbours();
         facts_.servers = around.servers(named_databases_);
         facts_.clients = around.clients(named_databases_, requested_);
+        facts_.own_packages = packages_.own();
+        observe_other_services(around);
         packages_.add_plugins();
         facts_.packages.merge(packages_.all());
+        if (GroupSpec const* const group = find_group(spec_, requested_.group))
+            facts_.packages.merge(packages_of_group(inventory_, spec_, *group));
         for (auto& [path, found] : facts_.paths) {
             found.other_package = other_package_of(path, found);
             found.other_user = around.writer_in(path);
@@ -121,6 +132,7 @@ public:
         note_other_ways(facts_, paths_, places_of_group());
         describe_named(facts_, paths_, inventory_);
         order_units();
+        order_by_requirements(facts_.units);
         if (!paths_.mentions_host()) observe_host_names();
         return std::move(facts_);
     }
@@ -130,6 +142,39 @@ private:
 
     bool is_replicable(std::string const& unit) const {
         return !database_type_of(unit).empty() && group_of_unit(spec_, unit) == nullptr && !requested_.unreplicated.contains(unit);
+    }
+
+    void observe_other_services(Neighbours const& around) {
+        facts_.mail = inventory_.mail;
+        if (facts_.mail) {
+            std::string const& unit = facts_.mail->unit;
+            facts_.sends_mail = around.uses(unit) || is_set_to_send_mail(own_, paths_, facts_);
+            // It loads some of them only to send a mail.
+            if (units_.contains(unit)) facts_.packages.insert(facts_.mail->packages.begin(), facts_.mail->packages.end());
+            // Only one group can have the agent, so a further receiver joins that group.
+            GroupSpec const* const group = group_of_unit(spec_, unit);
+            if (group != nullptr && !units_.contains(unit) && std::ranges::count(facts_.clients, unit, &ClientFacts::unit) == 0)
+                if (std::string reason = around.delivery_of(unit, facts_, packages_.own()); !reason.empty())
+                    facts_.clients.push_back({unit, std::move(reason), group->name});
+        }
+        PulledUnits pulled = pulled_;
+        pulled.shared.merge(pulled.lasting);  // Those that the user keeps here.
+        facts_.bystanders = find_bystanders(inventory_, spec_, facts_, around.used(), pulled);
+    }
+
+    // A package's step needs only its package.
+    void observe_step(std::string const& unit) {
+        if (std::ranges::count(requested_.without, unit) > 0) return;
+        ServiceDescription const step = described_unit(unit);
+        facts_.steps.insert(unit);
+        for (std::string const& path : own_unit_files(step)) paths_.add_exactly(path, Clue::configured);
+        for (std::string const& path : step.unit_files) paths_.note(path, true);
+        if (!package_of(step.property("FragmentPath")).empty() || !unit.ends_with(".service")) return;
+        own_steps_.push_back(unit);
+        for (std::string const& path : paths_of_commands(step)) add_command_path(path);
+        paths_.add_mentions(step.property("Environment") + " " + step.property("ExecStart"));
+        if (passwd const* const user = ::getpwnam(step.property("User").c_str()); user != nullptr && user->pw_uid != 0)
+            facts_.users.insert(user->pw_uid);
     }
 
     // A configuration can lead to a package, and that to more configuration.
@@ -300,6 +345,7 @@ private:
         ServiceDescription service =
             inventory_.services.contains(unit.name) ? inventory_.services.at(unit.name) : ServiceDescription();
         unit.has_processes = !service.processes.empty();
+        unit.is_pulled_in = unit.reason.ends_with(pulled_in_reason);
         std::ranges::copy(inventory_.sockets.udp_ports_of(service), std::back_inserter(unit.udp_ports));
         for (UnitListener const& each : machine::listeners_of(service.processes))
             unit.listeners.emplace_back(each.address, each.port);
@@ -458,7 +504,7 @@ private:
 
     // A package's job needs only its package.
     void observe_what_jobs_run() {
-        Texts services;
+        Texts services = own_steps_;
         for (JobFacts const& job : facts_.jobs) {
             if (!job.package.empty() || !job.obstacle.empty()) continue;
             if (!job.service.empty()) services.push_back(job.service);
@@ -544,6 +590,8 @@ private:
     std::set<std::uint32_t> own_users_;
     Names units_, named_databases_, unused_pam_;
     Names preparers_, in_kernel_;
+    PulledUnits pulled_;
+    Texts own_steps_;          // Those of Facts::steps that are an administrator's services.
     Properties pam_listings_;  // By the name of the server's file in /etc/pam.d.
     Properties named_units_;   // The units that a preparation names, each with the unit of its profile.
 };

@@ -33,8 +33,6 @@ bool is_scratch(std::string const& path);
 
 // `sendmail` fails while this directory is sealed.
 bool is_mail_queue(std::string const& path);
-inline constexpr char standby_mail_remedy[] =
-    "To let the standby send mail too, see \"The standby's own mail\" in docs/reference/protect.md.";
 
 // Packages mix their files in this directory, or in one above it.
 bool is_mixed_place(std::string const& path);

@@ -124,7 +124,8 @@ private:
     }
 
     void plan_unit(UnitFacts const& unit) {
-        if (!unit.has_processes) doubt(unit.name, "it has no process that could be watched, so its state may be incomplete");
+        if (!unit.has_processes && !unit.is_pulled_in)
+            doubt(unit.name, "it has no process that could be watched, so its state may be incomplete");
         if (group_of_unit(spec_, unit.name) != nullptr) return;
         plan_.services.push_back(unit);
         if (!unit.reason.empty())
@@ -278,9 +279,6 @@ private:
         for (std::string const& path : facts_.named_after_host)
             doubt(path, fmt::format("it has this node's name, so the application may start empty on the other node. {}",
                                     host_name_remedy));
-        if (std::ranges::any_of(plan_.data, is_mail_queue))
-            plan_.notes.push_back(
-                fmt::format("Only the group's owner can send its own mail, such as cron's. {}", standby_mail_remedy));
     }
 
     void plan_job(JobFacts const& job) {

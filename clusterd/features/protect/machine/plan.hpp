@@ -15,6 +15,12 @@ struct LeftBehind {
 // A risk that --without settles. `how_to_add` continues the cause if --with does so too.
 LeftBehind doubt_about(std::string const& name, std::string const& cause, std::string const& how_to_add = {});
 
+enum class MailPlan : std::uint8_t {
+    none,
+    own_agent,   // The other node gets a mail transfer agent like this node's.
+    forwarding,  // The agent moves with the group, and the standby hands its mail to it.
+};
+
 // It has only what is new.
 struct Plan {
     std::string group = {};
@@ -41,6 +47,10 @@ struct Plan {
     std::vector<procedures::NeededLink> links = {};         // The other node lacks them.
     std::map<std::string, std::string> unit_copies = {};    // Each of these links is replaced by a copy of its unit file.
     std::map<std::string, std::string> plain_notes = {};    // For each note that names an option, its text in a form.
+    Texts staying = {};                                     // These services run only on this node, and go on doing so.
+    Names on_both = {};                                     // The other node runs these services too, or will.
+    MailPlan mail = MailPlan::none;
+    std::map<std::string, std::string> mail_sources = {};  // By node, the address from which it forwards.
 
     void add_note(std::string const& start, std::string const& with_option, std::string const& in_form) {
         notes.push_back(start + with_option);
@@ -51,7 +61,7 @@ struct Plan {
     }
     bool changes() const {
         return !renewed.empty() || restarts() || !databases.empty() || !files.empty() || !cron_files.empty() || !settings.empty() ||
-               !links.empty();
+               !links.empty() || mail != MailPlan::none;
     }
 };
 

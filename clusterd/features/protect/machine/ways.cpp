@@ -1,6 +1,8 @@
 #include "clusterd/features/protect/machine/ways.hpp"
 
+#include "clusterd/features/protect/machine/bystanders.hpp"
 #include "clusterd/features/protect/machine/homes.hpp"
+#include "clusterd/features/protect/machine/mail_agent.hpp"
 #include "clusterd/features/protect/machine/trust_stores.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
@@ -20,6 +22,27 @@ constexpr std::size_t most_links_on_a_way = 40;
 bool only_root_writes_in(std::string const& directory) {
     struct stat status{};
     return ::stat((directory + "/").c_str(), &status) == 0 && status.st_uid == 0 && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+// Returns the states by name, and adds the paths that show a change.
+std::map<std::string, std::string> states_of_services(Texts const& names, Names& watched) {
+    std::map<std::string, std::string> states;
+    for (std::string const& name : names)
+        if (name.starts_with(procedures::unit_prefix)) {
+            std::string const unit = name.substr(std::string_view(procedures::unit_prefix).size());
+            watched.insert(sign_of_unit(unit));
+            states[name] = state_of_unit(unit);
+        }
+    if (std::ranges::none_of(names, [](std::string const& name) { return name.starts_with(procedures::mail_entry); }))
+        return states;
+    watched.insert({"/usr/sbin/sendmail", "/etc/postfix/main.cf", "/etc/exim4/update-exim4.conf.conf", "/etc/msmtprc"});
+    for (char const* const unit : {"postfix@-.service", "postfix.service", "exim4.service", "exim.service"})
+        watched.insert(sign_of_unit(unit));
+    auto const agent = find_mail_agent({});
+    states[procedures::mail_entry] = state_of_mail(agent);
+    states[procedures::mail_kind_entry] = agent ? agent->kind : "";
+    states[procedures::forwarding_entry] = agent && agent->forwards ? procedures::running_state : procedures::missing_state;
+    return states;
 }
 
 }  // namespace
@@ -90,6 +113,7 @@ procedures::DescribeParts::Reply describe_parts(procedures::DescribeParts const&
         trusted = trusted_certificates();
         watched.insert(trust_store_paths.begin(), trust_store_paths.end());
     }
+    auto const services = states_of_services(action.names, watched);
     for (std::string const& path : watched) reply.stamp += machine::stamp_of(path);
     reply.watched.assign(watched.begin(), watched.end());
     auto const is_package = [](std::string const& name) { return name.starts_with(package_prefix); };
@@ -103,6 +127,8 @@ procedures::DescribeParts::Reply describe_parts(procedures::DescribeParts const&
         auto const package = is_package(name) ? installed.find(name.substr(package_prefix.size())) : installed.end();
         if (name.starts_with('/'))
             reply.states.push_back(state_of_path(name, hashed.contains(name)));
+        else if (services.contains(name))
+            reply.states.push_back(services.at(name));
         else if (trusted.contains(name))
             reply.states.emplace_back(trusted_state);
         else

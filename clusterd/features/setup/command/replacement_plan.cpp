@@ -1,5 +1,6 @@
 // Checks both machines before a replacement, and shows the plan. See replacement.hpp.
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
+#include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/features/setup/command/plan_output.hpp"
 #include "clusterd/features/setup/command/replacement.hpp"
 #include "clusterd/features/setup/command/replacement_rules.hpp"
@@ -51,20 +52,15 @@ bool is_in_file_set(Spec const& spec, std::string const& path) {
 
 void plan_software(Session& session, RunningCluster const& cluster, NodeReplacement& plan) {
     Machine& survivor = *session.nodes[0];
-    NeededSoftware needed = needed_software(cluster.spec, cluster.peer());
-    inspect_nodes(session, {needed.units.begin(), needed.units.end()});
+    applications::Names const units = applications::named_software(cluster.spec, cluster.peer()).units;
+    inspect_nodes(session, {units.begin(), units.end()});
     std::erase_if(session.facts[1].units, [](UnitFacts const& unit) { return !unit.installed; });
     plan.units = units_to_release(session.facts[1]);
-    for (std::string const& unit : needed.units)
-        for (std::string const& path : survivor.perform(LocateUnit{unit}))
-            if (!is_on_cluster_mount(cluster.spec, path)) needed.programs.insert(path);
-
-    std::vector<std::string> const names(needed.programs.begin(), needed.programs.end());
-    std::vector<std::string> const on_survivor = located_on(survivor, names);
-    std::vector<std::string> const on_new = located_on(*session.nodes[1], names);
+    std::vector<std::string> const needed = survivor.perform(FindSoftware{cluster.xml, cluster.peer_spec().name});
+    std::vector<std::string> const on_new = located_on(*session.nodes[1], needed);
     std::vector<std::string> missing;
-    for (std::size_t index = 0; index < names.size(); ++index)
-        if (!on_survivor.at(index).empty() && on_new.at(index).empty()) missing.push_back(on_survivor[index]);
+    for (std::size_t index = 0; index < needed.size(); ++index)
+        if (on_new.at(index).empty()) missing.push_back(needed[index]);
     std::vector<std::string> const packages = survivor.perform(FindPackages{missing});
     std::set<std::string> distinct(packages.begin(), packages.end());
     distinct.erase("");

@@ -2,12 +2,7 @@
 
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/features/setup/command/inspection.hpp"
-#include "config/attributes.hpp"
-#include "config/credential_files.hpp"
-#include "config/profiles/layouts.hpp"
 #include "config/text/values.hpp"
-#include "config/text/words.hpp"
-#include "config/types.hpp"
 
 #include <fmt/format.h>
 
@@ -20,47 +15,6 @@ std::string old_machines_sign_of_life(Status const& status) {
     if (peer_sends_heartbeats(status)) return "its heartbeats arrive";
     if (status.facts.peer_writes_slot) return "it writes to the " + disk_or_witness(status.quorum.disk);
     return status.facts.peer_rejected ? "packets arrive from its address" : "";
-}
-
-std::vector<std::string> programs_of_driver(ResourceSpec const& resource) {
-    auto const given = [&](char const* name) { return Attributes(resource.attributes).text(name); };
-    std::string agent = given("agent");
-    std::replace(agent.begin(), agent.end(), ':', '/');
-    std::string const cluster_programs = layouts::DebianCluster::named(given("cluster")).programs();
-    std::string const nfs_server = given("server") == "ganesha" ? "ganesha.nfsd" : "exportfs";
-    std::map<std::string, std::vector<std::string>> programs{
-        {"container", {given("engine")}},
-        {"file-share", {given("protocol") == "smb" ? "smbd" : nfs_server}},
-        {"filesystem", {"fsck." + given("type"), "mount." + given("type")}},
-        {"luks", {"cryptsetup"}},
-        {"lvm", {"lvm"}},
-        {"mariadb", {"mariadbd", "mariadb-backup"}},
-        {"mirror", {"drbdadm"}},
-        {"network-name", {"nsupdate", given("gss-keytab").empty() ? "" : "kinit"}},
-        {"ocf", {"/usr/lib/ocf/resource.d/" + agent}},
-        {"postgres", {"postgres", "pg_ctlcluster", given("programs") + "/postgres", cluster_programs + "/postgres"}},
-        {"print-queue", {"cupsd", "lpadmin"}},
-        {"redis", {given("program")}},
-        {"vm", {"virsh", "libvirtd"}},
-        {"zfs", {"zpool"}}};
-    return std::move(programs[resource.type]);
-}
-
-void add_program_of_command(std::string const& command, NeededSoftware& needed) {
-    if (auto const words = split_words(command); words && !words->empty()) needed.programs.insert(words->front());
-}
-
-void add_programs_of_commands(TypeInfo const& type, AttributeMap::Map const& given, NeededSoftware& needed) {
-    for (Attribute const& attribute : type.attributes)
-        if (attribute.kind == AttributeKind::command && !type.is_guest)
-            add_program_of_command(Attributes(given).text(std::string(attribute.name)), needed);
-}
-
-void add_software_of_resource(ResourceSpec const& resource, NeededSoftware& needed) {
-    if (descriptor_of(resource).names_unit) needed.units.insert(Attributes(resource.attributes).text("unit"));
-    for (std::string const& program : programs_of_driver(resource)) needed.programs.insert(program);
-    add_programs_of_commands(descriptor_of(resource), resource.attributes, needed);
-    for (HealthSpec const& check : resource.health) add_programs_of_commands(descriptor_of(check), check.attributes, needed);
 }
 
 }  // namespace
@@ -121,22 +75,6 @@ std::vector<std::string> groups_drawn_to(Spec const& spec, NodeIndex node) {
         if (fails_back || !group.apart.empty() || !group.checks.empty()) names.push_back(group.name);
     }
     return names;
-}
-
-NeededSoftware needed_software(Spec const& spec, NodeIndex node) {
-    NeededSoftware needed{{}, {"nft"}};
-    for (FenceSpec const& fence : spec.fences) needed.programs.insert(Attributes(fence.device.attributes).text("agent"));
-    for (GroupSpec const& group : spec.groups) {
-        if (!group.possible[at(node)]) continue;
-        for (HookSpec const& hook : group.hooks) add_program_of_command(hook.command, needed);
-        for (GroupCheckSpec const& check : group.checks)
-            add_programs_of_commands(descriptor_of(check.health), check.health.attributes, needed);
-        for (ResourceSpec const& resource : group.resources)
-            if (resource.possible[at(node)]) add_software_of_resource(resource, needed);
-    }
-    std::erase_if(needed.programs,
-                  [&](std::string const& program) { return program.empty() || is_on_cluster_mount(spec, program); });
-    return needed;
 }
 
 }  // namespace clusterd::tool::setup

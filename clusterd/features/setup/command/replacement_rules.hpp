@@ -1,11 +1,9 @@
-// When a node may be replaced, and what the new machine needs. Pure.
+// When a node may be replaced. Pure.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/features/setup/command/facts.hpp"
-
-#include <set>
 
 namespace clusterd::tool::setup {
 
@@ -19,11 +17,5 @@ Result<Done> check_new_machine(MachineFacts const& machine, NodeSpec const& node
 
 // The groups that may move to the node as soon as it has joined, without a failure or a command.
 std::vector<std::string> groups_drawn_to(Spec const& spec, NodeIndex node);
-
-struct NeededSoftware {
-    std::set<std::string> units;     // Those that are resources.
-    std::set<std::string> programs;  // Names or paths. A program that the survivor lacks too is not needed.
-};
-NeededSoftware needed_software(Spec const& spec, NodeIndex node);
 
 }  // namespace clusterd::tool::setup

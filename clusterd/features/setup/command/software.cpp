@@ -1,9 +1,11 @@
 #include "clusterd/features/setup/command/software.hpp"
 
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/system.hpp"
-#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+#include "config/parse.hpp"
 
 #include <unistd.h>
 #include <algorithm>
@@ -43,13 +45,11 @@ std::vector<std::string> packages_of_paths(std::vector<std::string> const& paths
     return packages;
 }
 
-std::vector<std::string> paths_of_unit(std::string const& unit) {
-    auto properties = value_or_stop(systemctl::properties(unit, "FragmentPath,SourcePath,ExecStart"));
-    // systemd prints a command as "{ path=/usr/sbin/nginx ; argv[]=... }".
-    constexpr std::string_view start = "{ path=";
-    std::string const& command = properties["ExecStart"];
-    return {properties[properties["SourcePath"].empty() ? "FragmentPath" : "SourcePath"],
-            command.starts_with(start) ? command.substr(start.size(), command.find(" ;") - start.size()) : ""};
+std::vector<std::string> software_for_node(std::string const& xml, std::string const& node) {
+    ParseResult const parsed = parse_config(xml, "the active configuration", Standing::counts);
+    if (!parsed.spec) throw Stop{exit_failed, "the active configuration cannot be read"};
+    auto const files = applications::software_files(applications::look_at_machine(1), *parsed.spec, find_node(*parsed.spec, node));
+    return {files.begin(), files.end()};
 }
 
 }  // namespace clusterd::tool::setup

@@ -13,7 +13,7 @@ std::vector<std::string> locate_programs(std::vector<std::string> const& names);
 // Asks dpkg or rpm.
 std::vector<std::string> packages_of_paths(std::vector<std::string> const& paths);
 
-// The unit's file, and the first program that the unit starts.
-std::vector<std::string> paths_of_unit(std::string const& unit);
+// The paths of the files that the node needs for this configuration, as group_software.hpp finds them here.
+std::vector<std::string> software_for_node(std::string const& xml, std::string const& node);
 
 }  // namespace clusterd::tool::setup

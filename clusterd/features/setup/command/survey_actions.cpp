@@ -35,7 +35,7 @@ Duration time_to_connect(ConnectTo const& action) {
 void offer_inspections(Performer& performer) {
     performer.offer<InspectMachine>([](auto const& action) { return inspect_machine(action.units, action.users); });
     performer.offer<LocatePrograms>([](auto const& action) { return locate_programs(action.names); });
-    performer.offer<LocateUnit>([](auto const& action) { return paths_of_unit(action.unit); });
+    performer.offer<FindSoftware>([](auto const& action) { return software_for_node(action.xml, action.node); });
     performer.offer<FindPackages>([](auto const& action) { return packages_of_paths(action.paths); });
     performer.offer<FindMirrorDisk>(peer_disk_of_mirror);
     performer.offer<SurveyDatabases>([](auto const& action) { return machine::perform_database_step(action.request); });

@@ -30,10 +30,10 @@ struct LocatePrograms {
     Texts names;
 };
 
-struct LocateUnit {
-    static constexpr char const* name = "locate_unit";
+struct FindSoftware {
+    static constexpr char const* name = "find_software";
     using Reply = Texts;
-    std::string unit;
+    std::string xml, node;
 };
 
 struct FindPackages {

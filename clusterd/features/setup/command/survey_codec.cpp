@@ -26,7 +26,7 @@ CLUSTERD_MESSAGE(ClockReading, (wall_ns, boot_ns));
 CLUSTERD_MESSAGE(LockMachine, ());
 CLUSTERD_MESSAGE(InspectMachine, (units, users));
 CLUSTERD_MESSAGE(LocatePrograms, (names));
-CLUSTERD_MESSAGE(LocateUnit, (unit));
+CLUSTERD_MESSAGE(FindSoftware, (xml, node));
 CLUSTERD_MESSAGE(FindPackages, (paths));
 CLUSTERD_MESSAGE(FindMirrorDisk, (mirror));
 CLUSTERD_MESSAGE(SurveyDatabases, (request));

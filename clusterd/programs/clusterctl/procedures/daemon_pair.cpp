@@ -41,11 +41,11 @@ void offer_node_actions(Performer& performer, NodeDuties const& duties) {
     performer.delegate<RescanDisk, MeasureMirror, MeasureFilesystem, GrowFilesystem, ExamineSharedDisk, ExamineMountPoint,
                        SetMountPoint, SetFstabLine, SetMounted, FormatDisk, UnformatDisk, WriteDiskToken, HasDiskToken, SetDiskKey,
                        HasDiskKey, RequireQuotas>([duties](PackedAction const& action) { return duties.perform(action); });
-    performer
-        .delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
-                  InspectDataTarget, YieldDataDisk, DiscardCopyBack, UncoverData, ReleaseJobs, PreviewRequirements, AskServices,
-                  DescribeParts, ProvisionPeer, FindOffers, FindBackups, AddRepository, ReloadUnitFiles, ChangeUnits>(
-            [duties](PackedAction const& action) { return duties.perform_long(action, false); });
+    performer.delegate<PreviewContainers, StoreImagePart, LoadImage, CreateContainers, SeizeContainers, LookAtData, ResolveDataPath,
+                       InspectDataTarget, YieldDataDisk, DiscardCopyBack, UncoverData, ReleaseJobs, PreviewRequirements,
+                       AskServices, DescribeParts, ProvisionPeer, FindOffers, FindBackups, AddRepository, StoreAnswers,
+                       AdoptMailSettings, ForwardMail, FindAddedDisks, AdoptDisk, ReloadUnitFiles, ChangeUnits>(
+        [duties](PackedAction const& action) { return duties.perform_long(action, false); });
     performer.delegate<RetireData, StartReleasedUnit, ReleaseContainers>(
         [duties](PackedAction const& action) { return duties.perform_long(action, true); });
     offer_database_actions(performer, duties);

@@ -17,6 +17,11 @@ std::optional<PartsReply> parts_in_answer(std::string const& answer) try {
     return std::nullopt;
 }
 
+bool is_lacking(procedures::ExpectedPart const& part, std::string const& state) {
+    if (procedures::is_about_a_service(part.name)) return procedures::falls_short(part.name, part.state, state);
+    return part.state.empty() ? state.empty() : state != part.state;
+}
+
 }  // namespace
 
 PartComparison::PartComparison(DutyContext const& context, DutyPost& post, std::function<void()> changed)
@@ -57,9 +62,7 @@ void PartComparison::take(Result<std::string> const& answer) {
     failures_ = 0;
     missing_.clear();
     for (std::size_t index = 0; index < parts_.size(); ++index)
-        if (std::string const& state = reply->states[index];
-            parts_[index].state.empty() ? state.empty() : state != parts_[index].state)
-            missing_.push_back(parts_[index].finding);
+        if (is_lacking(parts_[index], reply->states[index])) missing_.push_back(parts_[index].finding);
     changed_();
 }
 

@@ -54,7 +54,7 @@ private:
     void take_result(std::string const& line) try {
         std::vector<Finding> findings;
         for (auto const& victim : procedures::unpack<std::vector<procedures::SealVictim>>(line))
-            if (groups_.contains(victim.path) && (victim.unit.empty() || !own_units_.contains(victim.unit)))
+            if (groups_.contains(victim.path) && !own_units_.contains(victim.unit))
                 findings.push_back(describe(victim, groups_.at(victim.path)));
         post_.report(std::move(findings));
     } catch (procedures::Stop const&) {
@@ -63,11 +63,6 @@ private:
 
     Finding describe(procedures::SealVictim const& victim, std::string const& group) const {
         std::string const& node = name_of(context_.node.spec(), context_.self);
-        if (victim.unit.empty())
-            return {
-                Cause::resource_message,
-                fmt::format("{} cannot send its own mail, such as cron's, because the queue is with the group {}.", node, group),
-                victim.remedy};
         return {Cause::other,
                 fmt::format("{} has failed on {}, because it needs {}, which only the owner of the group {} has.", victim.unit,
                             node, victim.path, group),

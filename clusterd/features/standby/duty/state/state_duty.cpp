@@ -5,6 +5,7 @@
 #include "clusterd/features/standby/duty/duties.hpp"
 #include "clusterd/features/standby/duty/state/left_out_state.hpp"
 #include "clusterd/features/standby/duty/state/part_comparison.hpp"
+#include "clusterd/features/standby/model/common_causes.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
@@ -34,6 +35,7 @@ constexpr Duration state_survey_cost = std::chrono::minutes(10), state_survey_cr
 constexpr Duration pause_between_changes = std::chrono::seconds(30);
 constexpr Duration change_cost = std::chrono::seconds(80), change_credit = 10 * change_cost;
 constexpr std::size_t most_state_findings = 10;
+constexpr char added_disk_prefix[] = "setting:disk:";
 
 bool is_watched_type(ResourceSpec const& resource) {
     return resource.type == "service" || resource.type == "process" || resource.type == "container" ||
@@ -56,7 +58,8 @@ public:
         }
         groups_ = std::move(groups);
         std::erase_if(states_, [this](auto const& state) {
-            return std::ranges::count(groups_, state.group) == 0 && (state.is_part || !state.name.starts_with('/'));
+            bool const stays = state.name.starts_with('/') || state.name.starts_with(added_disk_prefix);
+            return std::ranges::count(groups_, state.group) == 0 && (state.is_part || !stays);
         });
         left_out_.await_survey();
         parts_.expect({}, {});
@@ -164,7 +167,7 @@ private:
         has_seen_change_ = false;
         changes_.expect({}, 0);
         if (!groups_.empty()) paid_until_ = std::min(std::max(paid_until_, now()), now() + state_survey_credit) + state_survey_cost;
-        procedures::StateOrder const order{context_.node.config()->xml, context_.paths.state_dir, groups_, writes_};
+        procedures::StateOrder const order{context_.node.config()->xml, context_.paths.state_dir, groups_, writes_, true};
         survey_job_ = context_.jobs.run("state", procedures::pack(order), state_survey_timeout,
                                         [this, sent = std::ssize(writes_)](Result<std::string> const& line) {
                                             if (take_report(line)) writes_.erase(writes_.begin(), writes_.begin() + sent);
@@ -234,6 +237,7 @@ private:
 
     Finding describe(procedures::UnprotectedState const& state, std::string const& node) const {
         NodeIndex const peer = other(context_.self);
+        if (state.is_part && state.is_advice) return describe_mail_of_standby(state, node);
         if (state.is_part)
             return about(
                 state,
@@ -261,6 +265,31 @@ private:
                                 peer);
         finding.definite = is_upgraded_database(state) || (state.is_definite && has_new_defaults());
         return finding;
+    }
+
+    Finding describe_mail_of_standby(procedures::UnprotectedState const& state, std::string const& node) const {
+        Finding finding = about(state,
+                                fmt::format("{} cannot send its own mail, such as cron's, because the queue is with the group {}.",
+                                            name_of(context_.node.spec(), other(context_.self)), state.group),
+                                command_for(state, node) + ". To do without it, run: " + acknowledgement_of(state));
+        finding.cause = Cause::resource_message;
+        return finding;
+    }
+
+    Finding describe_together(StatesOfOneStep const& states, std::string const& node) const {
+        NodeIndex const peer = other(context_.self);
+        Finding finding =
+            about(states.front(), sentences_about(states, node, name_of(context_.node.spec(), peer)),
+                  command_for(states.front(), node) + ". Its plan lists them all, and '--without NAME' leaves one out.", peer);
+        finding.definite = std::ranges::any_of(states, [&](auto const& each) { return describe(each, node).definite; });
+        return finding;
+    }
+
+    Finding describe_disk(procedures::UnprotectedState const& state, std::string const& node) const {
+        bool const is_here = std::ranges::count(groups_, state.group) > 0;
+        return about(state, fmt::format("The group {} has data outside its storage: on {}, {}.", state.group, node, state.reason),
+                     command_for(state, node) + ". If those files do not matter, run: " + acknowledgement_of(state),
+                     is_here ? other(context_.self) : context_.self);
     }
 
     bool has_new_defaults() const { return context_.node.spec().defaults >= Defaults::v0_6; }
@@ -298,20 +327,25 @@ private:
     void publish() {
         std::string const& node = name_of(context_.node.spec(), context_.self);
         std::vector<Finding> findings;
+        std::vector<procedures::UnprotectedState> present;
         for (procedures::UnprotectedState const& state : states_) {
-            if (findings.size() == most_state_findings) break;
             // Left state has no reason until its group has returned and is surveyed again.
             if (state.name.starts_with("setting:unfinished:"))
                 findings.push_back(describe_unfinished(state, node));
+            else if (state.name.starts_with(added_disk_prefix))
+                findings.push_back(describe_disk(state, node));
             else if (std::ranges::count(away_, state.group) > 0)
                 findings.push_back(describe_left(state, node));
             else if (std::ranges::count(groups_, state.group) > 0 && !state.reason.empty())
-                findings.push_back(describe(state, node));
+                present.push_back(state);
         }
-        for (procedures::UnprotectedState const& part : parts_.missing())
-            if (findings.size() < most_state_findings &&
-                std::ranges::count(states_, part.name, &procedures::UnprotectedState::name) == 0)
-                findings.push_back(describe(part, node));
+        std::ranges::copy_if(parts_.missing(), std::back_inserter(present), [this](auto const& part) {
+            return std::ranges::count(states_, part.name, &procedures::UnprotectedState::name) == 0;
+        });
+        for (StatesOfOneStep const& states : by_next_step(present)) {
+            findings.push_back(states.size() == 1 ? describe(states.front(), node) : describe_together(states, node));
+        }
+        findings.resize(std::min(findings.size(), most_state_findings));
         if (failures_ >= 3 && !groups_.empty())
             findings.push_back(
                 {.message =

@@ -10,4 +10,8 @@ namespace clusterd::applications {
 std::vector<procedures::ExpectedPart> expected_parts(Facts const& facts, ProtectOptions const& requested, Spec const& spec,
                                                      procedures::UnprotectedState const& model);
 
+// The services and the mail that the application gets from its machine.
+std::vector<procedures::ExpectedPart> expected_services(Facts const& facts, ProtectOptions const& requested, Spec const& spec,
+                                                        procedures::UnprotectedState const& model);
+
 }  // namespace clusterd::applications

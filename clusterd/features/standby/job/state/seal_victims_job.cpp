@@ -1,8 +1,6 @@
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/features/protect/machine/places.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/platform/os/kept_units.hpp"
-#include "clusterd/platform/os/seal_mounts.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/profiles/profile.hpp"
@@ -10,7 +8,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 
 namespace clusterd {
 namespace {
@@ -60,14 +57,6 @@ bool has_other_errors(std::string const& log, procedures::Texts const& paths) {
     });
 }
 
-// A script in the place of the mail server's program is the administrator's remedy.
-bool stops_sendmail(std::string const& path) {
-    if (!applications::is_mail_queue(path) || std::ifstream("/usr/sbin/sendmail").get() != 0x7f) return false;
-    auto const mounts = os::read_mount_table();
-    return mounts && std::ranges::any_of(
-                         *mounts, [&path](os::MountEntry const& each) { return each.mount_point == path && os::is_seal(each); });
-}
-
 // A start of the service on the standby, as by a package's script, starts only its socket. The first client then makes that fail.
 void clear_sockets_of_blocked_services() {
     auto const failed = systemctl::list({"list-units", "--type=socket", "--state=failed"}, systemctl::query_timeout);
@@ -86,8 +75,6 @@ void clear_sockets_of_blocked_services() {
 void run_seal_victims_job(JobChannel& channel) {
     auto const paths = procedures::unpack<procedures::Texts>(channel.receive());
     std::vector<SealVictim> victims;
-    for (std::string const& path : paths)
-        if (stops_sendmail(path)) victims.push_back({path, "", applications::standby_mail_remedy});
     auto failed =
         procedures::value_or_stop(systemctl::list({"list-units", "--type=service", "--state=failed"}, systemctl::query_timeout));
     if (failed.size() > most_examined_failures) failed.resize(most_examined_failures);

@@ -1,6 +1,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/protect/machine/containers/containers.hpp"
 #include "clusterd/features/protect/machine/found_paths.hpp"
+#include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/features/protect/machine/host_names.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/features/protect/machine/observation.hpp"
@@ -21,7 +22,9 @@
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
 #include "config/profiles/database_type.hpp"
+#include "config/resource_types/data.hpp"
 #include "config/text/words.hpp"
+#include "resources/data/added_disks.hpp"
 
 #include <fmt/format.h>
 #include <sys/resource.h>
@@ -65,7 +68,7 @@ public:
     void add_to(StateReport& report, MachineInventory const& inventory, std::vector<SeenWrite> const& writes) {
         add_volumes_to(report);
         add_servers_to(report);
-        if (main_ == nullptr) return;
+        if (main_ == nullptr) return add_database_packages_to(report, inventory);
         for (SeenWrite const& write : writes)
             if (write.group == group_.name) requested_.written.push_back(write.path);
         Facts const facts = observe_state(inventory, units_, requested_, spec_);
@@ -86,6 +89,8 @@ public:
         add_settings_to(report, facts);
         add_jobs_to(report, facts);
         add_parts_to(report, facts);
+        if (is_protectable())
+            std::ranges::move(expected_services(facts, requested_, spec_, model_of_parts(facts)), std::back_inserter(report.parts));
         for (std::string const& file : requested_.written) watched.settled.push_back(root_of_path(file));
         for (UnitFacts const& unit : facts.units) watched.units.push_back(unit.name);
         for (GroupSpec const& group : spec_.groups)
@@ -212,11 +217,26 @@ private:
         }
     }
 
+    procedures::UnprotectedState model_of_parts(Facts const& facts) const {
+        return {group_.name, main_->name, "", "", command_for("", facts), false, true};
+    }
+
+    void add_database_packages_to(StateReport& report, MachineInventory const& inventory) const {
+        auto const database =
+            std::ranges::find_if(group_.resources, [](ResourceSpec const& each) { return each.traits.replicated; });
+        if (database == group_.resources.end()) return;
+        Facts const facts{.packages = packages_of_group(inventory, spec_, group_)};
+        std::ranges::move(
+            expected_parts(facts, requested_, spec_,
+                           {.group = group_.name, .resource = database->name, .is_part = true, .remedy = "install it"}),
+            std::back_inserter(report.parts));
+    }
+
     // `compare` and the trials are enough for a group without state.
     void add_parts_to(StateReport& report, Facts const& facts) const {
         auto const has_state = [](ResourceSpec const& each) { return each.type == "data" || each.traits.replicated; };
         if (!is_protectable() || std::ranges::none_of(group_.resources, has_state)) return;
-        procedures::UnprotectedState const model{group_.name, main_->name, "", "", command_for("", facts), false, true};
+        procedures::UnprotectedState const model = model_of_parts(facts);
         for (UnitFacts const& unit : facts.units) {
             if (unit.reason.empty()) continue;
             report.states.push_back(model);
@@ -272,6 +292,24 @@ private:
     ProtectOptions requested_;
 };
 
+// The disk matters on either node: the standby would mount it at its next boot.
+void add_disks_to(StateReport& report, Spec const& spec, std::vector<ExpectedDifference> const& acknowledged) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& each : group.resources) {
+            std::string const path = is_data(each) ? data_path_of(each) : "";
+            for (procedures::AddedDisk const& disk : path.empty() ? std::vector<procedures::AddedDisk>() : disks_added_to(path)) {
+                std::string const name = "setting:disk:" + disk.point;
+                if (std::ranges::count(acknowledged, "state:" + name, &ExpectedDifference::in) > 0) continue;
+                if (disk.point != path && std::ranges::count(report.watch.mounts, disk.point) > 0) continue;
+                std::string const reason =
+                    disk.is_seen ? fmt::format("{} is mounted on {}, so the files there do not follow", disk.device, disk.point)
+                                 : fmt::format("/etc/fstab mounts {} on {}, but its files are not served", disk.device, disk.point);
+                report.states.push_back({group.name, each.name, name, reason, join_words({"clusterctl", "add", "data", path})});
+                report.watched.emplace_back("/etc/fstab");
+            }
+        }
+}
+
 // A package, a unit, a job or a link that is new changes one of these.
 Texts places_of_novelties() {
     Texts places = directories_of_usual_links();
@@ -279,7 +317,8 @@ Texts places_of_novelties() {
     for (char const* const pattern : {"/etc/cron.*", "/etc/systemd/system", "/etc/systemd/system/*.target.wants"})
         std::ranges::copy(machine::paths_matching(pattern), std::back_inserter(places));
     places.insert(places.end(), trust_store_paths.begin(), trust_store_paths.end());
-    places.insert(places.end(), {machine::system_names().cron_tables, machine::package_manager().traits.database});
+    places.insert(places.end(), {"/etc/fstab", "/etc/postfix/main.cf", "/etc/exim4/update-exim4.conf.conf", "/etc/msmtprc",
+                                 "/etc/aliases", machine::system_names().cron_tables, machine::package_manager().traits.database});
     return places;
 }
 
@@ -326,11 +365,16 @@ StateReport survey_state(procedures::StateOrder const& order) try {
     for (auto const& [name, risk] : planned_risks(order.state_directory))
         if (GroupSpec const* const group = find_group(*parsed.spec, name); group != nullptr && risk.starts_with(unfinished_prefix))
             GroupStateSurvey(parsed, *parsed.spec, *group).add_unfinished_to(report, risk);
+    add_disks_to(report, *parsed.spec, parsed.telling.expected);
+    if (!order.compares_services)
+        std::erase_if(report.parts, [](procedures::ExpectedPart const& part) { return procedures::is_about_a_service(part.name); });
     stamp_paths(report, std::exchange(report.watched, stamped));
     add_question_to(report);
     return report;
 } catch (procedures::Stop const& stop) {
     return {.error = stop.message};
+} catch (std::runtime_error const& error) {
+    return {.error = error.what()};
 }
 
 }  // namespace
