@@ -112,3 +112,17 @@ def move(app, node):
     """A move must be accepted once `check-standby` has passed."""
     settle(app.alpha)
     app.alpha.clusterctl("move", app.group, node.name)
+
+
+def replace_standby(pair, owner):
+    """A wiped machine takes its place, with one command. Returns that machine."""
+    announce("The standby is replaced")
+    lost = pair.other(owner)
+    new = pair.replace(lost.name)
+    new.boot()
+    new.install_clusterd()
+    owner.sh("rm -f /root/.ssh/known_hosts")
+    screen = owner.clusterctl("replace-node", new.name, "--yes")
+    expect("To finish" not in screen and "Warning" not in screen, "no further step", screen)
+    await_all_well(pair)
+    return new

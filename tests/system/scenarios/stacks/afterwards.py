@@ -3,8 +3,7 @@ import re
 
 from harness import TOP
 from harness.output import announce
-from harness.protect_steps import await_finding, patiently, settle
-from tools import wait_for
+from harness.protect_steps import await_finding, settle
 
 SLOW_START = """<?php if (!file_exists('/run/php/first-request')) touch('/run/php/first-request');
 if (time() < filemtime('/run/php/first-request') + 8) { http_response_code(503); exit; } ?>"""
@@ -36,17 +35,3 @@ def java_trust_store(app):
     app.beta.sh(command)
     assert "keytool -importcert -cacerts" in await_finding(app.beta, 'alpha, .* would lack the certificate "Office CA"')["next"]
     app.alpha.sh(command)
-
-
-def mail_of_the_standby(app):
-    announce("The standby sends mail")
-    assert "The standby's own mail" in await_finding(app.alpha, "alpha cannot send its own mail")["next"]
-    commands = commands_in_manual("The standby's own mail").replace("10.0.0.105", app.address)
-    for node in app.pair.both:
-        node.sh("apt-get -qq update\n" + commands.replace("apt install", "apt-get -qy install"))
-        node.sh(f"printf 'Subject: from-{node.name}\\n\\nHello.\\n' |"
-                " runuser -u nobody -- /usr/sbin/sendmail -FCronDaemon -i -B8BITMIME -oem ann")
-        wait_for("the mail", lambda node=node: f"from-{node.name}" in patiently("Roundcube", app.read), limit=60, every=2)
-    app.beta.sh("newaliases; mailq")
-    settle(app.alpha)
-    assert "its own mail" not in str(app.alpha.status()["diagnosis"]["findings"])

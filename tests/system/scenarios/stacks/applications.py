@@ -6,10 +6,12 @@ import urllib.parse
 import urllib.request
 
 from harness.application import Application, fetch
+from harness.mail_relay import EXIM, MSMTP, POSTFIX
 from harness.probe import expect
 from scenarios.protect.mail import Mail
 
 ROUNDCUBE = ("roundcube", "roundcube-sqlite3", "dbconfig-sqlite3")
+PHP_MAIL = "<?php if (isset($_POST['mail'])) mail('ann@outside.test', 'Your password', $_POST['mail']); ?>"
 ADMINISTRATOR = "useradd --create-home --shell /bin/bash --groups sudo sammy; chmod 755 /home/sammy"
 
 
@@ -20,8 +22,12 @@ def request(address, path, body=None, *, headers=(), cookies=None):
 
 
 class Stack(Application):
-    """The neighbour is a service that does not run while the stack is protected, and must go on working on alpha."""
+    """The neighbour is a service that does not run while the stack is protected, and must go on working on alpha.
+
+    `send_mail` makes the application send the word through the machine's `agent`. A cron job names its `directory`."""
     neighbour = "/srv/archive"
+    agent, directory, receives_mail = POSTFIX, "", False
+    reinstalled = ()  # Besides its `packages`.
 
     def add_neighbour(self):
         self.alpha.write("/etc/systemd/system/archive.service",
@@ -43,13 +49,16 @@ class Stack(Application):
     def read(self):
         return fetch(self.address, "/")
 
+    def send_mail(self, word):
+        fetch(self.address, "/", {"mail": word})
+
 
 class Lemp(Stack):
     """A word is read only if it has both its row and its upload."""
     packages, units = ("nginx", "php-fpm", "php-mysql", "mariadb-server", "logrotate"), ("nginx",)
     available = ("mariadb-backup",)
-    neighbour, sql = "/var/www/archive", "mariadb"
-    page = """<?php $db = new PDO('mysql:host=localhost;dbname=shop', 'shop', 'secret');
+    neighbour, sql, directory = "/var/www/archive", "mariadb", "/var/www/shop/uploads"
+    page = PHP_MAIL + """<?php $db = new PDO('mysql:host=localhost;dbname=shop', 'shop', 'secret');
 if (isset($_POST['word'])) {
     $db->prepare('insert into words values (?)')->execute([$_POST['word']]);
     $upload = fopen('uploads/' . $_POST['word'], 'w');
@@ -73,7 +82,8 @@ foreach ($db->query('select word from words') as $row) echo @file_get_contents("
 class TwoSites(Stack):
     packages, units = ("apache2", "php-fpm", "logrotate"), ("apache2",)
     sites = ("one.test", "two.test")
-    page = """<?php if (isset($_POST['word'])) file_put_contents('../data/words', $_POST['word'] . ' ', FILE_APPEND);
+    agent, directory = EXIM, "/var/www/one.test/data"
+    page = PHP_MAIL + """<?php if (isset($_POST['word'])) file_put_contents('../data/words', $_POST['word'] . ' ', FILE_APPEND);
 echo 'Words: ', @file_get_contents('../data/words');
 """
 
@@ -98,14 +108,19 @@ echo 'Words: ', @file_get_contents('../data/words');
 class Gunicorn(Stack):
     """The project is in an administrator's home, and nginx reaches it through a socket unit."""
     packages, units = ("nginx", "gunicorn", "python3-psycopg2", "postgresql", "logrotate"), ("gunicorn",)
-    neighbour = "/home/sammy/archive"
-    code = """import urllib.parse
+    neighbour, directory = "/home/sammy/archive", "/home/sammy/shop/static"
+    code = """import smtplib
+import urllib.parse
 import psycopg2
 
 def application(request, respond):
+    form = urllib.parse.parse_qs(request["wsgi.input"].read().decode())
+    for word in form.get("mail", []):
+        with smtplib.SMTP("localhost") as server:
+            server.sendmail("shop@site.test", "ann@outside.test", "Subject: Your password\\n\\n" + word)
     connection = psycopg2.connect("postgresql://shop:secret@localhost/shop")
     with connection, connection.cursor() as cursor:
-        for word in urllib.parse.parse_qs(request["wsgi.input"].read().decode()).get("word", []):
+        for word in form.get("word", []):
             cursor.execute("insert into words values (%s)", [word])
         cursor.execute("select word from words")
         text = "Words: " + " ".join(row[0] for row in cursor)
@@ -149,8 +164,11 @@ class Webmail(Stack, Mail):
     packages = (*Mail.packages, "apache2", "libapache2-mod-php", "php-mysql", "mariadb-server", "cron", "logrotate")
     units = ("postfix", "dovecot", "apache2")
     available = (*ROUNDCUBE, "msmtp")
-    answers = ""
+    answers, directory, receives_mail, reinstalled = "", "/var/mail/homes", True, ("roundcube-core",)
     write = Mail.write
+
+    def send_mail(self, word):
+        self.owner().run(["runuser", "-u", "www-data", "--", "/usr/sbin/sendmail", "ann@outside.test"], input=f"\n{word}\n")
 
     def configure(self):
         self.alpha.run(["debconf-set-selections"], input="roundcube-core roundcube/database-type select sqlite3\n")
@@ -177,7 +195,12 @@ class Webmail(Stack, Mail):
 
 class Tomcat(Stack):
     packages, units = ("tomcat10", "default-jre-headless", "nginx", "logrotate"), ("tomcat10",)
+    agent, directory = MSMTP, "/var/lib/tomcat10/webapps"
     page = """<%@ page import="java.nio.file.*" %><% Path file = Path.of(application.getRealPath("/WEB-INF/words"));
+if (request.getParameter("mail") != null)
+    try (var mail = new ProcessBuilder("/usr/sbin/sendmail", "ann@outside.test").start().getOutputStream()) {
+        mail.write(("Subject: Your password\\n\\n" + request.getParameter("mail") + "\\n").getBytes());
+    }
 if (request.getParameter("word") != null) Files.writeString(file, request.getParameter("word") + " ", StandardOpenOption.APPEND);
 %>Words: <%= Files.readString(file) %>
 """
@@ -195,9 +218,12 @@ class Redmine(Stack):
     packages = ("redmine", "redmine-sqlite", "apache2", "libapache2-mod-passenger", *ROUNDCUBE, "sqlite3", "logrotate")
     units = ("apache2",)
     databases = "/var/lib/dbconfig-common/sqlite3"
+    agent, directory = EXIM, "/var/lib/redmine/default"
     login = {"Authorization": "Basic YWRtaW46YWRtaW4=", "Content-Type": "application/json"}
 
     def configure(self):
+        self.alpha.write("/etc/redmine/default/configuration.yml",
+                         "production:\n  email_delivery:\n    delivery_method: :sendmail\n")
         self.alpha.sh(f"""cp /usr/share/doc/redmine/examples/apache2-passenger-host.conf /etc/apache2/sites-available/redmine.conf
             sqlite3 {self.databases}/redmine/instances/default/redmine_default \\
               "update users set must_change_passwd = 0; insert into settings (name, value) values ('rest_api_enabled', '1')"
@@ -217,3 +243,7 @@ class Redmine(Stack):
 
     def read(self):
         return request(self.address, "/projects.json", headers=self.login)
+
+    def send_mail(self, word):
+        user = {"login": word, "firstname": "Ann", "lastname": "Lee", "mail": f"{word}@outside.test", "password": "long-secret"}
+        request(self.address, "/users.json", json.dumps({"user": user, "send_information": True}).encode(), headers=self.login)

@@ -4,33 +4,40 @@ import re
 import pytest
 
 from harness.application import options_for
+from harness.mail_relay import Relay
 from harness.output import announce
-from harness.protect_steps import audit, await_all_well, findings, install, move, protect, run_daily_jobs, store
+from harness.protect_steps import audit, await_all_well, findings, install, move, protect, replace_standby, run_daily_jobs, store
 from scenarios.protect import trial
 
 from . import afterwards
 from .applications import Gunicorn, Lemp, Redmine, Tomcat, TwoSites, Webmail
+from .receivers import ListServer, TicketSystem
+from .services import check_services, install_services, reinstall
 
 pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
-STACKS = {"lemp": Lemp, "two-sites": TwoSites, "gunicorn": Gunicorn, "webmail": Webmail, "tomcat": Tomcat, "redmine": Redmine}
-AFTERWARDS = {Lemp: afterwards.slow_first_answer, Webmail: afterwards.mail_of_the_standby, Tomcat: afterwards.java_trust_store}
+STACKS = {"lemp": Lemp, "two-sites": TwoSites, "gunicorn": Gunicorn, "webmail": Webmail, "tomcat": Tomcat, "redmine": Redmine,
+          "lists": ListServer, "tickets": TicketSystem}
+AFTERWARDS = {Lemp: afterwards.slow_first_answer, Tomcat: afterwards.java_trust_store}
 PACKAGES = r"dpkg-query -Wf '${Package}\n'"
 PEOPLE = "awk -F: '$3 >= 1000 && $3 < 60000 { print $1 }' /etc/passwd"
 
 
-def case(name, kind, **options):
+def case(name, kind, further=(), **options):
     options = options_for(kind) | options
+    options["on_alpha"] += tuple(each for each in further if each not in options["on_alpha"])
     if options.get("storage") == "mirror":  # apt is too slow under emulation.
         options |= {"machines": "uml", "installed": options["on_alpha"], "on_alpha": (), "short_timers": False}
     return pytest.param(kind, id=name, marks=pytest.mark.pair(**options))
 
 
-def protect_with_one_command(app):
+def protect_with_one_command(app, relay):
     """Some words in the applications' files are also the names of people who have nothing to do with them."""
     alpha, beta = app.pair.both
     app.add_neighbour()
     alpha.sh("useradd --no-user-group user; useradd test")
     install(app)
+    if relay:
+        install_services(app, relay)
     packages = set(beta.sh(PACKAGES).split())
     announce(f"{app.group}: protect")
     screen = protect(app, *app.pair.storage_for(app.group), "--yes")
@@ -40,14 +47,17 @@ def protect_with_one_command(app):
     app.address = app.service_address
 
 
-def live(app):
+def live(app, relay=None):
     pair = app.pair
-    protect_with_one_command(app)
+    protect_with_one_command(app, relay)
     await_all_well(pair)
     store(app, "before-the-move")
     move(app, pair.beta)
     audit(app)
     app.check_neighbour()
+    if relay:
+        reinstall(app)
+        check_services(app, relay, "after-the-move")
     run_daily_jobs(pair)
     announce("The owner reboots")
     pair.beta.power_off()
@@ -66,11 +76,15 @@ def test_short(pair, kind):
     live(kind(pair, "10.0.0.101"))
 
 
-@pytest.mark.parametrize("kind", [case(f"{name}-{release}", kind, release=release)
+@pytest.mark.parametrize("kind", [case(f"{name}-{release}", kind, (*kind.agent.packages, "cron"), release=release)
                                   for release in ("bookworm", "trixie") for name, kind in STACKS.items()])
 def test_stack(pair, kind):
-    app = kind(pair, "10.0.0.101")
-    live(app)
+    app, relay = kind(pair, "10.0.0.101"), pair.enter_context(Relay())
+    live(app, relay)
     if kind in AFTERWARDS:
         AFTERWARDS[kind](app)
         await_all_well(pair)
+    new = replace_standby(pair, app.owner())
+    move(app, new)
+    store(app, "on-the-new-machine")
+    check_services(app, relay, "on-the-new-machine")
