@@ -512,6 +512,17 @@ private:
         return points;
     }
 
+    // A replaced node lacks the accounts that own these.
+    Texts protected_paths() const {
+        Texts paths;
+        GroupSpec const* const group = find_group(spec_, group_);
+        if (group == nullptr) return paths;
+        for (ResourceSpec const& each : group->resources)
+            if (is_data(each) && !has_numeric_owners(each)) paths.push_back(data_path_of(each));
+        for (FilesSpec const& files : group->files) paths.push_back(files.path);
+        return paths;
+    }
+
     // The plan passes over the jobs that the group has already, but a replaced node lacks their packages.
     Names packages_of_protected_jobs() const {
         Names packages;
@@ -545,7 +556,8 @@ private:
         if (needs_cron) plan.packages.insert(machine::system_names().cron_package);
         for (std::string const& name : packages_of_protected_jobs())
             if (std::ranges::count(requested_.without, std::string(package_prefix) + name) == 0) plan.packages.insert(name);
-        procedures::PeerRequirements& equipment = found_.equipment = requirements_for(found_.facts, plan.packages, paths);
+        procedures::PeerRequirements& equipment = found_.equipment =
+            requirements_for(found_.facts, plan.packages, paths, protected_paths());
         if (plan.restarts()) found_.wrappers = wrappers_of(found_.facts.units);
         equipment.units = new_units_of(plan);
         equipment.links = plan.links;

@@ -51,7 +51,9 @@ NamedPaths with_paths_of_scripts(Names const& paths, std::string const& source) 
 }
 
 bool names_marked_path(JobMarks const& marks, NamedPaths const& paths) {
-    return std::ranges::any_of(paths, [&marks](auto const& each) { return marks.paths.contains(application_root(each.first)); });
+    return std::ranges::any_of(paths, [&marks](auto const& each) {
+        return std::ranges::any_of(marks.paths, [&each](std::string const& tree) { return lies_within(each.first, tree); });
+    });
 }
 
 // A backup that saves a directory above the application's is the machine's own, even if it names the application's too.

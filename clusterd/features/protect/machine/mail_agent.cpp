@@ -103,8 +103,10 @@ std::string delivery_to(MailFacts const& agent, Facts const& facts, Names const&
         bool const is_in_tree = tree != nullptr && tree->second.clue >= Clue::used && zone_of(tree->first) == Zone::state &&
                                 treatment_of(tree->first, tree->second) >= Treatment::files && !is_mail_queue(tree->first);
         if (is_in_tree) return fmt::format("its configuration names {}", tree->first);
-        if (zone_of(path) == Zone::software && state_of_path(path, false) == file_state && ::access(path.c_str(), X_OK) == 0)
-            programs.insert(path);
+        // No package has a link that the alternatives system has made.
+        std::error_code error;
+        std::string const target = zone_of(path) == Zone::software ? std::filesystem::canonical(path, error).string() : "";
+        if (state_of_path(target, false) == file_state && ::access(target.c_str(), X_OK) == 0) programs.insert(target);
     }
     for (auto const& [path, package] : machine::package_manager().owners(programs).value_or(std::map<std::string, std::string>()))
         if (has_source_of(own_packages, package, inventory)) return fmt::format("it delivers mail to {}", path);

@@ -49,13 +49,16 @@ Names places_for(Facts const& facts, Texts const& paths) {
 
 }  // namespace
 
-procedures::PeerRequirements requirements_for(Facts const& facts, Names const& packages, Texts const& paths) {
+procedures::PeerRequirements requirements_for(Facts const& facts, Names const& packages, Texts const& paths,
+                                              Texts const& protected_paths) {
     procedures::PeerRequirements equipment;
     auto const installed = machine::package_manager().installed();
     for (std::string const& name : packages)
         if (installed.contains(name)) equipment.packages.push_back({name, installed.at(name).version});
     PathFacts owners{.users = facts.users, .groups = facts.groups};
-    for (std::string const& path : paths) examine_tree(path, {}, owners);
+    Texts trees = paths;
+    trees.insert(trees.end(), protected_paths.begin(), protected_paths.end());
+    for (std::string const& path : trees) examine_tree(path, {}, owners);
     for (std::string const& path : places_for(facts, paths)) {
         struct stat status{};
         if (::lstat(path.c_str(), &status) != 0 || !(S_ISDIR(status.st_mode) || S_ISREG(status.st_mode))) continue;
@@ -66,7 +69,7 @@ procedures::PeerRequirements requirements_for(Facts const& facts, Names const& p
         equipment.places.push_back({path, user != nullptr ? user->pw_name : "", named != nullptr ? named->gr_name : "",
                                     status.st_mode & 07777U, S_ISREG(status.st_mode)});
     }
-    equipment.accounts = accounts_of_application(owners, paths, facts.users, facts.followers.has_value());
+    equipment.accounts = accounts_of_application(owners, trees, facts.users, facts.followers.has_value());
     if (facts.followers) add_followers(equipment.accounts, *facts.followers);
     return equipment;
 }

@@ -149,6 +149,7 @@ private:
         if (facts_.mail) {
             std::string const& unit = facts_.mail->unit;
             facts_.sends_mail = around.uses(unit) || is_set_to_send_mail(own_, paths_, facts_);
+            if (!units_.contains(unit)) leave_mail_to_the_machine(facts_.mail->queue);
             // It loads some of them only to send a mail.
             if (units_.contains(unit)) facts_.packages.insert(facts_.mail->packages.begin(), facts_.mail->packages.end());
             // Only one group can have the agent, so a further receiver joins that group.
@@ -160,6 +161,13 @@ private:
         PulledUnits pulled = pulled_;
         pulled.shared.merge(pulled.lasting);  // Those that the user keeps here.
         facts_.bystanders = find_bystanders(inventory_, spec_, facts_, around.used(), pulled);
+    }
+
+    // Exim delivers in the process that has called it, so its files look like the application's.
+    void leave_mail_to_the_machine(std::string const& queue) {
+        for (auto& [path, found] : facts_.paths)
+            if ((path == queue || (path == "/var/mail" && facts_.mail->kind == "exim")) && !found.is_hinted && !found.is_wanted)
+                found.is_local = true;
     }
 
     // A package's step needs only its package.

@@ -164,7 +164,8 @@ void FoundPackages::examine(Names* changed_files) {
         if (examined_.insert(package).second) {
             paths_.add("/var/lib/" + package, Clue::used);
             // It has the answers about the package's database, which each upgrade reads.
-            paths_.add_exactly("/etc/dbconfig-common/" + package + ".conf", Clue::configured);
+            for (std::string const& name : {package, described(package).source})
+                paths_.add_exactly("/etc/dbconfig-common/" + name + ".conf", Clue::configured);
             for (std::string const& path : machine::package_manager().files(package)) add_file_of_own(path, package);
         }
         if (changed_files == nullptr || !verified_.insert(package).second) continue;

@@ -54,7 +54,8 @@ void plan_software(Session& session, RunningCluster const& cluster, NodeReplacem
     Machine& survivor = *session.nodes[0];
     applications::Names const units = applications::named_software(cluster.spec, cluster.peer()).units;
     inspect_nodes(session, {units.begin(), units.end()});
-    std::erase_if(session.facts[1].units, [](UnitFacts const& unit) { return !unit.installed; });
+    std::erase_if(session.facts[1].units,
+                  [](UnitFacts const& unit) { return !unit.installed || unit.name.starts_with("clusterd-cron@"); });
     plan.units = units_to_release(session.facts[1]);
     std::vector<std::string> const needed = survivor.perform(FindSoftware{cluster.xml, cluster.peer_spec().name});
     std::vector<std::string> const on_new = located_on(*session.nodes[1], needed);

@@ -43,7 +43,7 @@ def protect_with_one_command(app, relay):
     screen = protect(app, *app.pair.storage_for(app.group), "--yes")
     assert re.search(r"is protected\. It has moved to beta and back", screen.splitlines()[-1])
     assert set(beta.sh(PACKAGES).split()) - packages <= set(alpha.sh(PACKAGES).split())
-    assert isinstance(app, Webmail) or not {"user", "test"} & set(beta.sh(PEOPLE).split())  # Anybody may get mail.
+    assert "/var/mail," in screen or not {"user", "test"} & set(beta.sh(PEOPLE).split())  # Anybody may get mail.
     app.address = app.service_address
 
 
@@ -81,10 +81,11 @@ def test_short(pair, kind):
 def test_stack(pair, kind):
     app, relay = kind(pair, "10.0.0.101"), pair.enter_context(Relay())
     live(app, relay)
-    if kind in AFTERWARDS:
-        AFTERWARDS[kind](app)
-        await_all_well(pair)
     new = replace_standby(pair, app.owner())
     move(app, new)
     store(app, "on-the-new-machine")
     check_services(app, relay, "on-the-new-machine")
+    if kind in AFTERWARDS:
+        move(app, pair.beta)
+        AFTERWARDS[kind](app)
+        await_all_well(pair)
