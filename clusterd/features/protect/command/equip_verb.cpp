@@ -5,6 +5,7 @@
 #include "clusterd/features/protect/machine/installation_answers.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "config/attributes.hpp"
 
@@ -74,6 +75,8 @@ int equip_peer(Options const& options, Texts const& packages) {
             pair->warn(fmt::format("The new machine may lack something that {} needs: {}", group.name, failure->message));
     }
     if (!packages.empty()) install_other_packages(*pair, site.active.spec, packages);
+    Daemon daemon(options.socket);
+    try_duty(daemon, "state/survey");  // Its findings are from before the installation.
     return exit_done;
 }
 

@@ -97,6 +97,10 @@ public:
     }
 
     void complete() {
+        // Exim reads the aliases only when a mail arrives.
+        if (inventory_.mail && units_.contains(inventory_.mail->unit))
+            for (std::string const& file : inventory_.mail->files)
+                if (file.rfind('/') == std::string_view("/etc").size()) paths_.add_exactly(file, Clue::configured);
         observe_sandboxed_start();
         packages_.add_files(own_.read);
         follow_clues(&ownership_.changed_files);

@@ -30,7 +30,8 @@ class Mail(Application):
     def write(self, word):
         if self.address == self.service_address and not word.startswith("busy") and self.owner() is self.alpha:
             # After a restart, rsyslog has a socket in the protected queue directory.
-            self.alpha.sh("systemctl reset-failed rsyslog; systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
+            self.alpha.sh("test -e /usr/sbin/rsyslogd || exit 0  # A replaced node has none.\n"
+                          "systemctl reset-failed rsyslog; systemctl restart rsyslog; test -S /var/spool/postfix/dev/log")
         with smtplib.SMTP(self.address, local_hostname="client.test", timeout=30) as server:
             server.sendmail("bob@client.test", "ann@site.test", f"Subject: {word}\n\nHello.\n")
 

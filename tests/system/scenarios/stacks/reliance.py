@@ -191,8 +191,8 @@ def test_added_disks(pair):
             echo '{disk} {point} ext4 defaults,nofail 0 0' >>/etc/fstab; systemctl daemon-reload; mount {point}
             systemctl start shop; echo {word} >/var/lib/shop/uploads/{word}; echo 2 >{point}/count; sync""")
         finding = await_finding(alpha, f"is mounted on {point}, so")
-        screen = alpha.clusterctl("status", code=None)
-        assert "Failover at risk" in screen and screen.count("\n! ") == 1
+        assert "Failover at risk" in alpha.clusterctl("status", code=None)
+        assert len([each for each in alpha.status()["diagnosis"]["problems"] if each["severity"] != "info"]) == 1
         return finding
     announce("A disk below the data, which is adopted at once")
     follow(alpha, add(first, "/var/lib/shop/uploads", "below"), "--yes")

@@ -8,6 +8,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration description_timeout = std::chrono::minutes(1), pause_after_refusal = std::chrono::minutes(1);
+constexpr Duration usual_service_start = std::chrono::seconds(5);
 
 using PartsReply = procedures::DescribeParts::Reply;
 
@@ -60,9 +61,15 @@ void PartComparison::take(Result<std::string> const& answer) {
         return changed_();
     }
     failures_ = 0;
-    missing_.clear();
-    for (std::size_t index = 0; index < parts_.size(); ++index)
-        if (is_lacking(parts_[index], reply->states[index])) missing_.push_back(parts_[index].finding);
+    bool const lacked_nothing = std::exchange(missing_, {}).empty();
+    for (std::size_t index = 0; index < parts_.size(); ++index) {
+        if (!is_lacking(parts_[index], reply->states[index])) continue;
+        missing_.push_back(parts_[index].finding);
+        // No file changes when a service finishes its start.
+        Duration const pause = lacked_nothing ? usual_service_start : background_pause(pause_after_refusal);
+        if (procedures::is_about_a_service(parts_[index].name))
+            retry_ = context_.loop.at(context_.loop.now().mono + pause, [this] { ask(); });
+    }
     changed_();
 }
 
