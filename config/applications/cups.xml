@@ -11,6 +11,7 @@
   <local path="/usr/lib/cups/backend/snmp"/>
   <local path="/usr/lib/cups/backend/socket"/>
   <local path="/usr/lib/cups/backend/usb"/>
+  <pam listing="/usr/libexec/clusterd/prepare-cups logins"/>
   <prepare command="/usr/libexec/clusterd/prepare-cups"/>
   <advice storage="copy" text="With copies, a failover can lose the last jobs, or print them again."/>
 </application>

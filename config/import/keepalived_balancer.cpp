@@ -134,6 +134,16 @@ Element KeepalivedNode::virtual_server(Statement& server) {
     if (Statement const* const sorry = server.take("sorry_server"))
         element.set("sorry-server", host_and_port(sorry->word(), sorry->words.size() > 1 ? sorry->word(1) : server.word(1)));
     for (Statement* const real : server.take_all("real_server")) element.children.push_back(real_server(*real, server));
+    auto const is_a_node = [this](Element const& real) {
+        std::string const address = real.get("address");
+        return address == own_address || address == peer_address ||
+               std::ranges::any_of(draft_.options().nodes,
+                                   [&address](NodeAddresses const& node) { return std::ranges::count(node.addresses, address) > 0; });
+    };
+    if (element.get("method") != "nat" && std::ranges::any_of(element.children, is_a_node))
+        draft_.remark(server, Level::differs,
+                      "a node is one of its real servers, but the standby cannot serve an address that only the owner has. Use "
+                      "other machines, or a proxy");
     return element;
 }
 
