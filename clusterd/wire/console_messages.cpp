@@ -8,7 +8,9 @@ BOOST_DESCRIBE_STRUCT(ConsoleSetup, (), (names, admins, port, read_only, adminis
 BOOST_DESCRIBE_STRUCT(ConsoleRequest, (), (resource, setup, xml, state_directory))
 BOOST_DESCRIBE_STRUCT(LogExcerpt, (), (source, text))
 BOOST_DESCRIBE_STRUCT(RunningService, (), (unit, description, ports, group, serves_machine))
-BOOST_DESCRIBE_STRUCT(ConsoleReply, (), (logs, units, address, port, fingerprint, notes, users, services, unknown))
+BOOST_DESCRIBE_STRUCT(QueueState, (), (name, prints, accepts, reason, jobs))
+BOOST_DESCRIBE_STRUCT(DiskRoom, (), (resource, free_bytes, total_bytes))
+BOOST_DESCRIBE_STRUCT(ConsoleReply, (), (logs, units, address, port, fingerprint, notes, users, services, unknown, queues, disks))
 
 std::string console_json(ConsoleRequest const& request) {
     return json_fields::with_valid_utf8(boost::json::serialize(json_fields::object_of(request)));

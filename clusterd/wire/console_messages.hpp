@@ -22,7 +22,7 @@ struct ConsoleSetup {
 };
 
 struct ConsoleRequest {
-    std::optional<std::string> resource = {};         // For `log`. Without it, clusterd's own log is meant.
+    std::optional<std::string> resource = {};         // For `log`, which otherwise means clusterd's. For `served`, a group.
     std::optional<ConsoleSetup> setup = {};           // For `enable`.
     std::optional<std::string> xml = {};              // The duty sets it to the active configuration.
     std::optional<std::string> state_directory = {};  // The duty sets it too.
@@ -41,6 +41,18 @@ struct RunningService {
     bool serves_machine = false;  // It belongs to the machine, as ssh and cron do.
 };
 
+struct QueueState {
+    std::string name = {};
+    bool prints = false, accepts = false;
+    std::string reason = {};
+    int jobs = 0;
+};
+
+struct DiskRoom {
+    std::string resource = {};
+    std::int64_t free_bytes = 0, total_bytes = 0;
+};
+
 struct ConsoleReply {
     std::vector<LogExcerpt> logs = {};
     std::vector<std::string> units = {};
@@ -51,6 +63,8 @@ struct ConsoleReply {
     std::optional<std::vector<std::string>> users = {};  // Those who may log in. A version without administrators leaves it out.
     std::optional<std::vector<RunningService>> services = {};
     std::optional<std::vector<std::string>> unknown = {};  // The revoked names that have neither an account nor a role.
+    std::optional<std::vector<QueueState>> queues = {};
+    std::optional<std::vector<DiskRoom>> disks = {};
 };
 
 std::string console_json(ConsoleRequest const& request);

@@ -2,7 +2,7 @@
 // tests/system/scenarios/console/bad_day.py starts it.
 import assert from "node:assert/strict";
 import { finish, lab, until } from "./lab.mjs";
-import { follow, inspect, logIn, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
+import { follow, inspect, logIn, openActions, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
 
 const sh = (node, script) => lab("sh", node, script);
 const onBoth = (script) => Promise.all(["alpha", "beta"].map((node) => sh(node, script)));
@@ -79,6 +79,7 @@ await step("an operator reads a failed service's log on the other node, and star
   const tab = await page.context().newPage();
   await tab.goto(page.url());
   await follow(tab, "jobs");
+  await openActions(tab, "clock");
   await press(tab, "Log (clock)");
   await see(tab.getByRole("group", { name: "Output of clock" }), "tick");
   await tab.keyboard.press("Escape");
@@ -113,6 +114,7 @@ await step("root edits and removes a resource with the forms", async () => {
   await press(dialog, "Close");
   const before = await configuration();
   await visit(root, "group/jobs");
+  await openActions(root, "queue");
   await follow(root, "Edit (queue)");
   await see(dialog, "Installed on alpha and beta");
   assert.equal(await dialog.locator("datalist option[value='nginx.service']").count(), 1);
@@ -126,6 +128,7 @@ await step("root edits and removes a resource with the forms", async () => {
   assert.equal(await configuration(), before.replace('retry-after="1h"', 'retry-after="30min"'));
 
   await visit(root, "group/jobs");
+  await openActions(root, "clock");
   await follow(root, "Remove (clock)");
   await see(dialog, "The group jobs is removed too");
   await inspect(root, "remove");
@@ -204,6 +207,7 @@ await step("root chooses a database's copy, which needs the typed name", async (
   await follow(root, "store");
   await see(root, "Rebuild the copy on beta");
   await inspect(root, "group-database");
+  await openActions(root, "cache");
   await press(root, "Log (cache)");
   await see(dialog, "Ready to accept connections");
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { finish, lab, statusOf, until } from "./lab.mjs";
-import { follow, inspect, open, openConsole, press, region, see, step } from "./pages.mjs";
+import { follow, inspect, open, openActions, openConsole, press, region, see, step } from "./pages.mjs";
 
 const MARKUP = `<img src=x onerror="document.title='broken'"><b>bold</b> & more`;
 const ZONE = "Asia/Kathmandu";
@@ -159,6 +159,7 @@ await step("every other action shows its forecast and takes effect", async () =>
   await act("Bring online (web)", "Bring online");
   await expectGroup("web", "online", (web) => web.state === "online");
   const started = (await groupOf("web")).resources[1].since;
+  await openActions(page, "web-server");
   await act("Restart (web-server)", "Restart");
   await expectGroup("web", "restarted", (web) => web.state === "online" && web.resources[1].since > started);
   await act("Maintenance (web)", "Start maintenance");

@@ -88,6 +88,14 @@ export function press(scope, name) {
   return scope.getByRole("button", { name, exact: true }).click();
 }
 
+/** Opens the menu of a resource on its group's page. */
+export async function openActions(page, resource) {
+  const menu = page.locator("details.actions").filter({ hasText: `Actions (${resource})` });
+  if ((await menu.getAttribute("open")) === null) {
+    await menu.locator("summary").click();
+  }
+}
+
 export function follow(scope, name) {
   return scope.getByRole("link", { name, exact: true }).click();
 }

@@ -105,6 +105,7 @@ export interface Group {
   failover_limit: number;
   maintenance: boolean;
   maintenance_until: string | null;
+  maintenance_persistent?: boolean;
   finishing?: { node: string; connections: number } | null;
   failover?: FailoverVerdict;
   evidence?: { kind: string; node: string; at: string | null; remark: string };

@@ -37,9 +37,11 @@ ConsoleReply perform(std::string const& verb, ConsoleRequest const& request) {
     ParseResult const parsed = parse_config(request.xml.value_or(""), "the active configuration", Standing::counts);
     if (!parsed.spec) throw std::runtime_error("cluster-agent cannot read the active configuration");
     if (verb == "services") return {.services = running_services(*parsed.spec)};
-    for (GroupSpec const& group : parsed.spec->groups)
+    for (GroupSpec const& group : parsed.spec->groups) {
+        if (verb == "served" && group.name == request.resource) return describe_served(group);
         for (ResourceSpec const& resource : group.resources)
-            if (resource.name == request.resource) return {.logs = logs_of(resource)};
+            if (verb == "log" && resource.name == request.resource) return {.logs = logs_of(resource)};
+    }
     throw std::runtime_error("there is no resource '" + request.resource.value_or("") + "'");
 }
 

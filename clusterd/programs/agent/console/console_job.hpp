@@ -36,6 +36,9 @@ std::vector<LogExcerpt> logs_of(ResourceSpec const& resource);
 // `spec` tells which services are in a group.
 std::vector<RunningService> running_services(Spec const& spec);
 
+// The print queues of a group that runs on this node, and the room on its filesystems.
+ConsoleReply describe_served(GroupSpec const& group);
+
 // Throws if a user who is to get a role does not exist.
 void require_console_users(ConsoleSetup const& setup);
 // The users that are listed as administrators, or in one of the two groups.

@@ -54,7 +54,7 @@ constexpr std::pair<std::string_view, Role> request_table[] = {
     {"files/log/", Role::look},          {"files/diff/", Role::apply},        {"files/push/", Role::apply},
     {"files/revert/", Role::apply},      {"operations/list/", Role::look},    {"operations/plan/", Role::look},
     {"operations/update/", Role::apply}, {"operations/resume/", Role::apply}, {"operations/abort/", Role::apply},
-    {"console/services/", Role::look},
+    {"console/services/", Role::look},   {"console/served/", Role::look},
 };
 
 // Each procedure with its options. None has --yes, because the user is to read the plan.

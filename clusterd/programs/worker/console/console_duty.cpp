@@ -18,7 +18,7 @@ public:
     void from_peer(std::string_view payload) override { standings_.take_from_peer(payload); }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
-        if (verb == "units" || verb == "services") return api::Access::look;
+        if (verb == "units" || verb == "services" || verb == "served") return api::Access::look;
         if (verb == "log") return api::Access::operate;  // A log can quote secrets.
         if (verb == "enable" || verb == "disable") return api::Access::all;
         return std::nullopt;
@@ -29,7 +29,7 @@ public:
         if (!role) return Duty::answer(request, reply);
         auto order = parse_console_request(request.body);
         if (!order) return reply(order.failure());
-        order->xml = (request.verb == "log" || request.verb == "services") && node_.config() ? node_.config()->xml : "";
+        order->xml = request.verb != "units" && role != api::Access::all && node_.config() ? node_.config()->xml : "";
         order->state_directory = state_directory_;
         auto& running = running_[*role];
         if (running.size() >= (role == api::Access::all ? 1U : 4U)) return reply(Error{"the node is busy. Try again in a moment"});

@@ -15,6 +15,7 @@ import { DependencyGraph } from "./DependencyGraph";
 import { FailoverCard } from "./FailoverCard";
 import { ReplicationCard } from "./ReplicationCard";
 import { Resources } from "./Resources";
+import { ServedCard } from "./ServedCard";
 import { SettingsButtons } from "./SettingsButtons";
 import { TrialsCard } from "./TrialsCard";
 import { WhyCard } from "./WhyCard";
@@ -48,7 +49,7 @@ function Notes({ group }: { group: Group }) {
         <Notice tone="paused">
           <p>
             The group is in maintenance until {group.maintenance_until ? <Time value={group.maintenance_until} /> : "you end it"}.
-            clusterd does not respond to its failures.
+            clusterd does not respond to its failures{group.maintenance_persistent && ", nor to the loss of its node"}.
           </p>
         </Notice>
       )}
@@ -88,6 +89,7 @@ function Details({ status, group }: { status: Status; group: Group }) {
           <Findings findings={findings.map((cause) => narrowedTo(group.name, cause))} />
         </Card>
       )}
+      <ServedCard group={group} configured={configured.data?.resources ?? []} />
       <Card title="Dependencies" tools={<span class="muted small">Arrows show the start order</span>}>
         <WhenLoaded loaded={configured}>{({ resources }) => <DependencyGraph group={group} configured={resources} />}</WhenLoaded>
       </Card>

@@ -80,17 +80,22 @@ function ResourceRow({ resource, configured, remoteOwner }: RowProps & { configu
         )}
       </div>
       <div>{configured && <Checks remoteOwner={remoteOwner} resource={resource} checks={configured.checks} />}</div>
-      <div class="buttons">
-        <ResourceButtons resource={resource} />
-        <LogButton resource={resource.name} node={remoteOwner} label="Log" />
-        {mayEdit &&
-          ["Edit", "Remove"].map((verb) => (
-            <a key={verb} class="button" href={linkTo("configuration", verb.toLowerCase(), resource.name)}>
-              {verb}
-              <span class="unseen"> ({resource.name})</span>
-            </a>
-          ))}
-      </div>
+      <details class="actions">
+        <summary>
+          Actions<span class="unseen"> ({resource.name})</span>
+        </summary>
+        <div class="buttons">
+          <ResourceButtons resource={resource} />
+          <LogButton resource={resource.name} node={remoteOwner} label="Log" />
+          {mayEdit &&
+            ["Edit", "Remove"].map((verb) => (
+              <a key={verb} class="button" href={linkTo("configuration", verb.toLowerCase(), resource.name)}>
+                {verb}
+                <span class="unseen"> ({resource.name})</span>
+              </a>
+            ))}
+        </div>
+      </details>
       {resource.message && (
         <p class="resource-message">
           <Prose text={resource.message} />

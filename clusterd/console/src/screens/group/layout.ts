@@ -11,12 +11,21 @@ export interface Layout {
 
 const BOX_HEIGHT = 76;
 
-export function layOut(resources: { name: string; depends: string[] }[], vertical: boolean): Layout {
+// The inside of a card on a laptop's screen.
+const ROOM = 1120;
+
+/** It takes the first arrangement that needs no scrolling, or else the narrowest. */
+export function layOut(resources: { name: string; depends: string[] }[], narrow: boolean): Layout {
+  const wide = narrow ? [] : [arrange(resources, false, 184), arrange(resources, false, 140)];
+  const all = [...wide, arrange(resources, true, 152)];
+  return all.find(({ width }) => width <= ROOM) ?? all.reduce((one, other) => (other.width < one.width ? other : one));
+}
+
+function arrange(resources: { name: string; depends: string[] }[], vertical: boolean, width: number): Layout {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>();
-  graph.setGraph({ rankdir: vertical ? "TB" : "LR", nodesep: 14, ranksep: vertical ? 36 : 56, marginx: 2, marginy: 2 });
+  graph.setGraph({ rankdir: vertical ? "TB" : "LR", nodesep: 14, ranksep: width < 184 ? 36 : 56, marginx: 2, marginy: 2 });
   // The prefix keeps a resource that is named like a property of every object, such as "constructor", apart from that property.
   const id = (name: string) => `resource ${name}`;
-  const width = vertical ? 152 : 184;
   for (const { name } of resources) {
     graph.setNode(id(name), { width, height: BOX_HEIGHT });
   }
