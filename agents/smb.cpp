@@ -2,6 +2,7 @@
 #include "agents/smb.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/net/sockets.hpp"
 #include "agents/program.hpp"
 #include "agents/smb_answer.hpp"
 #include "agents/text.hpp"
@@ -31,11 +32,24 @@ public:
     }
 
     CheckOutcome check(Instant deadline) override {
+        if (address_.empty() && !find_listener()) return {Health::ok, fmt::format("nothing listens on port {}, so nothing is checked", port_)};
         auto const spoken = negotiate(deadline);
         return spoken.result != Health::ok || share_.empty() ? spoken : connect(spoken.message, deadline);
     }
 
 private:
+    // The default check has no address, because smbd may be bound to some interfaces only.
+    bool find_listener() {
+        std::string address;
+        net::for_each_socket({.states = 1U << TCP_LISTEN, .port = port_}, [&address](net::SocketEntry const& each) {
+            std::string const own = !each.has_wildcard_address() ? format_address(each.address) : each.address.v6 ? "::1" : "127.0.0.1";
+            bool const is_better = own == "127.0.0.1" || (address != "127.0.0.1" && !each.address.v6);
+            if (!own.starts_with("fe80") && (address.empty() || is_better)) address = own;
+        });
+        to_ = endpoint(address, port_);
+        return !address.empty();
+    }
+
     CheckOutcome negotiate(Instant deadline) const {
         Connection server(to_);
         if (auto const opened = server.open(deadline); opened.result != Health::ok) return opened;

@@ -1,5 +1,7 @@
 #include "config/default_sets.hpp"
 
+#include "clusterd/core/model/hold.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/parse.hpp"
@@ -32,7 +34,8 @@ std::vector<char const*> safeguards_gained(ResourceSpec const& was, ResourceSpec
     if (gains("fault-follows")) gained.push_back("a fault that follows the group keeps moving it");
     if (gains("seal")) gained.push_back("the standby shows an empty or old directory, which a backup would take for the data");
     if (was.depends != is.depends) gained.push_back("the start does not wait for the group's filesystem");
-    if (std::ranges::count_if(was.health, patient) != std::ranges::count_if(is.health, patient))
+    if (gains("server-checked")) gained.push_back("a server that hangs is not restarted");
+    if (!was.health.empty() && std::ranges::count_if(was.health, patient) != std::ranges::count_if(is.health, patient))
         gained.push_back("a slow answer counts as a failure");
     if (gains("group-storage"))
         gained.push_back(is.type == "file-share" ? "a renamed directory moves the whole group"
@@ -40,15 +43,28 @@ std::vector<char const*> safeguards_gained(ResourceSpec const& was, ResourceSpec
     return gained;
 }
 
+bool crosses(Defaults set, Defaults before, Defaults after) {
+    return (before >= set) != (after >= set);
+}
+
+void add_changes_of_seventh(Spec const& spec, std::vector<DefaultChange>& changes) {
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.type == "filesystem" && is_on_group_storage(resource) && !rests_on_mirror(group, resource))
+                changes.push_back({resource.name, spec.defaults >= Defaults::v0_7 ? "an older copy of its disk is not served"
+                                                                                  : "an older copy of its disk is served"});
+}
+
 }  // namespace
 
 std::string name_of_defaults(Defaults defaults) {
-    return defaults == Defaults::v0_6 ? "0.6" : "0.5";
+    return "0." + std::to_string(5 + static_cast<int>(defaults));
 }
 
 std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec) {
     std::vector<DefaultChange> changes;
-    if (before == spec.defaults) return changes;
+    if (crosses(Defaults::v0_7, before, spec.defaults)) add_changes_of_seventh(spec, changes);
+    if (!crosses(Defaults::v0_6, before, spec.defaults)) return changes;
     char const* const slow_standby = spec.defaults >= Defaults::v0_6
                                          ? "writes stop waiting for a far slower standby, which cannot take over meanwhile"
                                          : "writes keep waiting for a far slower standby";
@@ -82,6 +98,9 @@ std::vector<MissingSafeguard> missing_safeguards(std::string const& xml, Spec co
             for (char const* const lack : safeguards_gained(was, newest->groups.at(group).resources.at(place)))
                 resources[lack].push_back(was.name);
         }
+    std::vector<DefaultChange> disks;
+    add_changes_of_seventh(*newest, disks);
+    for (DefaultChange const& disk : disks) resources["an older copy of a shared disk is served"].push_back(disk.subject);
     std::vector<MissingSafeguard> missing;
     missing.reserve(resources.size());
     for (auto& [lack, names] : resources) missing.push_back({lack, std::move(names)});

@@ -8,7 +8,7 @@
 
 namespace clusterd {
 
-inline constexpr Defaults newest_defaults = Defaults::v0_6;
+inline constexpr Defaults newest_defaults = Defaults::v0_7;
 
 // The attribute's value.
 std::string name_of_defaults(Defaults defaults);

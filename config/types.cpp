@@ -103,7 +103,7 @@ std::vector<ElementInfo> make_elements() {
            .kind = Kind::choice,
            .description = "the version of clusterd whose default behaviour applies",
            .default_value = "0.5",
-           .choices = {"0.5", "0.6"}},
+           .choices = {"0.5", "0.6", "0.7"}},
           description}},
         {"node",
          "<cluster>",

@@ -68,6 +68,10 @@ private:
     }
 
     void report_not_taken_over() {
+        if (is_persistent_maintenance(group_.maintenance_until))
+            return add(Cause::group_offline, group_.name + " has not been taken over",
+                       fmt::format(" from {}, because its maintenance is persistent.", found_.peer.name),
+                       "To let this node start it: " + ctl_step("maintenance off " + group_.name, First::choice));
         if (group_.failover.answer == failover_answer::manual)
             return add(Cause::group_offline, group_.name + " has not been taken over",
                        fmt::format(" from {}: {}. {}", found_.peer.name, verdict_label(group_.failover), group_.failover.reason),
@@ -107,9 +111,10 @@ private:
     void examine_policy() {
         std::string const& name = group_.name;
         if (group_.maintenance_until != 0) {
-            bool const endless = group_.maintenance_until == maintenance_without_end;
+            bool const endless = group_.maintenance_until >= persistent_maintenance_ms;
             add(Cause::maintenance, name + " is in maintenance",
-                (endless ? "" : " until " + found_.time(group_.maintenance_until)) + ": failed resources are not restarted.",
+                (endless ? "" : " until " + found_.time(group_.maintenance_until)) + ": failed resources are not restarted" +
+                    (is_persistent_maintenance(group_.maintenance_until) ? ", and the other node does not take over." : "."),
                 "When your maintenance work is done: " + ctl_step("maintenance off " + name, First::work_done));
         }
         if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
@@ -185,6 +190,8 @@ private:
                 advice_for_failure(resource), &resource);
         } else if (report.state == ResourceState::unknown && group_.wanted_online) {
             add(Cause::resource_unknown, name + " is in an unknown state", why, {}, &resource);
+        } else if (resource.type == "print-queue" && report.health == Health::degraded && !report.message.empty()) {
+            add(Cause::resource_message, name, why, {}, &resource);  // A paused printer is no fault of the pair.
         } else if (report.health != Health::ok && report.health != Health::none) {
             add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why,
                 advice_on_health(resource), &resource);

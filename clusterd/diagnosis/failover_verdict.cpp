@@ -118,6 +118,9 @@ private:
         if (standby().paused)
             return advised({Cause::node_paused, standby().name + " is paused"},
                            "When your maintenance work is done: " + ctl_step("resume " + standby().name, First::work_done));
+        if (is_persistent_maintenance(group_.maintenance_until))
+            return advised({Cause::maintenance, "Its maintenance is persistent"},
+                           "When your maintenance work is done: " + ctl_step("maintenance off " + group_.name, First::work_done));
         return with_cause(Cause::group_pinned);
     }
 

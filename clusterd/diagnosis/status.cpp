@@ -234,7 +234,8 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.field(",\"failover_limit\":", std::int64_t{g.failover_limit});
     out.field(",\"failover_backoff\":", g.failover_backoff);
     out.field(",\"maintenance\":", g.maintenance_until != 0);
-    out.time_or_null(",\"maintenance_until\":", g.maintenance_until, g.maintenance_until != 0 && g.maintenance_until != maintenance_without_end);
+    out.time_or_null(",\"maintenance_until\":", g.maintenance_until, g.maintenance_until != 0 && g.maintenance_until < persistent_maintenance_ms);
+    if (is_persistent_maintenance(g.maintenance_until)) out.field(",\"maintenance_persistent\":", true);
     out.field(",\"protection\":", spelt(protections, g.protection));
     out.field(",\"shared_disk\":", g.shared_disk);
     if (!g.with.empty()) out.field(",\"with\":", g.with);
@@ -402,6 +403,7 @@ GroupStatus read_group(Status& s, Fields const& in) {
         auto const ms = parse_rfc3339(until);
         if (!until.empty() && !ms) throw Bad(in.path("maintenance_until") + ": a time such as 2026-11-22T19:57:01.042Z is expected");
         g.maintenance_until = until.empty() ? maintenance_without_end : *ms;
+        if (in.has("maintenance_persistent") && in.flag("maintenance_persistent")) g.maintenance_until = persistent_maintenance_ms;
     }
     if (in.has("protection")) g.protection = in.choice("protection", reader(protections));
     g.shared_disk = in.has("shared_disk") && in.flag("shared_disk");

@@ -50,9 +50,9 @@ std::string name_of(Fields const& in, std::string_view field) {
 
 Command read_command(Fields const& in) {
     for (auto const& [key, value] : in.raw()) {
-        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms", "force", "briefly"};
+        constexpr std::array known{"verb", "target", "to", "drain", "failback", "user", "reason", "config", "base", "confirm_ms", "on", "for_ms", "force", "briefly", "persistent"};
         if (std::find(known.begin(), known.end(), std::string_view(key)) == known.end()) {
-            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms, force, briefly)");
+            throw Bad("'" + std::string(key) + "' is not a field of a command (verb, target, to, drain, failback, user, reason, config, base, confirm_ms, on, for_ms, force, briefly, persistent)");
         }
     }
     Command c;
@@ -79,6 +79,10 @@ Command read_command(Fields const& in) {
     if (c.briefly && c.verb != Verb::hold) throw Bad("briefly: only `hold` takes this field");
     if (in.has("for_ms")) c.for_ms = in.integer("for_ms");
     if (c.for_ms < 0 || c.for_ms > longest_maintenance_ms || (c.for_ms > 0 && !c.on)) throw Bad("for_ms: must be between 0 and one year, and must be 0 if `on` is false");
+    if (in.has("persistent") && in.flag("persistent")) {
+        if (c.verb != Verb::maintenance || !c.on || c.for_ms != 0) throw Bad("persistent: only a maintenance without `for_ms` takes this field");
+        c.for_ms = persistent_maintenance_ms;
+    }
     if (in.has("confirm_ms")) c.confirm_ms = in.integer("confirm_ms");
     if (c.confirm_ms < 0 || c.confirm_ms > longest_confirm_ms || (c.confirm_ms > 0 && c.verb != Verb::apply)) throw Bad("confirm_ms: must be between 0 and one day, and only `apply` takes this field");
     if (in.has("config") != (c.verb == Verb::apply)) throw Bad("config: `apply` requires the XML text, and no other command takes this field");
@@ -223,7 +227,9 @@ std::string command_json(Command const& c) {
     if (!c.reason.empty()) out["reason"] = c.reason;
     if (c.verb == Verb::outdate || c.verb == Verb::hold) out["on"] = c.on;
     if (c.briefly) out["briefly"] = true;
-    if (c.verb == Verb::maintenance) out["on"] = c.on, out["for_ms"] = c.for_ms;
+    bool const is_persistent = c.for_ms == persistent_maintenance_ms;
+    if (c.verb == Verb::maintenance) out["on"] = c.on, out["for_ms"] = is_persistent ? 0 : c.for_ms;
+    if (is_persistent) out["persistent"] = true;
     if (c.config) out["config"] = c.config->xml;
     if (c.base != Hash{}) out["base"] = to_hex(c.base);
     if (c.confirm_ms != 0) out["confirm_ms"] = c.confirm_ms;

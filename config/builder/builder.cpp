@@ -7,6 +7,7 @@
 #include "config/resource_types/replication.hpp"
 #include "config/resource_types/shares.hpp"
 #include "config/safeguards.hpp"
+#include "config/server_checks.hpp"
 #include "config/secrets/secrets.hpp"
 #include "config/nfs_server.hpp"
 
@@ -62,7 +63,7 @@ Spec SpecBuilder::build(Element const& root) {
     ElementAttributes const given(root, {&element("cluster").attributes}, problems_);
     spec_.cluster = given.text("name");
     spec_.version = static_cast<std::uint64_t>(given.integer("version", 1));
-    spec_.defaults = given.text("defaults") == "0.6" ? Defaults::v0_6 : Defaults::v0_5;
+    spec_.defaults = given.text("defaults") == "0.7" ? Defaults::v0_7 : given.text("defaults") == "0.6" ? Defaults::v0_6 : Defaults::v0_5;
     children(root, {{"node", [&](Element const& e) { node(e); }},
                     {"quorum", [&](Element const& e) { quorum(e); }},
                     {"watchdog", [&](Element const& e) { watchdog(e); }},
@@ -96,6 +97,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_addresses();
     check_tiebreaker();
     if (has_safeguards && !problems_.any_error()) add_safeguards(spec_);
+    if (spec_.defaults >= Defaults::v0_7 && !problems_.any_error()) add_server_checks(spec_);
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
         problems_.warning(
             root.GetLineNum(),

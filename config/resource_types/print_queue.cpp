@@ -1,7 +1,12 @@
 // The descriptor of the resource type <print-queue>.
+#include "config/attributes.hpp"
 #include "config/resource_types/printing.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
 
 namespace clusterd {
 namespace {
@@ -21,6 +26,39 @@ void validate_print_queue(ElementValidation const& element) {
                                               "'lpinfo -v' lists the reachable printers");
     if (given.given("ppd") && given.given("model"))
         element.attribute_error("ppd", "use either the attribute 'model' or the attribute 'ppd', not both");
+}
+
+// CUPS can ask only an IPP printer for its features.
+std::string advice_on_model(Attributes const& given) {
+    std::string const device = given.text("device"), scheme = device.substr(0, device.find(':'));
+    bool const is_mute = scheme == "socket" || scheme == "lpd" || scheme == "usb" || scheme == "smb";
+    if (!is_mute || !given.text("ppd").empty() || given.text("model", "everywhere") != "everywhere") return {};
+    return "the queue can never start, because the model 'everywhere' needs an IPP printer, and this one is reached by " + scheme +
+           "://. Add model=\"raw\", a model of 'lpinfo -m', or ppd=\"FILE\"";
+}
+
+std::string advice_on_jobs(GroupSpec const& group, ResourceSpec const& queue) {
+    auto const holds_jobs = [](ResourceSpec const& each) {
+        return each.type == "data" ? Attributes(each.attributes).text("path").ends_with("spool/cups")
+                                   : Attributes(each.attributes).text("mount").ends_with("spool/cups");
+    };
+    bool const is_first = &*std::ranges::find(group.resources, queue.type, &ResourceSpec::type) == &queue;
+    if (!is_first || !group.possible[0] || !group.possible[1] || std::ranges::any_of(group.resources, holds_jobs)) return {};
+    auto const filesystem = std::ranges::find(group.resources, "filesystem", &ResourceSpec::type);
+    std::string const storage = filesystem == group.resources.end() ? "copy" : filesystem->name;
+    std::string xml;
+    for (auto const& [name, path] : {std::pair{"settings", "/etc/cups"}, {"jobs", "/var/spool/cups"}, {"cache", "/var/cache/cups"}})
+        xml += fmt::format(R"(<data name="cups-{}" path="{}" storage="{}"/> )", name, path, storage);
+    if (std::ranges::none_of(group.resources, [](auto const& each) { return Attributes(each.attributes).text("unit") == "cups.service"; }))
+        xml += R"(<service name="cups" unit="cups.service"/> )";
+    return "waiting jobs and a pause stay behind when the group moves. Add " + xml +
+           "to the group and depends=\"cups\" to each queue, or run 'clusterctl protect cups'";
+}
+
+std::optional<std::string> advise_on_print_queue(GroupSpec const& group, ResourceSpec const& queue) {
+    std::string const model = advice_on_model(Attributes(queue.attributes)), jobs = advice_on_jobs(group, queue);
+    if (model.empty() && jobs.empty()) return std::nullopt;
+    return model + (model.empty() || jobs.empty() ? "" : ". Also, ") + jobs;
 }
 
 }  // namespace
@@ -81,6 +119,7 @@ TypeInfo print_queue_type() {
         .may_be_provided = true,
         .server_units = {"cups.service"},
         .validate = validate_print_queue,
+        .advise = advise_on_print_queue,
     };
 }
 

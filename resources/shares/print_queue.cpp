@@ -37,6 +37,7 @@ public:
         socket_ = attributes_.text("cups-socket", usual_cups_socket);
         settings_.env = {"LC_ALL=C", "CUPS_SERVER=" + socket_};
         wait_ = attributes_.duration("wait", std::chrono::seconds(20));
+        is_server_checked_ = resource.attributes.contains("server-checked");
         every_ = attributes_.duration("check-every", std::chrono::seconds(5));
     }
 
@@ -47,13 +48,14 @@ public:
         auto const seen = look(shot, deadline);
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         if (!seen->server || !seen->there || (!seen->enabled && !seen->accepting)) return {ResourceState::offline, {}, true};
-        watch();
-        return {ResourceState::online, {}, true};
+        return watch(judged(seen));
     }
 
     DriverOutcome start(Instant deadline) override {
         watch_.end();
         OneShot shot(context_.guard, context_.events);
+        auto const before = look(shot, deadline);
+        auto const pause = before ? pause_of(*before) : std::nullopt;
         std::vector<std::string> add{
             "lpadmin", "-p", queue_, "-v", attributes_.text("device"), "-D", attributes_.text("info", queue_)};
         if (std::string const ppd = attributes_.text("ppd"); !ppd.empty())
@@ -64,7 +66,10 @@ public:
         // A printer that is off keeps its jobs waiting, and the queue as it is: CUPS would disable it.
         add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false"), "-o",
                                "printer-error-policy=retry-job"});
-        for (auto const& argv : {add, {"cupsenable", queue_}, {"cupsaccept", queue_}}) {
+        using Commands = std::vector<std::vector<std::string>>;
+        // cupsaccept erases the reason, and only lpadmin makes CUPS save it again.
+        for (auto const& argv : pause ? Commands{{"cupsaccept", queue_}, {"cupsdisable", "-r", *pause, queue_}, add}
+                                      : Commands{add, {"cupsenable", queue_}, {"cupsaccept", queue_}}) {
             OneShotResult const result = shot.run(name_, "start", argv, settings_, before_deadline(deadline));
             if (!result.succeeded()) return cannot_start(shot, argv.front(), result, deadline);
         }
@@ -80,7 +85,7 @@ public:
                         true};
         }
         DriverOutcome const outcome = judged(look(shot, deadline));
-        if (outcome.state == ResourceState::online) watch();
+        if (outcome.state == ResourceState::online) return watch(outcome);
         return outcome.state == ResourceState::unknown ? DriverOutcome{ResourceState::failed, outcome.message, true} : outcome;
     }
 
@@ -90,10 +95,10 @@ public:
         watch_.end();
         OneShot shot(context_.guard, context_.events);
         auto const seen = look(shot, deadline);
+        if (!seen && is_server_checked_) return gone({});  // A scheduler that hangs takes no jobs.
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         if (!seen->server || !seen->there) return gone({});
-        if (OneShotResult const result = shot.run(name_, "stop", {"cupsreject", queue_}, settings_, before_deadline(deadline));
-            !result.succeeded())
+        if (OneShotResult const result = reject(shot, pause_of(*seen, is_online_), deadline); !result.succeeded())
             return not_ended(what_happened("cupsreject", result));
         Instant const until = std::min(boot_now() + (seen->enabled ? wait_ : Duration{0}), before_deadline(deadline) - leave_time);
         for (Instant progress = boot_now();
@@ -101,17 +106,21 @@ public:
             std::this_thread::sleep_for(look_again);  // CUPS tells nobody when a job is done
             if (makes_progress(shot, deadline)) progress = boot_now();
         }
-        return disabled(shot, deadline);
+        auto const after = look(shot, deadline);  // The backend may have paused it meanwhile.
+        return disabled(shot, pause_of(after && seen->enabled ? *after : *seen, is_online_), deadline);
     }
 
     DriverOutcome kill(Instant deadline) override {
         watch_.end();
         OneShot shot(context_.guard, context_.events);
         auto const seen = look(shot, deadline);
-        if (seen && (!seen->server || !seen->there)) return gone({});
-        shot.run(name_, "stop", {"cupsreject", queue_}, settings_, before_deadline(deadline));
-        return disabled(shot, deadline);
+        if (seen ? !seen->server || !seen->there : is_server_checked_.load()) return gone({});
+        auto const pause = seen ? pause_of(*seen, is_online_) : std::nullopt;
+        reject(shot, pause, deadline);
+        return disabled(shot, pause, deadline);
     }
+
+    void adjust(ResourceSpec const& resource) override { is_server_checked_ = resource.attributes.contains("server-checked"); }
 
     std::string obstacle(Instant) override { return server_obstacle(); }
 
@@ -177,12 +186,8 @@ private:
             return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true,
                     server_obstacle()};
         if (!seen->there) return {ResourceState::failed, say("the queue was deleted from CUPS outside the cluster"), true};
-        if (!seen->enabled)
-            return {ResourceState::failed,
-                    say("the queue was disabled outside the cluster" + why +
-                        "; before you work on a printer, run: clusterctl maintenance on"),
-                    true};
-        if (!seen->accepting) return {ResourceState::failed, say("the queue no longer accepts jobs" + why), true};
+        if (!seen->enabled) return {ResourceState::online, "the printer is paused" + why + ", and its jobs wait; to resume, run: cupsenable " + queue_};
+        if (!seen->accepting) return {ResourceState::online, "the printer rejects jobs" + why + "; to resume, run: cupsaccept " + queue_};
         return {ResourceState::online, {}, true};
     }
 
@@ -197,10 +202,15 @@ private:
         return {ResourceState::failed, say(what_happened(program, result)), true};
     }
 
-    DriverOutcome disabled(OneShot& shot, Instant deadline) {
+    OneShotResult reject(OneShot& shot, std::optional<std::string> const& pause, Instant deadline) const {
+        return shot.run(name_, "stop", {"cupsreject", "-r", reason_of_stop(pause), queue_}, settings_, before_deadline(deadline));
+    }
+
+    DriverOutcome disabled(OneShot& shot, std::optional<std::string> const& pause, Instant deadline) {
+        is_online_ = false;
         shot.run(name_, "stop", {"lpadmin", "-p", queue_, "-o", "printer-is-shared=false"}, settings_,
                  before_deadline(deadline));  // or CUPS would announce it
-        shot.run(name_, "stop", {"cupsdisable", "-r", "offline in the cluster", queue_}, settings_, before_deadline(deadline));
+        shot.run(name_, "stop", {"cupsdisable", "-r", reason_of_stop(pause), queue_}, settings_, before_deadline(deadline));
         auto const seen = look(shot, deadline);
         if (!seen) return not_ended(seen.error());
         if (seen->there && (seen->enabled || seen->accepting))
@@ -215,14 +225,24 @@ private:
 
     DriverOutcome not_ended(std::string const& why) const { return {ResourceState::failed, say(why), true}; }
     DriverOutcome gone(std::string const& remark) {
+        is_online_ = false;
         if (auto const left = end_processes(context_.guard, name_, [this](std::string const& what) { return say(what); });
             left.state != ResourceState::offline)
             return left;
         return {ResourceState::offline, remark.empty() ? "" : say(remark), true};
     }
 
-    void watch() {
-        watch_.begin({{every_, [this](OneShot& shot) { return judged(look(shot, boot_now() + look_takes)); }}});
+    // A printer's state is no fault of the node, so it only changes the message.
+    DriverOutcome watch(DriverOutcome first) {
+        is_online_ = true;
+        watch_.begin({{every_, [this, told = first.message](OneShot& shot) mutable -> DriverOutcome {
+                           DriverOutcome outcome = judged(look(shot, boot_now() + look_takes));
+                           if (outcome.state == ResourceState::unknown && is_server_checked_) return {ResourceState::online, told};
+                           if (outcome.state == ResourceState::online && std::exchange(told, outcome.message) != outcome.message)
+                               context_.changed(outcome);
+                           return outcome;
+                       }}});
+        return first;
     }
 
     ResourceSpec const resource_;
@@ -232,6 +252,8 @@ private:
     std::string queue_, model_, socket_;
     CommandSettings settings_;
     Duration wait_{}, every_{};
+    bool is_online_ = false;
+    std::atomic<bool> is_server_checked_{false};  // A hang is left to cupsd's own check (config/server_checks.hpp).
     StatusWatch watch_;
 };
 

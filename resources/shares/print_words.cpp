@@ -9,6 +9,8 @@ namespace clusterd {
 
 namespace {
 
+constexpr std::string_view stopped_queue = "offline in the cluster", stopped_and_paused = "offline in the cluster, and paused: ";
+
 bool begins(std::string_view line, std::string const& with) {
     return line.substr(0, with.size()) == with;
 }
@@ -39,6 +41,17 @@ QueueSeen read_lpstat(std::string_view output, std::string_view queue) {
         }
     }
     return seen;
+}
+
+std::string reason_of_stop(std::optional<std::string> const& pause) {
+    return pause ? std::string(stopped_and_paused) + *pause : std::string(stopped_queue);
+}
+
+std::optional<std::string> pause_of(QueueSeen const& seen, bool is_online) {
+    if (!seen.there || seen.enabled || seen.reason == stopped_queue) return std::nullopt;
+    if (seen.reason.starts_with(stopped_and_paused)) return seen.reason.substr(stopped_and_paused.size());
+    if (!seen.accepting && !is_online) return std::nullopt;
+    return seen.reason.empty() ? "Paused" : seen.reason;
 }
 
 bool is_making_progress(std::string_view output) {

@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/net/sockets.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,11 @@ struct QueueSeen {
 };
 // Of `lpstat -r -p QUEUE -a QUEUE`.
 QueueSeen read_lpstat(std::string_view output, std::string_view queue);
+// CUPS keeps one reason for each queue, so that of a stopped resource includes the reason of a pause.
+std::string reason_of_stop(std::optional<std::string> const& pause);
+// Why an operator or the backend has paused the queue, now or before its stop. A job that a stop interrupts can overwrite the
+// reason, so a queue that also rejects jobs counts as stopped, unless its resource is online.
+std::optional<std::string> pause_of(QueueSeen const& seen, bool is_online = false);
 // Of `lpstat -l -p QUEUE`: a job is being printed, and the printer neither is off nor waits for an operator.
 bool is_making_progress(std::string_view output);
 // Of the TCP sockets: a connection to the port of this printer's URI is open. True for a URI whose port is not known.

@@ -22,6 +22,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -64,7 +65,8 @@ public:
           context_(context),
           path_(Attributes(resource.attributes).text("path")),
           share_(share_name(resource.attributes, resource.name)),
-          section_(samba_section(resource.attributes, resource.name)) {}
+          section_(samba_section(resource.attributes, resource.name)),
+          is_server_checked_(resource.attributes.contains("server-checked")) {}
     ~SambaShare() override { forget_smbd(); }
 
     DriverOutcome look(Instant deadline) override {
@@ -137,6 +139,7 @@ public:
 
     void adjust(ResourceSpec const& resource) override {
         std::lock_guard lock(mutex_);
+        is_server_checked_ = resource.attributes.contains("server-checked");
         adjusted_section_ = samba_section(resource.attributes, resource.name);
     }
 
@@ -150,6 +153,7 @@ public:
         // Also where it lives: an editor may be in the middle of writing smb.conf, and then none of Samba's programs can say anything.
         for (Instant const until = boot_now() + restart_takes;;) {
             DriverOutcome outcome = examine(*shot_, boot_now() + ask_within);
+            if (outcome.state != ResourceState::online && is_server_checked_ && is_silent_ && poll(&died, 1, 0) == 0 && alive) return online();
             if (outcome.state == ResourceState::online || boot_now() >= until) return outcome;
             std::this_thread::sleep_for(look_again);
         }
@@ -236,14 +240,18 @@ private:
         bool const starts = std::string_view(kind) == "start";
         Instant const until = std::min(deadline, boot_now() + (starts ? start_within : ask_within));
         not_installed_.clear();
+        is_silent_ = false;
         for (;;) {
             auto const result = run(shot, kind, {"smbcontrol", "-t", "3", "smbd", "ping"}, until);
             if (result.end == OneShotResult::End::not_run && lasting_start_error(result.error)) {
                 not_installed_ = said("smbcontrol", result);
                 return 0;
             }
+            if (result.end == OneShotResult::End::too_late) is_silent_ = true;
             if (result.end != OneShotResult::End::exited) return Error{said("smbcontrol", result)};
             int const pid = responded_ = pong_pid(result.output);
+            is_silent_ = pid == 0 && has_no_reply(result.output);
+            if (is_silent_ && is_server_checked_ && std::string_view(kind) == "stop") return 0;  // Clients wait for its restart.
             if (pid != 0 || !has_no_reply(result.output) || boot_now() >= until) return pid;
         }
     }
@@ -340,6 +348,8 @@ private:
     DriverContext const& context_;
     std::string const path_, share_;
     std::string section_, adjusted_section_;  // mutex_ guards the second
+    std::atomic<bool> is_server_checked_;  // A hang is left to smbd's own check (config/server_checks.hpp).
+    bool is_silent_ = false;               // at the last ping
     std::string unknown_parameter_, not_installed_;
     int pidfd_ = -1;
     int responded_ = 0;  // smbd's main process at the last ping

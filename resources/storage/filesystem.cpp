@@ -14,9 +14,11 @@
 #include "resources/storage/damage.hpp"
 #include "resources/storage/expected_filesystem.hpp"
 #include "resources/storage/fullness.hpp"
+#include "resources/storage/kernel_holders.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
+#include "resources/storage/position_keeper.hpp"
 #include "resources/storage/quota.hpp"
 #include "resources/storage/rescan.hpp"
 #include "resources/storage/sealed_mount.hpp"
@@ -96,6 +98,7 @@ public:
         return unless_stray(deadline, true, [&] { return mount(deadline); });
     }
     DriverOutcome stop(Instant deadline) override {
+        if (online_) positions_.end(before_deadline(deadline));
         return unless_stray(deadline, false, [&] { return end(deadline, holders_have); });
     }
     DriverOutcome kill(Instant deadline) override {
@@ -104,8 +107,8 @@ public:
     // The device is read only after a start has found the wrong filesystem, so that a standby leaves it alone.
     std::string obstacle(Instant deadline) override {
         if (online_) return {};
-        if (std::string missing = missing_device_obstacle(path_); !missing.empty() || !is_foreign_) return missing;
-        return objection(deadline);
+        if (std::string missing = missing_device_obstacle(path_); !missing.empty()) return missing;
+        return is_foreign_ ? objection(deadline) : positions_.objection(before_deadline(deadline));
     }
     void adjust(ResourceSpec const& resource) override { on_group_storage_ = is_on_group_storage(resource); }
 
@@ -195,6 +198,11 @@ private:
         auto const after = look(*device);
         if (!after) return unknown(after.error());
         if (*after != Seen::here) return failed("mount(8) succeeded, but the filesystem isn't mounted at " + point_);
+        if (std::string const older = positions_.begin(until); !older.empty()) {
+            mounted_ = *device;
+            DriverOutcome const left = end(deadline, Duration{0});
+            return left.state == ResourceState::offline ? DriverOutcome{ResourceState::failed, say(older), false} : left;
+        }
         if (!quotas.files.empty()) without_quotas = open_quota_files(quotas, until);
         drop_empty_cgroup(context_.guard, resource_.name);  // mount(8)'s
         DriverOutcome outcome = online(*device);
@@ -362,9 +370,9 @@ private:
     void watch(DeviceNumber device, Intervention told = Intervention::none) {
         mounted_ = device;
         watch_.reset();
-        auto const lost = [this](std::string const& what) {
+        auto const lost = [this, device](std::string const& what) {
             stray_.note_failure();
-            context_.changed(failed(what));
+            context_.changed({ResourceState::failed, say(what), !mount_that_hides(device, point_)});
         };
         watch_ = std::make_unique<MountWatch>(device, point_, read_only_, lost, [this, told]() mutable {
             Intervention const seen = measure_room();
@@ -419,6 +427,10 @@ private:
             auto const seen = look(*device);
             if (!seen) return unknown(seen.error());
             if (*seen == Seen::nowhere) return gone(*device, until, kill_from, ended);
+            // Whoever uses the mount on top keeps its files.
+            if (auto const cover = mounted_ == *device ? mount_that_hides(*device, point_) : std::nullopt;
+                cover && run("stop", {"umount", "--lazy", "--", cover->mount_point}, until).succeeded())
+                continue;
             std::string point;
             if (auto const points = mount_points_of(*device); !points.empty()) point = points.front();
             auto const result = run("stop", {"umount", "-R", "--", point}, until);
@@ -430,6 +442,8 @@ private:
             if (!in_time && !why.empty()) return failed(why);
             auto const held = holders(*device, in_time ? looking_takes : looking_at_the_end);
             why = said("umount", result) + (held.names.empty() ? "" : "; the filesystem is in use by " + held.names);
+            for (KernelHolder const& holder : kernel_holders_of(point_))
+                why += fmt::format("; it is held by {} (run: {})", holder.description, holder.command);
             bool const by_force = boot_now() >= kill_from;
             if (!asked || by_force)
                 for (int pid : held.pids)
@@ -497,6 +511,7 @@ private:
     std::unique_ptr<MountWatch> watch_;
     Patience<std::vector<int>> holders_{"holders"};
     std::atomic<bool> online_{false};
+    PositionKeeper positions_{resource_.name, attributes_.text("device"), attributes_.text("mount")};
     StrayMount stray_;  // last, because its thread calls end()
 };
 

@@ -1,6 +1,7 @@
 // See mount_watch.hpp.
 #include "resources/storage/mount_watch.hpp"
 
+#include "config/file_sets.hpp"
 #include "resources/storage/freeze_order.hpp"
 
 #include <poll.h>
@@ -17,6 +18,21 @@ constexpr int look_every_ms = 2000;
 constexpr int glances_per_look = 10;
 
 }  // namespace
+
+std::optional<os::MountEntry> mount_that_hides(guard::DeviceNumber device, std::string const& point) {
+    dev_t const own = makedev(device.major, device.minor);
+    struct stat st {};
+    if (stat(point.c_str(), &st) == 0 ? st.st_dev == own : errno != ENOENT) return std::nullopt;
+    auto const mounts = os::read_mount_table();
+    if (!mounts) return std::nullopt;
+    std::optional<os::MountEntry> cover;
+    bool is_later = false;
+    for (os::MountEntry const& each : *mounts) {
+        if (is_later && each.mount_point != "/" && lies_within(point, each.mount_point)) cover = each;
+        is_later = is_later || (each.device == own && each.mount_point == point);
+    }
+    return cover;
+}
 
 MountWatch::MountWatch(guard::DeviceNumber device, std::string point, bool read_only, std::function<void(std::string)> lost, std::function<void()> glance)
     : device_(device), point_(std::move(point)), read_only_(read_only), lost_(std::move(lost)), glance_(std::move(glance)) {
@@ -40,6 +56,8 @@ std::string MountWatch::wrong() const {
     });
     if (!known) return {};
     if (!there) return "the filesystem was unmounted outside the cluster";
+    if (auto const cover = mount_that_hides(device_, point_))
+        return "the filesystem is hidden, because " + cover->source + " was mounted on " + cover->mount_point;
     struct stat st {};
     if (stat(point_.c_str(), &st) != 0 && errno == EIO) return "the filesystem was shut down after an I/O error; see `dmesg`";  // xfs stays writable by its options
     if (turned_read_only) return "the filesystem has become read-only, probably after an I/O error; see `dmesg`, and run fsck";

@@ -2,13 +2,18 @@
 // mountinfo at each change. Called by the filesystem driver while it is online.
 #pragma once
 
+#include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <thread>
 
 namespace clusterd {
+
+// The newest mount of another filesystem on the mount point or on one of its parents, if the path no longer leads to the device.
+std::optional<os::MountEntry> mount_that_hides(guard::DeviceNumber device, std::string const& point);
 
 class MountWatch {
 public:

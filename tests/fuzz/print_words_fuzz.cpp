@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     for (char const* queue : {"laser", "a-1", ""}) {
         auto const seen = clusterd::read_lpstat(in, queue);
         if (seen.reason.size() > 300 || seen.reason.find('\n') != std::string::npos || ((seen.enabled || seen.accepting) && !seen.there)) std::abort();
+        if (clusterd::pause_of(seen) && seen.enabled) std::abort();
         if (clusterd::count_jobs(in, queue) < 0) std::abort();
     }
     if (clusterd::is_making_progress(in) && in.find("printing") == std::string::npos) std::abort();

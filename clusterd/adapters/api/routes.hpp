@@ -7,7 +7,7 @@
 //   GET    /v1/config                                 the XML that counts (text)
 //   GET    /v1/config/revisions                       {revisions[]} that counted on this node, without their XML;   /N: the XML (text)
 //   POST   /v1/commands {verb,target,to,drain,failback,user,reason}   {id};   apply: {verb,config,base,confirm_ms,user}, the XML and the hash of what it was compared with;
-//                                                     maintenance: {verb,target,on,for_ms,user}, without a target all groups, 0 ms without an end
+//                                                     maintenance: {verb,target,on,for_ms,persistent,user}, without a target all groups, 0 ms without an end
 //   GET    /v1/addresses                              {addresses}: the nodes' own addresses
 //   GET    /v1/readiness                              {own,peer}: what keeps each node from taking over;   POST: both look again
 //   POST   /v1/plan?wait_ms= {verb,target,to,drain}   what would come of it: move, pause, resume, online, offline, fail RESOURCE or NODE

@@ -88,6 +88,7 @@ enum class Cause : std::uint8_t {
     copy_kept,
     copy_unverified,
     copies_differ,
+    older_disk,
     database_at_risk,
     outside_replica,
     server_warning,

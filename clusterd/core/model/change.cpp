@@ -38,7 +38,8 @@ bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec cons
 
 bool is_habit(std::string_view attribute) {
     return attribute == "manual-stop" || attribute == "hold-warning" || attribute == "fault-follows" || attribute == "seal" ||
-           attribute == "grow" || attribute == "unit-rules" || attribute == "group-storage" || attribute == "comment";
+           attribute == "grow" || attribute == "unit-rules" || attribute == "group-storage" || attribute == "comment" ||
+           attribute == "server-checked";
 }
 
 // What it depends on belongs to how it was started: it must not be online without what it needs.

@@ -19,6 +19,11 @@ struct LedgerEntry {
 };
 
 inline constexpr std::int64_t maintenance_without_end = INT64_MAX;
+// A maintenance of this length keeps its group on its node, and so outlasts that node's absence. Earlier versions can store it.
+inline constexpr std::int64_t persistent_maintenance_ms = 1000LL * 365 * 86'400'000;
+inline bool is_persistent_maintenance(std::int64_t until) {
+    return until >= persistent_maintenance_ms && until != maintenance_without_end;
+}
 
 struct GroupDecision {
     NodeIndex owner = NodeIndex::a;

@@ -41,7 +41,9 @@ ResourceSpec const* replicated_resource(GroupSpec const& group) {
 
 bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n) {
     auto const decided = decision.groups.find(group.name);
-    bool const is_pinned_elsewhere = decided != decision.groups.end() && decided->second.pinned_to == other(n);
+    bool const is_pinned_elsewhere = decided != decision.groups.end() &&
+                                     (decided->second.pinned_to == other(n) ||
+                                      (decided->second.owner != n && is_persistent_maintenance(decided->second.maintenance_until)));
     return group.possible[at(n)] && !old_copy(group, decision, n) && !is_pinned_elsewhere;
 }
 

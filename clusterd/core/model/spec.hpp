@@ -299,7 +299,7 @@ struct TiebreakerSpec {
 };
 
 // See config/default_sets.hpp.
-enum class Defaults : std::uint8_t { v0_5, v0_6 };
+enum class Defaults : std::uint8_t { v0_5, v0_6, v0_7 };
 
 struct Spec {
     std::string cluster;

@@ -57,7 +57,7 @@ private:
     CommandVerdict maintenance() {
         auto const node = find_node(view_.spec, c_.target);
         bool found = c_.target.empty() || node, any = false;
-        std::int64_t const until = !c_.on ? 0 : c_.for_ms > 0 ? view_.now.wall_ms + c_.for_ms : maintenance_without_end;
+        std::int64_t const until = !c_.on ? 0 : c_.for_ms == persistent_maintenance_ms ? c_.for_ms : c_.for_ms > 0 ? view_.now.wall_ms + c_.for_ms : maintenance_without_end;
         for (auto& [group, d] : d_.groups) {
             found = found || group == c_.target;
             if (!(c_.target.empty() || group == c_.target || (node && d.owner == *node)) || d.maintenance_until == until) continue;

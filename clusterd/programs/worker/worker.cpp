@@ -185,6 +185,7 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::reads_fifth_format, [this](Line) { versions_.peer_reads_fifth_format(); });
     peer_.on(PeerMessage::has_fifth_format_hosts, [this](Line) { versions_.found_fifth_format_hosts(other(self_)); });
     peer_.on(PeerMessage::reads_sixth_format, [this](Line) { versions_.peer_reads_sixth_format(); });
+    peer_.on(PeerMessage::has_seventh_defaults, [this](Line) { versions_.peer_reads_seventh_format(); });
     peer_.on(PeerMessage::reads_second_format, [this](Line) { versions_.peer_reads_second_format(); });
     peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });
@@ -432,7 +433,7 @@ void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
 Result<Done> Worker::create_api_and_effects() {
     WorkerApi::Uses const for_api{loop_,           node_,           queue_,    recorder_, plans_,      revisions_,
                                   metrics_,        config_changes_, *standby_, *fences_,  *addresses_, heartbeats_->links(),
-                                  quorum_->next(), *key_change_,    *report_,  duties_};
+                                  quorum_->next(), *key_change_,    *report_,  duties_,   versions_};
     try {
         api_ = std::make_unique<WorkerApi>(self_, options_.run_dir + "/clusterd.sock", for_api);
     } catch (std::exception const& error) {

@@ -11,6 +11,8 @@ mutant("move-ignores-a-hold", "A move interrupts the work on a stopped unit's da
        (RULES, "if («is_forced» || !decided.wanted_online", "true"))
 mutant("failover-ignores-a-pin", "A program starts on the data of another version.",
        ("mirrors.cpp", "«decided->second.pinned_to == other(n)»", "false"))
+mutant("failover-ends-a-persistent-maintenance", "A half-upgraded service starts on the peer.",
+       ("mirrors.cpp", "«is_persistent_maintenance(decided->second.maintenance_until)»", "false"))
 mutant("held-replica-runs", "A replica that was stopped with systemctl is started again.",
        ("node_copies.cpp", "«group->held_replica == self_»", "false"))
 mutant("fault-keeps-moving-its-group", "A fault that has followed the group causes further failovers.",

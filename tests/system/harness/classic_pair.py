@@ -20,8 +20,9 @@ def page_xml():
     return re.search(r"```xml\n(.*?)```", pathlib.Path(TOP, "docs", PAGE).read_text(), re.S)[1]
 
 
-def quick_xml():
-    return re.sub("<timing [^>]*>", QUICK_TIMING, page_xml())
+def quick_xml(prints=False):
+    xml = re.sub("<timing [^>]*>", QUICK_TIMING, page_xml())
+    return xml if prints else re.sub(r" *<.*cups.*\n| laser", "", xml)
 
 
 def wire_up(pair):

@@ -68,6 +68,20 @@ TEST(Maintenance, ALostNodeIsTakenOverFromAllTheSame) {
     EXPECT_EQ(p.web(b).maintenance_until, 0);
 }
 
+TEST(Maintenance, APersistentOneKeepsTheGroupFromThePeerUntilItIsEnded) {
+    for (bool const is_clean : {true, false}) {
+        Maintained p;
+        p.maintain("web", true, std::chrono::milliseconds(persistent_maintenance_ms));
+        is_clean ? p.c.leave(a) : p.c.power_cut(a);
+        p.run(10 * s);
+        EXPECT_FALSE(p.web_on(b));
+        EXPECT_TRUE(is_persistent_maintenance(p.web(b).maintenance_until));
+        p.maintain("web", false);
+        p.run(10 * s);
+        EXPECT_TRUE(p.web_on(b));
+    }
+}
+
 TEST(Maintenance, ACleanStopMovesItAndEndsIt) {
     Maintained p;
     p.maintain("alpha", true);  // all that it owns

@@ -256,15 +256,39 @@ TEST_F(PrintQueues, APrinterThatIsOffIsNotWaitedForAndTheQueueKeepsItsSettings) 
     EXPECT_THAT(cups("lpstat -l -p laser"), HasSubstr("mallory"));
 }
 
+TEST_F(PrintQueues, APauseIsNoFailureAndOutlastsAStopAndAKill) {
+    printer_->on();
+    Driver& queue = make();
+    ASSERT_TRUE(comes_online(queue));
+    cups("cupsdisable -r 'toner change' laser");
+    DriverOutcome const told = world_.wait_told();
+    EXPECT_EQ(told.state, ResourceState::online);
+    EXPECT_THAT(told.message, HasSubstr("paused (toner change)"));
+    print("kept page");
+    for (bool const is_killed : {false, true}) {
+        EXPECT_EQ((is_killed ? queue.kill(in(30s)) : queue.stop(in(30s))).state, ResourceState::offline);
+        EXPECT_EQ(queue.stop(in(30s)).state, ResourceState::offline);
+        EXPECT_EQ(queue.probe(in(20s)).state, ResourceState::offline);
+        EXPECT_EQ(queue.start(in(60s)).message, told.message);
+    }
+    EXPECT_EQ(printer_->paper(), "");
+    cups("cupsenable laser");
+    EXPECT_EQ(world_.wait_told().message, "");
+    EXPECT_TRUE(printed("kept page"));
+}
+
+TEST_F(PrintQueues, AQueueThatWasNeverEnabledIsNotPaused) {
+    cups("lpadmin -p laser -v socket://127.0.0.1:1 -m raw");
+    EXPECT_EQ(make().start(in(60s)).message, "");
+}
+
 TEST_F(PrintQueues, ItsEndIsToldByWhateverEndsIt) {
     Driver& queue = make();
-    for (auto const& [command, words] : {std::pair{"lpadmin -x laser", "the queue was deleted"}, {"cupsdisable -r 'out of toner' laser", "was disabled outside the cluster (out of toner)"}, {"cupsreject laser", "no longer accepts jobs"}}) {
-        ASSERT_TRUE(comes_online(queue));
-        cups(command);
-        DriverOutcome const told = world_.wait_told();
-        EXPECT_EQ(told.state, ResourceState::failed);
-        EXPECT_THAT(told.message, HasSubstr(words));
-    }
+    ASSERT_TRUE(comes_online(queue));
+    cups("lpadmin -x laser");
+    DriverOutcome const told = world_.wait_told();
+    EXPECT_EQ(told.state, ResourceState::failed);
+    EXPECT_THAT(told.message, HasSubstr("the queue was deleted"));
     ASSERT_TRUE(comes_online(queue));
     end_cupsd();
     EXPECT_THAT(world_.wait_told().message, HasSubstr("CUPS isn't running on this node"));

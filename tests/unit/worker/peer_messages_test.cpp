@@ -29,6 +29,7 @@ TEST(PeerMessages, EveryTypeKeepsItsBytes) {
         {PeerMessage::reads_fifth_format, "", "reads configuration format 5"},
         {PeerMessage::has_fifth_format_hosts, "", "has agent hosts of format 5"},
         {PeerMessage::reads_sixth_format, "", "reads configuration format 6"},
+        {PeerMessage::has_seventh_defaults, "", "reads configuration format 7"},
         {PeerMessage::reads_second_format, "", "reads configuration format 2"},
         {PeerMessage::lets_go, "", "lets go"},
         {PeerMessage::do_you_store, "", "do you store"},
@@ -123,6 +124,17 @@ TEST_F(PeerChannel, NewDefaultsWaitUntilBothNodesRunOnlyTheNewVersion) {
         EXPECT_FALSE(versions.check_live_change({}, newer, false));
         EXPECT_TRUE(versions.check_live_change(newer, newer, false));
     }
+}
+
+TEST_F(PeerChannel, SeventhDefaultsWaitForThePeer) {
+    Spec newest;
+    newest.defaults = Defaults::v0_7;
+    up = true;
+    MixedVersions versions(NodeIndex::a, peer);
+    versions.peer_reads_sixth_format();
+    EXPECT_FALSE(versions.check_runnable(newest));
+    versions.peer_reads_seventh_format();
+    EXPECT_TRUE(versions.check_runnable(newest));
 }
 
 TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {

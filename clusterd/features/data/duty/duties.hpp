@@ -17,6 +17,10 @@ std::unique_ptr<Duty> make_accounts_duty(DutyContext const& context, DutyPost& p
 // The duty "backups". It warns of a backup job of this node that would miss a group's data.
 std::unique_ptr<Duty> make_backups_duty(DutyContext const& context, DutyPost& post);
 
+// The duty "disk-positions". It remembers the position of each shared filesystem, and has the standby look for the owner's.
+// Its verb "accept" takes {"resource": NAME}, and lets the next start serve an older disk.
+std::unique_ptr<Duty> make_disk_positions_duty(DutyContext const& context, DutyPost& post);
+
 // The duty that keeps files equal on both nodes (docs/reference/files.md). A job does the work (features/data/machine/files). The
 // duty tells the job who owns each group, and carries its messages, its findings and the operator's requests.
 std::unique_ptr<Duty> make_files_duty(DutyContext const& context, DutyPost& post);

@@ -15,6 +15,10 @@ void run_mirror_job(JobChannel& channel);
 // Measures the free space of filesystems (features/data/duty/space_duty.hpp).
 void run_space_job(JobChannel& channel);
 
+// The job "disk-position". Its order is a device, a mount point and a position. It writes a later position there, or, without a
+// mount point, looks for the given one on the device.
+void run_disk_position_job(JobChannel& channel);
+
 // The job of the duty "seals". Its order is the list of the cluster's mount points.
 void run_seals_job(JobChannel& channel);
 

@@ -77,6 +77,7 @@ public:
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb == "holders") return searches_.run("holders", request.body, std::chrono::seconds(5), reply);
         if (request.verb != "test") return Duty::answer(request, reply);
         auto order = read_trial_order(request.body);
         if (!order) return reply(order.failure());
@@ -225,6 +226,7 @@ private:
     std::set<std::string> cleared_;  // The commands that are on their way to the core.
     std::map<std::uint64_t, std::unique_ptr<Job>> tests_;
     std::uint64_t last_test_ = 0;
+    JobSet searches_{context_.jobs};
     Loop::HandlePtr timer_;
 };
 

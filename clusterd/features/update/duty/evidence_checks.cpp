@@ -4,6 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
+#include "clusterd/features/update/model/holder_search.hpp"
 #include "clusterd/features/update/model/record.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
@@ -63,6 +64,7 @@ void EvidenceChecks::run(View const& view, std::vector<Arrival> arrivals, bool f
             if (has_automatic_trials(group))
                 ask(check, arrival.node, {"trials", "settle", trial_order_json({.node = arrival.node, .group = name})});
             prove_data(check, view, group, arrival.node);
+            examine_mounts(check, view, group);
         }
     std::set<std::string> tried;
     for (Finding const& failure : known.failures) {
@@ -116,6 +118,25 @@ void EvidenceChecks::prove_data(Check& check, View const& view, GroupSpec const*
     }
 }
 
+// The owner must be able to unmount the group's filesystems, and the target must see the same disks.
+void EvidenceChecks::examine_mounts(Check& check, View const& view, GroupSpec const* group) {
+    auto const owner = group != nullptr && post_.has_peer() ? find_node(view.spec, view.owner_of(group->name)) : std::nullopt;
+    if (!owner) return;
+    HolderSearch const search = holder_search_for(*group, name_of(view.spec, *owner));
+    if (search.points.empty()) return;
+    if (std::ranges::count(group->resources, "filesystem", &ResourceSpec::type) > 0)
+        ask(check, search.node, {"disk-positions", "prove"});
+    ++check.awaited_answers;
+    auto const take = [&check](Result<std::string> const& answer) {
+        --check.awaited_answers;
+        auto const found = parse_holder_search(answer ? *answer : "");
+        if (!found) return;
+        for (std::string const& text : found->obstacles) check.on_owner.push_back({.message = text, .node = found->node});
+        for (std::string const& text : found->remarks) check.remarks.push_back({.message = text, .node = found->node});
+    };
+    post_.ask(*owner, {"moves", "holders", holders_json(search)}, longest_repeated_inspection, take);
+}
+
 void EvidenceChecks::finish_checks() {
     Instant const now = context_.loop.now().mono;
     Readinesses const both = context_.standby.both();
@@ -133,6 +154,7 @@ void EvidenceChecks::finish_checks() {
     Status const status = context_.status();
     Evidence evidence = weigh_evidence(view_for_duty(context_, status), check.arrivals);
     evidence.failures.insert(evidence.failures.end(), check.on_owner.begin(), check.on_owner.end());
+    evidence.doubts.insert(evidence.doubts.end(), check.remarks.begin(), check.remarks.end());
     check.done(evidence);
 }
 

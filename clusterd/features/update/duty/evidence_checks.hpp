@@ -26,10 +26,11 @@ private:
         Instant inspection_deadline;
         std::map<std::string, std::uint64_t> old_rounds = {};  // By node, for the inspections that are repeated.
         int awaited_answers = 0;
-        std::vector<Finding> on_owner = {};
+        std::vector<Finding> on_owner = {}, remarks = {};
     };
     void ask(Check& check, std::string const& node, DutyRequest request);
     void prove_data(Check& check, View const& view, GroupSpec const* group, std::string const& target);
+    void examine_mounts(Check& check, View const& view, GroupSpec const* group);
     void finish_checks();
 
     DutyContext const& context_;

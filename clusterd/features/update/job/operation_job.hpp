@@ -8,5 +8,7 @@ namespace clusterd::ops {
 void run_operation_job(JobChannel& channel);
 // The job `data-versions` completes a VersionSurvey.
 void run_data_versions_job(JobChannel& channel);
+// The job `holders` completes a HolderSearch.
+void run_holders_job(JobChannel& channel);
 
 }  // namespace clusterd::ops

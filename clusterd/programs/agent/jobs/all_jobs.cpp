@@ -28,6 +28,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"procedure", procedures::run_action_job<procedures::perform_procedure_action>});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"data-versions", ops::run_data_versions_job});
+    all.push_back({"holders", ops::run_holders_job});
     all.push_back({"adoption", run_adoption_job});
     all.push_back({"audit", run_audit_job});
     all.push_back({"data", procedures::run_action_job<procedures::perform_data_action>});
@@ -39,6 +40,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
     all.push_back({"space", run_space_job});
+    all.push_back({"disk-position", run_disk_position_job});
     all.push_back({"seals", run_seals_job});
     all.push_back({"backups", backups::run_backups_job});
     all.push_back({"grow", run_grow_job});

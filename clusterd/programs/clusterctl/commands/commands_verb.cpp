@@ -157,6 +157,7 @@ namespace {
 void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const command = std::make_shared<Command>();
     auto const length = std::make_shared<std::string>();
+    auto const persistent = std::make_shared<bool>();
     command->verb = Verb::maintenance;
     auto const verb = app.add_subcommand("maintenance", "Turn maintenance mode on or off for one group, for a node's groups, or for all groups");
     verb.require_subcommand();
@@ -164,9 +165,12 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
         auto const sub = verb.add_subcommand(on ? "on" : "off", on ? "Start maintenance mode: failures are reported, but cause no restart and no failover" : "End maintenance mode, and start the resources that failed during the maintenance");
         sub.add_option("GROUP|NODE", command->target, "The name of one group, or the name of a node to select all groups on that node (default: all groups)");
         if (on) sub.add_option("--for", *length, "End maintenance mode automatically after this time, such as 30min or 2h (default: maintenance continues until you run `maintenance off`)").type_name("DURATION");
-        sub.callback([&options, &chosen, command, length, on] {
-            chosen = [&options, command, length, on] {
+        if (on) sub.add_flag("--persistent", *persistent, "Keep the maintenance when the owner reboots or fails: the other node does not take over");
+        sub.callback([&options, &chosen, command, length, persistent, on] {
+            chosen = [&options, command, length, persistent, on] {
                 command->on = on;
+                if (*persistent && !length->empty()) throw Stop{exit_usage, "a persistent maintenance has no time limit; leave out --for or --persistent"};
+                if (*persistent) command->for_ms = persistent_maintenance_ms;
                 if (!length->empty()) {
                     auto const parsed = parse_timeout(*length);
                     if (!parsed || parsed->count() <= 0) throw Stop{exit_usage, fmt::format("--for {}: a duration such as 30min or 2h is expected", *length)};

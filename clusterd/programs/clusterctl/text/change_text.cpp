@@ -52,6 +52,7 @@ std::string differences(ResourceSpec const& was, ResourceSpec const& is, Spec co
     for (auto const* r : {&was, &is})
         for (auto const& [name, value] : r->attributes) names.insert(name);
     names.erase("group-storage");  // changes_by_defaults() explains it
+    names.erase("server-checked");
     for (auto const& name : names) differing(all, name, Attributes(was.attributes).text(name), Attributes(is.attributes).text(name));
     differing(all, "depends", text_of(was.depends), text_of(is.depends));
     differing(all, "possible", nodes_of(was.possible, spec), nodes_of(is.possible, spec));

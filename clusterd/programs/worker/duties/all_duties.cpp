@@ -39,6 +39,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"self-check", make_self_check_duty});
     all.push_back({"compare", make_compare_duty});
     all.push_back({"space", make_space_duty});
+    all.push_back({"disk-positions", make_disk_positions_duty});
     all.push_back({"seals", make_seals_duty});
     all.push_back({"backups", make_backups_duty});
     all.push_back({"storage", make_storage_duty});

@@ -40,6 +40,7 @@ void MixedVersions::peer_connected() {
     peer_.send(PeerMessage::reads_fourth_format);
     peer_.send(PeerMessage::reads_fifth_format);
     peer_.send(PeerMessage::reads_sixth_format);
+    peer_.send(PeerMessage::has_seventh_defaults);
     peer_.send(PeerMessage::lets_go);
 }
 
@@ -67,7 +68,14 @@ Result<Done> MixedVersions::check_sixth_format(Spec const& spec, std::string con
     return Done{};
 }
 
+Result<Done> MixedVersions::check_seventh_format(Spec const& spec, std::string const& addition) const {
+    if (peer_.connected() && peer_format_ < Format::seventh) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
+    return Done{};
+}
+
 Result<Done> MixedVersions::check_runnable(Spec const& next) const {
+    if (next.defaults >= Defaults::v0_7)
+        if (auto known = check_seventh_format(next, "defaults=\"0.7\""); !known) return known;
     auto const addition = addition_to_third_format(next);
     if (!addition) return Done{};
     if (peer_.connected() && peer_format_ < Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);

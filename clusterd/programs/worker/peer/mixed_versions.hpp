@@ -22,6 +22,7 @@ public:
     void peer_reads_fourth_format() { peer_format_ = Format::fourth; }
     void peer_reads_fifth_format() { peer_format_ = Format::fifth; }
     void peer_reads_sixth_format() { peer_format_ = Format::sixth; }
+    void peer_reads_seventh_format() { peer_format_ = Format::seventh; }
     // Agent hosts survive an upgrade in place, so they can be older than the worker.
     void found_old_agent_hosts(NodeIndex node);
     void found_third_format_hosts(NodeIndex node);
@@ -30,12 +31,13 @@ public:
     // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
     Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
     Result<Done> check_runnable(Spec const& next) const;
+    Result<Done> check_seventh_format(Spec const& spec, std::string const& addition) const;
     // An older leader would refuse such a change without saying that an upgrade helps.
     Result<Done> check_live_change(Spec const& active, Spec const& next, bool on_trial) const;
     void add_warnings(Status& status) const;
 
 private:
-    enum class Format { first, second, third, fourth, fifth, sixth };  // See config/first_format.hpp and its successors.
+    enum class Format { first, second, third, fourth, fifth, sixth, seventh };  // See config/first_format.hpp and its successors.
     enum class AgentHosts { current, fifth_format, third_format, old };
 
     Result<Done> check_sixth_format(Spec const& spec, std::string const& addition) const;

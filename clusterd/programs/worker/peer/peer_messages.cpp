@@ -43,6 +43,7 @@ constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::reads_fifth_format, "reads configuration format 5", PeerPayload::none},
     {PeerMessage::has_fifth_format_hosts, "has agent hosts of format 5", PeerPayload::none},
     {PeerMessage::reads_sixth_format, "reads configuration format 6", PeerPayload::none},
+    {PeerMessage::has_seventh_defaults, "reads configuration format 7", PeerPayload::none},
     {PeerMessage::reach, "reach", PeerPayload::follows},
     {PeerMessage::duty, "duty", PeerPayload::follows},
 });

@@ -37,6 +37,7 @@ enum class PeerMessage {
     reads_fifth_format,      // See config/fourth_format.hpp.
     has_fifth_format_hosts,  // Agent hosts of version 0.4.0 or 0.5.0 have survived an upgrade in place.
     reads_sixth_format,      // See config/default_sets.hpp.
+    has_seventh_defaults,    // It also keeps a persistent maintenance.
     reach,                   // See wire/reach_message.hpp.
     duty,                    // See wire/duty_message.hpp.
     event,                   // An entry of the event log as JSON. It has no keyword, so an unknown line also has this type.

@@ -10,10 +10,10 @@ from harness.classic_pair import PAGE
 from harness.manual import blocks_of, play_section, try_block
 from tools import LabError
 
-PLAYED = ["Install", *classic_pair.PREPARATIONS, "Start the cluster", "Stop, start and move", "Cut the power"]
+PLAYED = ["Install", *classic_pair.PREPARATIONS, "Prepare CUPS", "Start the cluster", "Stop, start and move", "Cut the power"]
 
 
-@pytest.mark.pair(release="bare", stage="off", available=("samba", "curl", "python3"), installed=("e2fsprogs",))
+@pytest.mark.pair(release="bare", stage="off", available=("samba", "cups", "curl", "python3"), installed=("e2fsprogs",))
 def test_page(pair):
     sections = re.split(r"^## ", pathlib.Path(TOP, "docs", PAGE).read_text(), flags=re.MULTILINE)
     assert [section.splitlines()[0] for section in sections if "```sh" in section] == PLAYED
@@ -21,6 +21,7 @@ def test_page(pair):
     pair.boot()
     play_section(pair, "Install", PAGE)
     classic_pair.prepare(pair)
+    play_section(pair, "Prepare CUPS", PAGE)
     classic_pair.start(pair, classic_pair.page_xml())
     play_section(pair, "Stop, start and move", PAGE)
     reset, served, explained = blocks_of(PAGE, "Cut the power")

@@ -6,6 +6,8 @@
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/wire/json_builder.hpp"
 #include "config/text/words.hpp"
 
 #include <fmt/format.h>
@@ -17,7 +19,7 @@ namespace {
 
 struct RepairOptions {
     std::string name;
-    bool yes = false;
+    bool yes = false, accepts_older = false;
 };
 
 class FilesystemRepair {
@@ -29,6 +31,7 @@ public:
           found_(find_by_name(spec_, requested.name)) {}
 
     int run() {
+        if (requested_.accepts_older) return accept_older_disk();
         std::vector<std::string> const argv = checker();
         GroupStatus const before = group_here();
         if (before.maintenance_until != 0)
@@ -50,6 +53,16 @@ public:
     }
 
 private:
+    int accept_older_disk() {
+        pair_.list({fmt::format("Let {} be served from an older copy of its disk. Clients lose the writes that the copy lacks.",
+                                requested_.name)});
+        if (!requested_.yes && !pair_.dialog.asks()) throw mirror_refusal("without a terminal, this command needs --yes");
+        pair_.confirm();
+        Daemon daemon(pair_.options.socket);
+        ask_duty(daemon, "disk-positions/accept", JsonObject{{"resource", requested_.name}}.text());
+        return pair_.finish("The older disk of " + requested_.name + " is accepted.");
+    }
+
     std::vector<std::string> checker() const {
         if (found_.resource == nullptr || found_.resource->type != "filesystem")
             throw mirror_refusal(requested_.name + " is not a <filesystem>. 'clusterctl show config' lists them");
@@ -114,6 +127,7 @@ void add_repair(Syntax const& app, Options const& options, Chosen& chosen) {
     Syntax const verb = app.add_subcommand("repair", "Stop what uses a damaged filesystem, repair it, and start it again");
     verb.add_option("RESOURCE", requested->name, "The name of a filesystem").required();
     verb.add_flag("--yes", requested->yes, "Do not ask for confirmation, and accept every repair that e2fsck proposes");
+    verb.add_flag("--accept-older", requested->accepts_older, "Repair nothing, but serve an older copy of a shared disk");
     verb.callback(
         [&options, &chosen, requested] { chosen = [&options, requested] { return FilesystemRepair(options, *requested).run(); }; });
 }

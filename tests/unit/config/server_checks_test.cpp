@@ -1,0 +1,59 @@
+#include "config/advice/advice.hpp"
+#include "config/default_sets.hpp"
+#include "config/parse.hpp"
+
+#include <gmock/gmock.h>
+
+namespace clusterd {
+namespace {
+
+std::string office_xml(std::string const& defaults, std::string const& members) {
+    return "<cluster name='office' defaults='" + defaults +
+           "'><node name='a'><link address='10.0.0.1'/></node><node name='b'><link address='10.0.0.2'/></node>"
+           "<quorum disk='/dev/disk/by-id/q'/><group name='g'>" +
+           members + "</group></cluster>";
+}
+
+Spec office_with(std::string const& defaults, std::string const& members) {
+    return parse_config(office_xml(defaults, members), "").spec.value_or(Spec{});
+}
+
+std::string advice_for_office(std::string const& members) {
+    std::string all;
+    for (Problem const& each : advice_on(office_with("0.7", members))) all += each.message;
+    return all;
+}
+
+constexpr char smb_share[] = "<file-share name='docs' protocol='smb' path='/srv/docs' depends='samba'/>";
+
+TEST(ServerChecks, OnlyTheSeventhDefaultsCheckSambaAndOnlyIfNothingElseDoes) {
+    std::string const plain = std::string("<service name='samba' unit='smbd.service'/>") + smb_share;
+    EXPECT_TRUE(office_with("0.6", plain).groups.at(0).resources.at(0).health.empty());
+    EXPECT_EQ(missing_safeguards(office_xml("0.6", plain), office_with("0.6", plain)).size(), 1U);
+    GroupSpec const checked = office_with("0.7", plain).groups.at(0);
+    EXPECT_EQ(checked.resources.at(0).health.at(0).type, "smb");
+    EXPECT_TRUE(checked.resources.at(1).attributes.contains("server-checked"));
+
+    std::string const own = "<service name='samba' unit='smbd.service'><health type='command' command='/bin/true'/></service>";
+    GroupSpec const left = office_with("0.7", own + smb_share).groups.at(0);
+    EXPECT_EQ(left.resources.at(0).health.size(), 1U);
+    EXPECT_FALSE(left.resources.at(1).attributes.contains("server-checked"));
+}
+
+TEST(PrintQueueAdvice, NamesAModelThatCannotWork) {
+    EXPECT_THAT(advice_for_office("<print-queue name='q' device='socket://p'/>"), testing::HasSubstr("can never start"));
+    for (std::string const rest : {"device='socket://p' model='raw'", "device='socket://p' ppd='/p.ppd'", "device='ipp://p'"})
+        EXPECT_THAT(advice_for_office("<print-queue name='q' " + rest + "/>"), testing::Not(testing::HasSubstr("never")));
+}
+
+TEST(PrintQueueAdvice, ItsXmlLetsTheJobsFollow) {
+    std::string const advice = advice_for_office("<print-queue name='q' device='ipp://p'/>");
+    std::size_t const begin = advice.find("<data"), end = advice.rfind("/>");
+    ASSERT_NE(begin, std::string::npos);
+    std::string const cured = advice.substr(begin, end + 2 - begin) + "<print-queue name='q' device='ipp://p' depends='cups'/>";
+    EXPECT_EQ(office_with("0.7", cured).groups.size(), 1U);
+    EXPECT_EQ(advice_for_office(cured), "");
+}
+
+}  // namespace
+}  // namespace clusterd
