@@ -137,8 +137,9 @@ Element KeepalivedNode::virtual_server(Statement& server) {
     auto const is_a_node = [this](Element const& real) {
         std::string const address = real.get("address");
         return address == own_address || address == peer_address ||
-               std::ranges::any_of(draft_.options().nodes,
-                                   [&address](NodeAddresses const& node) { return std::ranges::count(node.addresses, address) > 0; });
+               std::ranges::any_of(draft_.options().nodes, [&address](NodeAddresses const& node) {
+                   return std::ranges::count(node.addresses, address) > 0;
+               });
     };
     if (element.get("method") != "nat" && std::ranges::any_of(element.children, is_a_node))
         draft_.remark(server, Level::differs,

@@ -49,7 +49,8 @@ std::string advice_on_jobs(GroupSpec const& group, ResourceSpec const& queue) {
     std::string xml;
     for (auto const& [name, path] : {std::pair{"settings", "/etc/cups"}, {"jobs", "/var/spool/cups"}, {"cache", "/var/cache/cups"}})
         xml += fmt::format(R"(<data name="cups-{}" path="{}" storage="{}"/> )", name, path, storage);
-    if (std::ranges::none_of(group.resources, [](auto const& each) { return Attributes(each.attributes).text("unit") == "cups.service"; }))
+    if (std::ranges::none_of(group.resources,
+                             [](auto const& each) { return Attributes(each.attributes).text("unit") == "cups.service"; }))
         xml += R"(<service name="cups" unit="cups.service"/> )";
     return "waiting jobs and a pause stay behind when the group moves. Add " + xml +
            "to the group and depends=\"cups\" to each queue, or run 'clusterctl protect cups'";

@@ -16,12 +16,12 @@ namespace clusterd {
 struct DiskPosition {
     static constexpr std::size_t longest_line = 1024;
 
-    std::string uuid = "-";   // Positions of different filesystems are not compared.
-    std::int64_t number = 0;  // It is 0 if there is no position.
-    std::int64_t offset = 0;  // Of its block on the device, or 0 if it cannot be read there.
-    bool is_binding = false;  // A disk with a lower position is not served.
-    bool is_waived = false;   // The operator accepts whichever disk is mounted next.
-    bool went_back = false;   // The disk had a lower position than the known one.
+    std::string uuid = "-";     // Positions of different filesystems are not compared.
+    std::int64_t number = 0;    // It is 0 if there is no position.
+    std::int64_t offset = 0;    // Of its block on the device, or 0 if it cannot be read there.
+    bool is_binding = false;    // A disk with a lower position is not served.
+    bool is_waived = false;     // The operator accepts whichever disk is mounted next.
+    bool went_back = false;     // The disk had a lower position than the known one.
     std::string obstacle = {};  // Why there is no position.
 
     bool operator==(DiskPosition const&) const = default;

@@ -8,8 +8,8 @@ namespace clusterd {
 
 struct KernelHolder {
     std::string file;
-    std::string description;  // Such as "the loop device /dev/loop0, which holds /srv/disk.img".
-    std::string command;      // It ends the use.
+    std::string description;      // Such as "the loop device /dev/loop0, which holds /srv/disk.img".
+    std::string command;          // It ends the use.
     bool ends_with_user = false;  // It goes away when the process that has it open does.
 };
 

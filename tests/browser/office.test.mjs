@@ -17,7 +17,13 @@ await step("the group's page lists what it serves, and fits a laptop", async () 
   assert.ok(await graph.evaluate((box) => box.scrollWidth <= box.clientWidth), "the graph is cut off");
   const resources = region(page, "Resources");
   assert.equal(await resources.getByRole("button").count(), 0);
-  assert.equal(await resources.getByText(/failed|answered nobody/).filter({ visible: true }).count(), 0);
+  assert.equal(
+    await resources
+      .getByText(/failed|answered nobody/)
+      .filter({ visible: true })
+      .count(),
+    0,
+  );
   await openActions(page, "docs");
   await resources.getByRole("button", { name: "Take offline (docs)" }).waitFor();
   await inspect(page, "file-server");

@@ -45,6 +45,9 @@ export function lookOfResource(resource: Resource): Look {
   if (resource.waiting) {
     return { tone: "warning", label: "waiting" };
   }
+  if (resource.type === "print-queue" && resource.state === "online" && resource.health === "degraded") {
+    return { tone: "paused", label: "paused" };
+  }
   const unhealthy = resource.state === "online" && (resource.health === "degraded" || resource.health === "failed");
   return unhealthy ? { tone: "warning", label: "online, unhealthy" } : lookOf(resource.state);
 }

@@ -198,7 +198,8 @@ private:
 
     void read_for_owner(procedures::Texts const& request, DutyReply const& reply) {
         auto const wanted = request.size() == 2 ? DiskPosition::parse(request[1]) : std::nullopt;
-        if (!wanted || !disks_.contains(request[0]) || disks_.at(request[0]).job) return reply(Error{"the disk cannot be read now"});
+        if (!wanted || !disks_.contains(request[0]) || disks_.at(request[0]).job)
+            return reply(Error{"the disk cannot be read now"});
         run_job(request[0], "", *wanted, [this, resource = request[0], reply](DiskPosition const& found) {
             disks_.at(resource).is_other_disk = found.went_back;
             if (found.offset != 0 && !found.went_back) files_of(resource).set_found({});
@@ -213,24 +214,23 @@ private:
         for (auto const& [resource, disk] : disks_) {
             auto const found = disk.is_online ? files_of(resource).found() : std::nullopt;
             if (disk.is_other_disk && !stays_here(disk))
-                findings.push_back({Cause::standby_not_ready,
-                                    fmt::format("On {}, {} is a copy of the disk that the other node writes to, and is out of date.",
-                                                node, disk.device),
-                                    fmt::format("Let that name lead to the same disk on both nodes. Compare 'lsblk -o +WWN {}'.",
-                                                disk.device),
-                                    disk.group, resource, context_.self, is_binding()});
+                findings.push_back(
+                    {Cause::standby_not_ready,
+                     fmt::format("On {}, {} is a copy of the disk that the other node writes to, and is out of date.", node,
+                                 disk.device),
+                     fmt::format("Let that name lead to the same disk on both nodes. Compare 'lsblk -o +WWN {}'.", disk.device),
+                     disk.group, resource, context_.self, is_binding()});
             if (found && found->went_back)
-                findings.push_back(advised(
-                    {Cause::older_disk, fmt::format("{} serves an older copy of the disk of {}.", node, resource), "", disk.group,
-                     resource},
-                    advice_from("Stop the group, and let {} lead to the current disk. If the older data is wanted, run: {}",
-                                {disk.device, ctl_step("repair " + resource + " --accept-older", First::choice)})));
+                findings.push_back(
+                    advised({Cause::older_disk, fmt::format("{} serves an older copy of the disk of {}.", node, resource), "",
+                             disk.group, resource},
+                            advice_from("Stop the group, and let {} lead to the current disk. If the older data is wanted, run: {}",
+                                        {disk.device, ctl_step("repair " + resource + " --accept-older", First::choice)})));
             if (disk.is_online && !disk.obstacle.empty())
-                findings.push_back({Cause::resource_message,
-                                    fmt::format("The nodes cannot tell the disk of {} from an older copy, because {}.", resource,
-                                                disk.obstacle),
-                                    "After a migration of the storage, make sure that both nodes see the new disk.", disk.group,
-                                    resource});
+                findings.push_back(
+                    {Cause::resource_message,
+                     fmt::format("The nodes cannot tell the disk of {} from an older copy, because {}.", resource, disk.obstacle),
+                     "After a migration of the storage, make sure that both nodes see the new disk.", disk.group, resource});
         }
         post_.report(std::move(findings));
     }

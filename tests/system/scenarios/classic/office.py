@@ -234,7 +234,7 @@ def test_older_copy(pair, filesystem, defaults):
     alpha.sh("fsfreeze --unfreeze /srv/x; echo new >/srv/x/word")
     beta.devices["/dev/disk/by-id/scsi-data"] = pair.loops.enter_context(contextlib.closing(Loop(image + ".old"))).device
     beta.boot()
-    wait_for("the difference", lambda: "is a copy of the disk" in " ".join(alpha.clusterctl("check-standby", code=None).split()), 60, 1)
+    wait_for("the difference", lambda: "is a copy of" in " ".join(alpha.clusterctl("check-standby", code=None).split()), 60, 1)
     if defaults == "0.7":
         assert "out of date" in " ".join(alpha.clusterctl("move notes", code=5).split())
         with pair.expecting("takeover", "restarted"):

@@ -50,8 +50,8 @@ class ListServer(Receiver):
 
 class TicketSystem(Receiver):
     """Request Tracker in Apache. A word is a ticket, whose requestor gets an answer."""
-    packages = ("request-tracker5", "rt5-db-sqlite", "rt5-apache2", "libapache2-mod-fcgid", "libfcgi-perl", "dbconfig-sqlite3", "sqlite3",
-                "exim4-daemon-light", "logrotate")
+    packages = ("request-tracker5", "rt5-db-sqlite", "rt5-apache2", "libapache2-mod-fcgid", "libfcgi-perl", "dbconfig-sqlite3",
+                "sqlite3", "exim4-daemon-light", "logrotate")
     units, agent, directory = ("apache2",), EXIM, "/var/cache/request-tracker5"
     database = "/var/lib/dbconfig-common/sqlite3/request-tracker5/rtdb"
 

@@ -1,4 +1,4 @@
-"""Whatever an application relies on is on the other node, or is named. Each scenario also has the case in which nothing may happen."""
+"""Whatever an application relies on is on the other node, or is named. Each scenario also has a case in which nothing acts."""
 import json
 import re
 import shlex
@@ -126,7 +126,7 @@ def test_alerts_of_the_standby(pair):
     protect(pair, "postfix", "--yes", "--with", "setting:mail", "--no-test")
     beta.clusterctl("alert", "test")
     for node in pair.both:
-        wait_for("its alert", lambda node=node: [each for each in relay.with_text("alert-test") if f"node: {node.name}" in each.text])
+        wait_for("its alert", lambda node=node: any(f"node: {node.name}" in each.text for each in relay.with_text("alert-test")))
     move(pair, "postfix", beta)
     assert "its own mail" not in str(alpha.status()["diagnosis"])
     assert "nothing delivers" in " ".join(beta.clusterctl("remove", "postfix", "--hand-back", "--yes").split())
@@ -140,8 +140,9 @@ def test_second_site(pair):
     protect(pair, "apache2", "--yes", "--no-test")
     await_all_well(pair)
     alpha.run(["debconf-set-selections"], input="".join(f"dokuwiki dokuwiki/{line}\n" for line in (
-        "system/writeconf boolean true", "system/accessible select global", "wiki/title string On alpha", "system/purgepages boolean true",
-        "wiki/password password wiki-secret", "wiki/confirm password wiki-secret", "wiki/fullname string Ann Lee")))
+        "system/writeconf boolean true", "system/accessible select global", "wiki/title string On alpha",
+        "system/purgepages boolean true", "wiki/password password wiki-secret", "wiki/confirm password wiki-secret",
+        "wiki/fullname string Ann Lee")))
     alpha.apt_install("dokuwiki")
     patiently("the wiki", lambda: fetch(ADDRESS, "/dokuwiki/"))
     finding = await_finding(alpha, "dokuwiki")

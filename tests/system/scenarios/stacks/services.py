@@ -8,8 +8,8 @@ from harness.protect_steps import await_all_well, patiently, store
 
 def install_services(app, relay):
     app.alpha.sh(app.agent.script)
-    app.alpha.write("/etc/cron.d/report",
-                    f'MAILTO=jobs@outside.test\n* * * * * root ls {app.directory} >/dev/null && echo "The job ran on $(hostname)."\n')
+    app.alpha.write("/etc/cron.d/report", "MAILTO=jobs@outside.test\n"
+                    f'* * * * * root ls {app.directory} >/dev/null && echo "The job ran on $(hostname)."\n')
     check_mail(app, relay, "before-the-cluster")
     app.pair.flush()
 

@@ -28,7 +28,8 @@ interface Item {
 }
 
 function itemOfQueue({ name, prints, accepts, reason, jobs }: Queue): Item {
-  const look: Look = prints && accepts ? { tone: "good", label: "ready" } : { tone: "paused", label: prints ? "rejects jobs" : "paused" };
+  const look: Look =
+    prints && accepts ? { tone: "good", label: "ready" } : { tone: "paused", label: prints ? "rejects jobs" : "paused" };
   return { name, look, detail: `${reason && `${reason}, `}${jobs ? count(jobs, "waiting job") : "no waiting jobs"}` };
 }
 
@@ -51,7 +52,8 @@ function Items({ title, items }: { title: string; items: Item[] }) {
 }
 
 function Lists({ group, configured }: { group: Group; configured: ConfiguredResource[] }) {
-  const load = () => (group.owner ? askNode<Served>("console/served", { resource: group.name }, group.owner) : Promise.resolve<Served>({}));
+  const load = () =>
+    group.owner ? askNode<Served>("console/served", { resource: group.name }, group.owner) : Promise.resolve<Served>({});
   const when = group.resources.map(({ state, message }) => state + message).join();
   const loaded = useLoaded(`${group.name} ${group.owner}`, load, { when, everyMs: 5000 });
   const { queues = [], disks = [] } = (!loaded.error && loaded.data) || {};
