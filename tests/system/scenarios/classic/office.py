@@ -119,13 +119,13 @@ def hung_servers(pair):
 def hidden_filesystem(pair):
     for point in ("/srv/office", "/srv"):
         owner = owner_of(pair)
-        with pair.expecting("failover", "restarted"):
+        with pair.expecting("failover", "restarts-used-up"):
             owner.sh(f"mount -t tmpfs stray {point}")
             pair.await_online("notes", on=pair.other(owner))
         assert f"stray was mounted on {point}" in " ".join(owner.clusterctl("why notes").split())
         assert "before-the-cut" in smbclient("docs", "ls")
         owner.clusterctl("reset notes")
-        await_all_well(pair)
+        owner.clusterctl("move notes --force")  # A fault so soon after a start counts against the node until it starts again.
 
 
 def holders(pair):
@@ -181,7 +181,7 @@ def persistent_maintenance(pair):
 
 def test_office(pair):
     running_office(pair)
-    for step in (paused_printers, new_user, holders, hidden_filesystem, hung_servers, persistent_maintenance):
+    for step in (paused_printers, new_user, holders, hidden_filesystem, persistent_maintenance, hung_servers):
         announce(step.__name__.replace("_", " "))
         step(pair)
         await_all_well(pair)
