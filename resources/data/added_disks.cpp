@@ -37,10 +37,18 @@ bool is_seen_at(os::MountEntry const& mount, std::vector<os::MountEntry> const& 
                                 [&mount](os::MountEntry const& each) { return lies_within(mount.mount_point, each.mount_point); });
 }
 
-// The target is reached through the home, because the disk hides it.
-std::string copy_into_home(procedures::AdoptDisk const& action, DataHome const& home, std::string const& stamp) {
+void move_added_mount(std::string const& device, std::string const& from, std::string const& to) {
+    require_call(
+        ::mount(os::path_of_descriptor(open_real_directory(from).get()).c_str(), to.c_str(), nullptr, MS_BIND, nullptr) == 0,
+        "mount " + device + " on", to);
+    require_call(::umount2(from.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0, "unmount", from);
+}
+
+// The disk must be parked already, because its mount also hides the directory in the home.
+std::string copy_into_home(procedures::AdoptDisk const& action, std::string const& parking, DataHome const& home,
+                           std::string const& stamp) {
     std::filesystem::path const below = std::filesystem::path(action.point).lexically_relative(action.place.path);
-    UniqueFd const source = open_real_directory(action.point), mapped = home.mapped_files();
+    UniqueFd const source = open_real_directory(parking), mapped = home.mapped_files();
     std::filesystem::path const target = (std::filesystem::canonical(home.files()) / below).lexically_normal();
     std::filesystem::path const place = target.has_filename() ? target : target.parent_path();
     if (mapped)
@@ -91,17 +99,18 @@ procedures::AdoptDisk::Reply adopt_added_disk(procedures::AdoptDisk const& actio
     std::string const stamp = fmt::format("{:%Y%m%d-%H%M%S}", fmt::localtime(std::time(nullptr)));
     procedures::AdoptDisk::Reply reply{
         .parking = fmt::format("{}/added-disks/{}-{}", data_directory, data_home_name(action.point), stamp)};
-    if (action.copies && disk->is_seen) reply.replaced = copy_into_home(action, home, stamp);
     UniqueFd const parking = open_real_directory(reply.parking, true);
-    change_fstab_point(action.point, reply.parking);
-    if (disk->is_seen) {
-        require_call(::mount(os::path_of_descriptor(open_real_directory(action.point).get()).c_str(), reply.parking.c_str(),
-                             nullptr, MS_BIND, nullptr) == 0,
-                     "mount " + disk->device + " on", reply.parking);
-        require_call(::umount2(action.point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0, "unmount", action.point);
-    } else if (auto const mounted = os::output_of({"mount", "--target", reply.parking}, {.searches_path = false}); !mounted) {
-        throw std::runtime_error(fmt::format("{}. /etc/fstab now has the disk at {}", mounted.error(), reply.parking));
+    if (disk->is_seen) move_added_mount(disk->device, action.point, reply.parking);
+    try {
+        if (action.copies && disk->is_seen) reply.replaced = copy_into_home(action, reply.parking, home, stamp);
+        change_fstab_point(action.point, reply.parking);
+    } catch (...) {
+        if (disk->is_seen) move_added_mount(disk->device, reply.parking, action.point);
+        throw;
     }
+    if (disk->is_seen) return reply;
+    if (auto const mounted = os::output_of({"mount", "--target", reply.parking}, {.searches_path = false}); !mounted)
+        throw std::runtime_error(fmt::format("{}. /etc/fstab now has the disk at {}", mounted.error(), reply.parking));
     return reply;
 }
 

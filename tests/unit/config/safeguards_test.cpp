@@ -67,7 +67,7 @@ TEST(Safeguards, OlderDefaultsGetNoneAndAreToldSo) {
     EXPECT_FALSE(can_be_held(parsed["s"]) || stays_with_its_fault(parsed["s"]) || is_on_group_storage(parsed["share"]));
     EXPECT_FALSE(parsed["s"].health[0].attributes.contains("patience") || parsed["fs"].attributes.contains("seal"));
     auto const missing = missing_safeguards(pair_with(short_resources(), "0.5"), parsed.spec);
-    EXPECT_EQ(missing.size(), 6U);
+    EXPECT_EQ(missing.size(), 7U);
     EXPECT_THAT(missing, Contains(testing::Field(&MissingSafeguard::resources, ElementsAre("fs", "d"))));
 }
 

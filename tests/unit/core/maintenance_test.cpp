@@ -71,7 +71,10 @@ TEST(Maintenance, ALostNodeIsTakenOverFromAllTheSame) {
 TEST(Maintenance, APersistentOneKeepsTheGroupFromThePeerUntilItIsEnded) {
     for (bool const is_clean : {true, false}) {
         Maintained p;
-        p.maintain("web", true, std::chrono::milliseconds(persistent_maintenance_ms));
+        Command command{"", Verb::maintenance, "web"};
+        command.on = true;
+        command.for_ms = persistent_maintenance_ms;
+        EXPECT_EQ(p.order(b, command), Outcome::done);
         is_clean ? p.c.leave(a) : p.c.power_cut(a);
         p.run(10 * s);
         EXPECT_FALSE(p.web_on(b));

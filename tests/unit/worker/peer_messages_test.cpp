@@ -91,7 +91,8 @@ TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     up = true;
     versions.peer_connected();
     EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "reads configuration format 4",
-                                           "reads configuration format 5", "reads configuration format 6", "lets go"));
+                                           "reads configuration format 5", "reads configuration format 6",
+                                           "reads configuration format 7", "lets go"));
 }
 
 TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {

@@ -2,9 +2,10 @@
 #include "clusterd/features/update/job/operation_job.hpp"
 #include "clusterd/features/update/model/holder_search.hpp"
 #include "clusterd/platform/os/mounts.hpp"
-#include "clusterd/platform/os/run_program.hpp"
+#include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
+#include "config/profiles/profile.hpp"
 #include "resources/storage/kernel_holders.hpp"
 
 #include <fmt/format.h>
@@ -23,12 +24,13 @@ std::string text_of_process(int pid, char const* file) {
 }
 
 bool may_release_holders(HolderSearch const& search) {
-    if (search.has_scripts || search.units.empty()) return search.has_scripts;
-    procedures::Texts argv{"systemctl", "show", "--property=ExecStop,ExecStopPost,What", "--"};
-    argv.insert(argv.end(), search.units.begin(), search.units.end());
-    auto const stops = os::output_of(argv, os::system_query);
-    return stops && std::ranges::any_of(std::array{"losetup", "umount", "swapoff", "What=/"},
-                                        [&stops](char const* word) { return stops->find(word) != std::string::npos; });
+    return search.has_scripts || std::ranges::any_of(search.units, [](std::string const& unit) {
+               auto const stops = systemctl::properties(unit, "ExecStop,ExecStopPost", std::chrono::seconds(1));
+               auto const releases = [](auto const& each) {
+                   return matches_any({"*losetup*", "*umount*", "*swapoff*"}, each.second);
+               };
+               return unit.ends_with(".mount") || unit.ends_with(".swap") || (stops && std::ranges::any_of(*stops, releases));
+           });
 }
 
 void add_kernel_holders(HolderSearch& search, std::string const& point) {

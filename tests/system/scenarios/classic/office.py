@@ -163,7 +163,7 @@ def persistent_maintenance(pair):
     assert standby.group("notes")["failover"]["answer"] == "no"
     owner.systemctl("stop", "notes")
     owner.power_off()
-    wait_for("the reason", lambda: "maintenance is persistent" in standby.clusterctl("status", code=None), 30, 0.5)
+    wait_for("the reason", lambda: "because its maintenance is persistent" in standby.clusterctl("status", code=None), 30, 0.5)
     owner.boot()
     wait_for("the pair", lambda: all(each["state"] == "up" for each in owner.status()["nodes"]), 60, 0.5)
     print(owner.clusterctl("status", code=None))
@@ -172,9 +172,9 @@ def persistent_maintenance(pair):
         node.sh("! systemctl is-active notes smbd")
     announce("The operator gives up on the owner")
     owner.power_cut()
-    wait_for("the reason", lambda: "maintenance is persistent" in standby.clusterctl("status", code=None), 30, 0.5)
+    wait_for("the reason", lambda: "because its maintenance is persistent" in standby.clusterctl("status", code=None), 30, 0.5)
     with pair.expecting("takeover"):
-        standby.clusterctl("maintenance off notes")
+        patiently("the standby's quorum", lambda: standby.clusterctl("maintenance off notes"))
         pair.await_online("notes", on=standby)
     owner.boot()
 

@@ -198,6 +198,7 @@ def test_added_disks(pair):
     announce("A disk below the data, which is adopted at once")
     follow(alpha, add(first, "/var/lib/shop/uploads", "below"), "--yes")
     await_all_well(pair)
+    assert alpha.sh("cat /var/lib/shop/uploads/below") == "below\n"
     wait_for("the copy", lambda: beta.sh("find /var/lib/clusterd-data/copies -name below"))
     announce("A disk on the data, and a reboot before anybody reads the warning")
     add(second, "/var/lib/shop", "above")
