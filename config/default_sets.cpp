@@ -47,12 +47,15 @@ bool crosses(Defaults set, Defaults before, Defaults after) {
     return (before >= set) != (after >= set);
 }
 
-void add_changes_of_seventh(Spec const& spec, std::vector<DefaultChange>& changes) {
+std::vector<DefaultChange> changes_of_seventh(Defaults before, Spec const& spec) {
+    std::vector<DefaultChange> changes;
+    if (!crosses(Defaults::v0_7, before, spec.defaults)) return changes;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources)
             if (resource.type == "filesystem" && is_on_group_storage(resource) && !rests_on_mirror(group, resource))
                 changes.push_back({resource.name, spec.defaults >= Defaults::v0_7 ? "an older copy of its disk is not served"
                                                                                   : "an older copy of its disk is served"});
+    return changes;
 }
 
 }  // namespace
@@ -62,8 +65,7 @@ std::string name_of_defaults(Defaults defaults) {
 }
 
 std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec) {
-    std::vector<DefaultChange> changes;
-    if (crosses(Defaults::v0_7, before, spec.defaults)) add_changes_of_seventh(spec, changes);
+    std::vector<DefaultChange> changes = changes_of_seventh(before, spec);
     if (!crosses(Defaults::v0_6, before, spec.defaults)) return changes;
     char const* const slow_standby = spec.defaults >= Defaults::v0_6
                                          ? "writes stop waiting for a far slower standby, which cannot take over meanwhile"
@@ -98,9 +100,8 @@ std::vector<MissingSafeguard> missing_safeguards(std::string const& xml, Spec co
             for (char const* const lack : safeguards_gained(was, newest->groups.at(group).resources.at(place)))
                 resources[lack].push_back(was.name);
         }
-    std::vector<DefaultChange> disks;
-    add_changes_of_seventh(*newest, disks);
-    for (DefaultChange const& disk : disks) resources["an older copy of a shared disk is served"].push_back(disk.subject);
+    for (DefaultChange const& disk : changes_of_seventh(spec.defaults, *newest))
+        resources["an older copy of a shared disk is served"].push_back(disk.subject);
     std::vector<MissingSafeguard> missing;
     missing.reserve(resources.size());
     for (auto& [lack, names] : resources) missing.push_back({lack, std::move(names)});

@@ -16,7 +16,7 @@ std::string_view served_by(ResourceSpec const& service) {
     return unit == "smbd.service" || unit == "smb.service" ? "file-share" : "";
 }
 
-// Without an address, the check asks wherever the server listens. lpstat fails only if the scheduler does not answer.
+// Without an address, the check asks wherever the server listens. A list of jobs needs the scheduler's answer, unlike -r.
 HealthSpec usual_server_check(ResourceSpec const& served, ResourceSpec const& service) {
     HealthSpec check{.type = "smb",
                      .attributes = {{"address", ""}, {"port", "445"}},
@@ -26,7 +26,8 @@ HealthSpec usual_server_check(ResourceSpec const& served, ResourceSpec const& se
                      .start_period_adapts = true};
     if (served.type == "print-queue") {
         check.type = "command";
-        check.attributes = {{"command", join_words({"/usr/bin/lpstat", "-h", served.attributes.at("cups-socket"), "-r"})}};
+        check.attributes = {
+            {"command", join_words({"/usr/bin/lpstat", "-h", served.attributes.at("cups-socket"), "-u", "clusterd"})}};
     }
     check.attributes["patience"] = usual_patience;
     return check;

@@ -181,10 +181,16 @@ def persistent_maintenance(pair):
 
 def test_office(pair):
     running_office(pair)
-    for step in (paused_printers, new_user, holders, hidden_filesystem, persistent_maintenance, hung_servers):
+    for step in (paused_printers, new_user, holders, hidden_filesystem, persistent_maintenance):
         announce(step.__name__.replace("_", " "))
         step(pair)
         await_all_well(pair)
+
+
+def test_hung_servers(pair):
+    running_office(pair)
+    hung_servers(pair)
+    await_all_well(pair)
 
 
 @pytest.mark.load(1)

@@ -202,16 +202,16 @@ def test_added_disks(pair):
     wait_for("the copy", lambda: beta.sh("find /var/lib/clusterd-data/copies -name below"))
     announce("A disk on the data, and a reboot before anybody reads the warning")
     add(second, "/var/lib/shop", "above")
+    await_finding(alpha, "beta gets all of")
     alpha.power_off()
     pair.boot(alpha)
-    pair.await_online("shop", on=beta)
-    screen = follow(alpha, await_finding(beta, "on alpha, .* /var/lib/shop\\b"), "--yes")
+    pair.await_online("shop", on=alpha)  # beta has not got the last copy.
+    screen = follow(alpha, await_finding(beta, "on alpha, /etc/fstab .* /var/lib/shop\\b"), "--yes")
     parking = re.search(r"mounted on (/var/lib/clusterd-data/\S+)[.]", " ".join(screen.split()))[1]
     assert alpha.sh(f"cat {parking}/uploads/above") == "above\n"
     await_all_well(pair)
+    move(pair, "shop", beta)
     assert beta.sh("cd /var/lib/shop/uploads; cat old below").split() == ["old", "below"]
-    move(pair, "shop", alpha)
-    assert alpha.sh("cat /var/lib/shop/uploads/below") == "below\n"
 
 
 def test_idle_sibling(pair):
