@@ -112,6 +112,7 @@ def hang(pair, name, unit, is_served):
 
 def hung_servers(pair):
     hang(pair, "samba", "smbd", lambda: smbclient("docs", "ls", 3))
+    owner_of(pair).clusterctl("reset notes")
     hang(pair, "cups", "cups", lambda: run(["lpstat", "-h", SERVICE, "-a", "laser"], timeout=3))
     owner_of(pair).clusterctl("reset notes")
 
