@@ -28,15 +28,7 @@ public:
 
     std::vector<Part> run() {
         for (auto const& [path, named] : facts_.named) add_path(path, named);
-        for (UnitFacts const& unit : facts_.units)
-            add(unit.name, "service", Fate::follows, unit.reason.empty() ? "the cluster runs it" : unit.reason);
-        for (ServerFacts const& server : facts_.servers) add_server(server);
-        for (ClientFacts const& client : facts_.clients)
-            add(client.unit, "service", Fate::stays, client.is_monitor ? "it monitors this node" : left_out_reason);
-        for (std::string const& step : facts_.steps) add(step, "service", Fate::follows, "a unit of the application pulls it in");
-        for (std::string const& unit : plan_.staying) add(unit, "service", Fate::stays, "it runs only on this node");
-        for (std::string const& unit : plan_.on_both)
-            if (!unit.empty()) add(unit, "service", Fate::equal, "each node runs its own");
+        add_services();
         for (JobFacts const& job : facts_.jobs) {
             bool const stays = is_left_out(job.name) && group_of_unit(spec_, job.name) == nullptr;
             add(job.name, "job", stays ? Fate::stays : Fate::follows, stays ? left_out_reason : "it runs on the owner");
@@ -68,6 +60,18 @@ private:
 
     bool is_left_out(std::string const& name) const {
         return std::ranges::any_of(requested_.without, [&name](std::string const& each) { return lies_within(name, each); });
+    }
+
+    void add_services() {
+        for (UnitFacts const& unit : facts_.units)
+            add(unit.name, "service", Fate::follows, unit.reason.empty() ? "the cluster runs it" : unit.reason);
+        for (ServerFacts const& server : facts_.servers) add_server(server);
+        for (ClientFacts const& client : facts_.clients)
+            add(client.unit, "service", Fate::stays, client.is_monitor ? "it monitors this node" : left_out_reason);
+        for (std::string const& step : facts_.steps) add(step, "service", Fate::follows, "a unit of the application pulls it in");
+        for (std::string const& unit : plan_.staying) add(unit, "service", Fate::stays, "it runs only on this node");
+        for (std::string const& unit : plan_.on_both)
+            if (!unit.empty()) add(unit, "service", Fate::equal, "each node runs its own");
     }
 
     void add_package(std::string const& package) {

@@ -296,11 +296,12 @@ private:
 void add_disks_to(StateReport& report, Spec const& spec, std::vector<ExpectedDifference> const& acknowledged) {
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& each : group.resources) {
-            std::string const path = is_data(each) ? data_path_of(each) : "";
-            for (procedures::AddedDisk const& disk : path.empty() ? std::vector<procedures::AddedDisk>() : disks_added_to(path)) {
+            if (!is_data(each)) continue;
+            std::string const path = data_path_of(each);
+            for (procedures::AddedDisk const& disk : disks_added_to(path)) {
                 std::string const name = "setting:disk:" + disk.point;
-                if (std::ranges::count(acknowledged, "state:" + name, &ExpectedDifference::in) > 0) continue;
-                if (disk.point != path && std::ranges::count(report.watch.mounts, disk.point) > 0) continue;
+                bool const is_managed = disk.point != path && std::ranges::count(report.watch.mounts, disk.point) > 0;
+                if (is_managed || std::ranges::count(acknowledged, "state:" + name, &ExpectedDifference::in) > 0) continue;
                 std::string const reason =
                     disk.is_seen ? fmt::format("{} is mounted on {}, so the files there do not follow", disk.device, disk.point)
                                  : fmt::format("/etc/fstab mounts {} on {}, but its files are not served", disk.device, disk.point);
