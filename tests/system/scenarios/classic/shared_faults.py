@@ -200,7 +200,7 @@ def test_git_and_the_way_out(pair):
     announce("A file with the older defaults is applied, with an alert")
     owner.clusterctl("add service extra.timer --group jobs --yes")
     take_alerts(pair)
-    assert not is_refused(owner, "sed 's/ defaults=\"0.6\"//' git.xml | clusterctl apply --yes -")
+    assert not is_refused(owner, "sed 's/ defaults=\"0.7\"//' git.xml | clusterctl apply --yes -")
     wait_for("the alert", lambda: "undoes the changes of commands to the group jobs" in owner.sh("cat alerts"), 30, 0.5)
     owner.clusterctl("apply --yes /root/git.xml")
     pair.await_online("notes", on=owner)
