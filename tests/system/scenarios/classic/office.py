@@ -43,8 +43,6 @@ def running_office(pair):
     xml = classic_pair.quick_xml(prints=True).replace("10.0.0.20", CLIENT)
     classic_pair.start(pair, xml.replace("<ip-address", LABELS + "<ip-address"))
     await_all_well(pair)
-    pair.alpha.sh("cancel -a laser")  # CUPS forgets the reason of a pause that interrupts a job.
-    wait_for("the idle queue", lambda: "is idle" in pair.alpha.sh("lpstat -p laser"), 30, 0.2)
 
 
 def owner_of(pair):

@@ -10,7 +10,7 @@ from harness.classic_pair import PAGE
 from harness.manual import blocks_of, play_section, try_block
 from tools import LabError
 
-PLAYED = ["Install", *classic_pair.PREPARATIONS, "Prepare CUPS", "Start the cluster", "Stop, start and move", "Cut the power"]
+PLAYED = ["Install", *classic_pair.PREPARATIONS, "Prepare CUPS", "Start the cluster", "Print", "Stop, start and move", "Cut the power"]
 
 
 @pytest.mark.pair(release="bare", stage="off", available=("samba", "cups", "curl", "python3"), installed=("e2fsprogs",))
@@ -23,6 +23,7 @@ def test_page(pair):
     classic_pair.prepare(pair)
     play_section(pair, "Prepare CUPS", PAGE)
     classic_pair.start(pair, classic_pair.page_xml())
+    play_section(pair, "Print", PAGE)
     play_section(pair, "Stop, start and move", PAGE)
     reset, served, explained = blocks_of(PAGE, "Cut the power")
     with pair.expecting("takeover"):
