@@ -10,7 +10,8 @@ from harness.classic_pair import PAGE
 from harness.manual import blocks_of, play_section, try_block
 from tools import LabError
 
-PLAYED = ["Install", *classic_pair.PREPARATIONS, "Prepare CUPS", "Start the cluster", "Print", "Stop, start and move", "Cut the power"]
+PLAYED = ["Install", *classic_pair.PREPARATIONS, "Prepare CUPS", "Start the cluster", "Print",
+          "Stop, start and move", "Cut the power"]
 
 
 @pytest.mark.pair(release="bare", stage="off", available=("samba", "cups", "curl", "python3"), installed=("e2fsprogs",))
