@@ -34,11 +34,13 @@ HealthSpec usual_server_check(ResourceSpec const& served, ResourceSpec const& se
 }
 
 void check_server(GroupSpec& group, ResourceSpec& service) {
+    // Another kind of check may pass while the server hangs.
+    char const* const request = served_by(service) == "print-queue" ? "http" : "smb";
+    bool const sees_hangs = service.health.empty() || std::ranges::count(service.health, request, &HealthSpec::type) > 0;
     for (ResourceSpec& each : group.resources) {
         if (each.type != served_by(service) || Attributes(each.attributes).text("protocol") == "nfs") continue;
         if (service.health.empty()) service.health.push_back(usual_server_check(each, service));
-        if (each.type == "print-queue" || std::ranges::count(service.health, "smb", &HealthSpec::type) > 0)
-            each.attributes["server-checked"] = "yes";
+        if (sees_hangs) each.attributes["server-checked"] = "yes";
     }
 }
 

@@ -40,6 +40,17 @@ TEST(ServerChecks, OnlyTheSeventhDefaultsCheckSambaAndOnlyIfNothingElseDoes) {
     EXPECT_FALSE(left.resources.at(1).attributes.contains("server-checked"));
 }
 
+TEST(ServerChecks, AQueueLeavesAHangOnlyToACheckThatAsksTheScheduler) {
+    auto const is_left = [](std::string const& check) {
+        Spec const spec = office_with(
+            "0.7", "<print-queue name='q' device='ipp://p'/><service name='cups' unit='cups.service'>" + check + "</service>");
+        return spec.groups.at(0).resources.at(0).attributes.contains("server-checked");
+    };
+    EXPECT_TRUE(is_left(""));
+    EXPECT_TRUE(is_left("<health type='http' url='http://127.0.0.1:631/'/>"));
+    EXPECT_FALSE(is_left("<health type='command' command='/bin/true'/>"));
+}
+
 TEST(PrintQueueAdvice, NamesAModelThatCannotWork) {
     EXPECT_THAT(advice_for_office("<print-queue name='q' device='socket://p'/>"), testing::HasSubstr("can never start"));
     for (std::string const rest : {"device='socket://p' model='raw'", "device='socket://p' ppd='/p.ppd'", "device='ipp://p'"})
