@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <poll.h>
+#include <algorithm>
 #include <csignal>
 #include <thread>
 
