@@ -7,6 +7,7 @@
    started again is the same here, since both forget all but the store. Messages are late or lost: what was sent stays in the link.
    Left out: several groups (each moves alone), blank and replaced stores, `quorum force`, configurations.
    With -DRESTORE, the disk may once lose all its contents, and both nodes notice that before they use it again.
+   With -DFREEZE, the end of a permit freezes the group, and it is never thawed after the other node has started it (`thawed`).
 
    A decision is named by its term and its place in it, in one number that orders them. 0 is the one before all: node 0 owns the group.
    Removing a rule: -DNAME with a name that stands in an #ifdef below. */
@@ -40,6 +41,8 @@ typedef Node {
   unsigned in : 3;         /* the term of its role */
   bit permit;
   bit runs;
+  bit frozen;
+  bit outdated;            /* for the check alone: the other has started the group since it was frozen */
   bit may_take;            /* alone: the other's permit of before is over */
   unsigned term : 3;       /* stored: the highest seen */
   unsigned stored : 4;     /* stored: the newest decision */
@@ -77,6 +80,22 @@ inline commit(id) {   /* it is on two of three: the chain of what was committed 
   newest_committed = MAX(id, newest_committed)
 }
 
+#define SHOWS_LOSS(id) ((id) != 0 && (decision[id].owner != me || decision[id].draining))
+#ifdef THAWS_BY_THE_NEWEST_DECISION
+#define HAS_SEEN_LOSS 0
+#elif defined(LOSS_ON_THE_DISK_UNSEEN)
+#define HAS_SEEN_LOSS SHOWS_LOSS(my.stored)
+#else
+#define HAS_SEEN_LOSS (SHOWS_LOSS(my.stored) || SHOWS_LOSS(my.base))
+#endif
+#ifdef THAWS_BEFORE_COMMIT
+#define PROVES_OWNERSHIP (my.role != SEEKING)
+#else
+#define PROVES_OWNERSHIP (my.acting != 0 && TO_RUN(my.acting))
+#endif
+
+inline kill_if_lost() { my.frozen = (my.frozen && !HAS_SEEN_LOSS); my.outdated = (my.outdated && my.frozen) }
+
 inline forget() {
   my.offer = 0; my.learned = 0; my.base = 0; my.acting = 0; my.may_take = 0
 }
@@ -109,6 +128,7 @@ inline learn_from_disk() {
 #else
   my.base = MAX(my.stored, MAX(disk[0].named, disk[1].named))
 #endif
+  ; kill_if_lost()
 }
 
 inline accept_offer() {
@@ -132,6 +152,7 @@ inline learn_from_follower() {
 #else
   my.base = MAX(my.stored, peers.told)
 #endif
+  ; kill_if_lost()
 }
 
 #define NEXT_ID (TERM_OF(my.base) == my.in -> my.base + 1 : (my.in - 1) * INDEX + 1)
@@ -143,7 +164,7 @@ inline propose(to, drains) {   /* on its own disk first */
   x = to; low = drains;
   tmp = NEXT_ID;
   decision[tmp].owner = x; decision[tmp].draining = low; decision[tmp].base = my.base;
-  my.stored = tmp
+  my.stored = tmp; kill_if_lost()
 #ifdef LEADER_ACTS_BEFORE_COMMIT
   ; my.acting = tmp
 #endif
@@ -241,13 +262,18 @@ proctype Machine(bit me) {
 
   /* joined, the follower is */
   :: d_step { my.role == LEADS && PROPOSED && my.sent != my.stored -> my.sent = my.stored }
-  :: d_step { peers.sent > my.stored && STILL_FOLLOWS -> my.stored = peers.sent; commit(my.stored); my.acked = my.stored;
+  :: d_step { peers.sent > my.stored && STILL_FOLLOWS -> my.stored = peers.sent; kill_if_lost(); commit(my.stored); my.acked = my.stored;
                  if :: my.role == FOLLOWS && TERM_OF(my.stored) == my.in -> my.acting = my.stored :: else fi }
   :: d_step { my.role == LEADS && PROPOSED && peers.acked == my.stored -> my.base = my.stored; my.acting = my.stored }
 
   /* the group */
-  :: d_step { my.permit && !my.runs && ACTING != 0 && my.role != SEEKING && OF_MY_TERM(ACTING) && TO_RUN(ACTING) ->
-              my.runs = 1; assert(!peers.runs) /* started */ }
+#ifdef FREEZE
+  :: d_step { my.permit && my.runs -> my.frozen = 1; kill_if_lost(); my.permit = 0; my.runs = 0; my.may_take = 0; if :: my.role == ALONE -> leave() :: else fi }
+  :: d_step { my.frozen -> my.frozen = 0; my.outdated = 0 }   /* the time limit, or the worker or the guard dies */
+  :: d_step { my.frozen && my.permit && PROVES_OWNERSHIP -> my.frozen = 0; my.runs = 1; assert(!my.outdated && !peers.runs) /* thawed */ }
+#endif
+  :: d_step { my.permit && !my.runs && !my.frozen && ACTING != 0 && my.role != SEEKING && OF_MY_TERM(ACTING) && TO_RUN(ACTING) ->
+              my.runs = 1; peers.outdated = peers.frozen; assert(!peers.runs) /* started */ }
   :: d_step { my.runs -> my.runs = 0 }
   :: d_step { my.acting != 0 && my.role != SEEKING && !my.runs && decision[my.acting].owner == me && decision[my.acting].draining && my.report != my.acting -> my.report = my.acting }
   od
