@@ -448,6 +448,18 @@ void GuardClient::watchdog(std::string const& path, int seconds) {
     impl_->send(request, -1);
 }
 
+void GuardClient::may_freeze(std::vector<std::string> const& resources) {
+    Impl::Request request;
+    request.p.header(Message::may_freeze, 0);
+    request.p.number(static_cast<std::uint32_t>(resources.size()));
+    for (std::string const& resource : resources) request.p.text(resource.c_str());
+    impl_->send(request, -1);
+}
+
+void GuardClient::thaw() {
+    impl_->tell(Message::thaw);
+}
+
 void GuardClient::permit_began() {
     impl_->tell(Message::permit_began);
 }

@@ -92,6 +92,9 @@ public:
     virtual Result<int> host(std::string const& name);  // starts it if need be; returns a connected SOCK_SEQPACKET fd to it
     virtual Result<Done> kill_host(std::string const& name);
     virtual Result<Done> emergency_stop();  // answered when done; error names what can't be proven stopped
+    // An emergency stop freezes these resources in place of killing them. One that is frozen, and missing here, is killed now.
+    virtual void may_freeze(std::vector<std::string> const& resources);
+    virtual void thaw();
     // After the permit in the shared memory (platform/guard/shared.hpp) went from none to valid; renewals need no call.
     virtual void permit_began();
     // Arms the watchdog device (empty path: disarms it): the machine is reset `seconds` after the guard no longer feeds it. The event watchdog_armed says

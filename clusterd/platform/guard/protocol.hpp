@@ -15,6 +15,7 @@ namespace clusterd::guard {
 inline constexpr std::size_t max_payload = 64 * 1024;
 inline constexpr std::size_t max_name = 127;  // of a resource, an agent host
 inline constexpr std::size_t max_role = 63;
+inline constexpr std::size_t max_freezable = 256;  // resources
 inline constexpr std::size_t max_arguments = 256;  // argv, env
 
 enum class Message : std::uint16_t {
@@ -43,6 +44,8 @@ enum class Message : std::uint16_t {
     left,            // no answer
     permit_began,    // no answer: look at the shared memory now
     watchdog,        // path seconds; an empty path: none. No answer: watchdog_armed follows
+    may_freeze,      // n, n x resource. No answer: from now on, an emergency stop freezes these
+    thaw,            // no answer; ignored without a permit
     // of the guard
     answer = 64,     // result 0: as above; 1: the reason
     exited = 96,     // to the host that started it: resource role pid wait_status

@@ -43,6 +43,8 @@ constexpr char disk_process_name[] = "clusterd-disk";
 
 // What the guard was granted by the system; the worker shows what is missing as warnings.
 enum Granted : std::uint32_t { granted_mlock = 1, granted_realtime = 2, granted_cgroup = 4 };
+// A further bit of `granted`, because the layout has no room left: the guard holds resources frozen.
+inline constexpr std::uint32_t holds_frozen = 8;
 
 struct Shared {
     static constexpr std::uint64_t magic_value = 0x31304d4853445543ull;  // "CUDSHM01"

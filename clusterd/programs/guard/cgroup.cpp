@@ -189,10 +189,13 @@ int open_cgroup(Path const& base, char const* kind, char const* name, bool& fres
     return open(path.s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
+// A cgroup that a dead guard has left frozen would keep its next processes from running.
 bool kill_cgroup(char const* path) {
-    if (write_file(join(path, "cgroup.kill").s, "1")) return true;
-    if (errno != ENOENT || access(path, F_OK) != 0) return errno == ENOENT;
-    kill_one_by_one(path, 0);
+    if (!write_file(join(path, "cgroup.kill").s, "1")) {
+        if (errno != ENOENT || access(path, F_OK) != 0) return errno == ENOENT;
+        kill_one_by_one(path, 0);
+    }
+    write_file(join(path, "cgroup.freeze").s, "0");
     return true;
 }
 

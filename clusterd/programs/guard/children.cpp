@@ -1,5 +1,6 @@
 // The guard's children: the worker, the agent hosts, and every process started for a resource; their starts and their ends.
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/platform/os/ordinary.hpp"
@@ -74,6 +75,7 @@ void worker_died(int status) {
     client_closed(0);
     w.pid = 0;
     w.stopping = false;
+    give_up_freeze("the clusterd-worker process has ended while resources were frozen");
     if (g.finishing) return;
     if (g.left || (g.leaving && WIFEXITED(status) && WEXITSTATUS(status) == 0)) {
         begin_finish(0);

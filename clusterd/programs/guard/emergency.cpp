@@ -4,6 +4,7 @@
 // that others hold), then look until everything has ended. What escapes by forking is caught by the next look.
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
@@ -96,7 +97,7 @@ Line what_is_left() {
     name_running_units(left);
     // After the processes: one of them may just have mounted it. It leaves mountinfo before the kernel is done with it: the child tells.
     for (OwnedMount const& owned : g.mounts)
-        if (!owned.point.empty() && (owned.child != 0 || is_mounted(owned.device))) left.add("%sfilesystem %s", left.empty() ? "" : ", ", owned.point.s);
+        if (!owned.point.empty() && !is_frozen(owned.resource.s) && (owned.child != 0 || is_mounted(owned.device))) left.add("%sfilesystem %s", left.empty() ? "" : ", ", owned.point.s);
     name_remaining_objects(left);
     for (OwnedAddress const& owned : g.addresses)
         if (!owned.address.empty()) left.add("%saddress %s on %s", left.empty() ? "" : ", ", owned.address.s, owned.interface.s);
@@ -128,14 +129,15 @@ void stop_is_done(std::int64_t now) {
     g.stop.proven = true;
     g.shared->emergency_done_ns.store(now);
     long const took_us = static_cast<long>((now - g.stop.begun) / 1000);
+    char const* const done = any_frozen() ? "frozen or stopped" : "stopped";
     if (!g.finishing)
-        log(Level::warning, "emergency stop: all resources were stopped in %ld.%03ld ms", took_us / 1000, took_us % 1000);
+        log(Level::warning, "emergency stop: all resources were %s in %ld.%03ld ms", done, took_us / 1000, took_us % 1000);
     for (Process const& process : g.processes)
         if (process.pid) record(process.resource.s);
     forget_ended(nullptr);
     forget_ended_objects();
     if (g.finishing) forget_mounts();  // no driver comes any more to say that they are offline
-    g.stop.reason.add("; all resources were stopped in %ld.%03ld ms", took_us / 1000, took_us % 1000);
+    g.stop.reason.add("; all resources were %s in %ld.%03ld ms", done, took_us / 1000, took_us % 1000);
     answer_stop(nullptr);
     send_emergency_done();
 }
@@ -191,15 +193,17 @@ void begin_stop(char const* reason) {
     g.stop.reason.set(reason);
     g.shared->emergency_stops.fetch_add(1);
     g.shared->emergency_begun_ns.store(now);
+    freeze_listed(now);
+    char const* const doing = any_frozen() ? "freezing or killing" : "killing";
     kill_everything();
     end_mounts();
     end_objects();
     if (!g.finishing && g.permit_end == 0)
-        log(Level::warning, "emergency stop: %s; killing all resources", reason);
+        log(Level::warning, "emergency stop: %s; %s all resources", reason, doing);
     else if (!g.finishing) {
         long const left_ms = static_cast<long>((g.permit_end - now) / ms);
-        log(Level::warning, "emergency stop: %s (%ld ms %s the expiry of the permit to run resources); killing all resources", reason,
-            left_ms < 0 ? -left_ms : left_ms, left_ms < 0 ? "after" : "before");
+        log(Level::warning, "emergency stop: %s (%ld ms %s the expiry of the permit to run resources); %s all resources", reason,
+            left_ms < 0 ? -left_ms : left_ms, left_ms < 0 ? "after" : "before", doing);
     }
     drop_addresses();
     kill_descendants();

@@ -7,7 +7,7 @@
 // The promise: once the permit's end - K has come, nothing of any resource is left to run and no address of ours is left, whatever
 // worker and hosts do; and without a permit nothing that needs one is started. Tables have fixed sizes: the guard never allocates.
 // Their free entries take no memory, and an emergency stop must not write to one (memory.hpp).
-// The one exception is the server of a replicated resource that is not armed (servers.cpp).
+// The exceptions are the server of a replicated resource that is not armed (servers.cpp), and what is frozen (freeze.hpp).
 #pragma once
 
 #include "clusterd/programs/guard/objects.hpp"

@@ -18,6 +18,7 @@ struct GuestSearch {
     OwnedObject* begin;
     OwnedObject* end;
     bool (*must_die)(OwnedObject& guest);
+    void (*found)(char const* resource, char const* cgroup);
     bool only_missing = false;
 };
 
@@ -31,6 +32,7 @@ void visit_container_cgroup(char const* path, char const* id, GuestSearch const&
         if (guest->resource.empty() || guest->kind != ObjectKind::container || (search.only_missing && guest->present)) continue;
         if (std::strncmp(guest->name.s, id, os::container_id_length) != 0 || !cgroup_populated(path)) continue;
         guest->present = true;
+        if (search.found != nullptr) search.found(guest->resource.s, path);
         if (search.must_die(*guest)) kill_cgroup(path);
     }
 }
@@ -68,7 +70,8 @@ pid_t holder_of_pid_file(char const* path) {
 
 }  // namespace
 
-void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedObject& guest)) {
+void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedObject& guest),
+                   void (*found)(char const* resource, char const* cgroup)) {
     bool any_container = false;
     for (OwnedObject* guest = begin; guest != end; ++guest) {
         if (guest->resource.empty() || !is_guest(guest->kind)) continue;
@@ -79,9 +82,9 @@ void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedO
     }
     char const* const root = any_container ? cgroup2_mount() : nullptr;
     if (root == nullptr) return;
-    search_cgroups(root, 1, {begin, end, must_die});
+    search_cgroups(root, 1, {begin, end, must_die, found});
     for (int i = 0; i < confirming_searches && std::any_of(begin, end, is_newly_missing_container); ++i)
-        search_cgroups(root, 1, {.begin = begin, .end = end, .must_die = must_die, .only_missing = true});
+        search_cgroups(root, 1, {.begin = begin, .end = end, .must_die = must_die, .found = found, .only_missing = true});
 }
 
 }  // namespace clusterd::guard

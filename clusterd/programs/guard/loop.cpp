@@ -1,6 +1,7 @@
 // The guard's one loop; guard.hpp says in which order it looks at things, and why.
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/farewell.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/notify.hpp"
@@ -23,6 +24,7 @@ constexpr std::int64_t look_for_permit = 250 * ms;  // permit_began() comes at o
 constexpr std::int64_t look_for_answers = 5 * ms;
 constexpr std::int64_t stop_limit = 10 * second;  // what stops everything at the end of a leave takes less
 constexpr std::int64_t after_last_stop = 30 * second;  // for a kill, if that stop fails, and for the handover
+constexpr std::int64_t longest_stall = 180 * second;  // systemd gives its own services as long
 constexpr std::int64_t new_worker_limit = 10 * second;  // so long a worker that isn't ready counts as being started
 
 std::int64_t leave_limit() {
@@ -104,12 +106,16 @@ void handle_signal() {
     }
 }
 
-// A stall that the permit allows must not make systemd end clusterd.
+// A stall that the permit allows must not make systemd end clusterd, nor one that frozen resources would outlast.
 void feed_systemd(std::int64_t now) {
+    static bool was_long = false;
     notify("WATCHDOG=1");
-    if (g.permit_end - now <= g.watchdog / 2) return;
+    std::int64_t const stall = would_freeze_all() ? longest_stall : g.permit_end - now;
+    bool const is_long = stall > g.watchdog / 2;
+    if (!is_long && !was_long) return;
+    was_long = is_long;
     Text<64> text;
-    text.add("WATCHDOG_USEC=%lld", static_cast<long long>((g.permit_end - now + g.watchdog / 2) / 1000));
+    text.add("WATCHDOG_USEC=%lld", static_cast<long long>((is_long ? stall + g.watchdog / 2 : g.watchdog) / 1000));
     notify(text.s);
 }
 
@@ -117,7 +123,10 @@ void tell_watchdog(std::int64_t now) {
     if (g.watchdog == 0 || now < g.watchdog_at) return;
     std::uint64_t const alive = g.shared->alive.load(std::memory_order_relaxed);
     bool const restarting = g.worker.pid == 0 || (!g.worker.ready && now - g.worker.started < new_worker_limit);
-    if (alive != g.alive_seen || restarting || g.finishing) feed_systemd(now);
+    static int missed = 0;  // The guard has run meanwhile, so it is the worker that hangs, and not the machine.
+    missed = alive != g.alive_seen || restarting || g.finishing ? 0 : missed + 1;
+    if (missed == 0) feed_systemd(now);
+    if (missed >= 2 && would_freeze_all() && now >= g.permit_end) notify("WATCHDOG=trigger");
     g.alive_seen = alive;
     g.watchdog_at = now + g.watchdog / 2;
 }
@@ -125,6 +134,7 @@ void tell_watchdog(std::int64_t now) {
 // A re-execution waits for answers that are owed (they would be lost), but not for long.
 bool may_reexec(std::int64_t now) {
     if (!g.reload_wanted) return false;
+    if (any_frozen()) give_up_freeze("clusterd is being reloaded");
     if (now > g.reload_until) return true;
     for (Process const& process : g.processes)
         if (process.pid && process.error_fd >= 0) return false;
@@ -139,6 +149,7 @@ void try_to_start_worker(std::int64_t now) {
 }
 
 void do_what_is_due(std::int64_t now) {
+    watch_frozen(now);
     end_late_units(now);
     kill_banned_guests(now);
     look_at_stop(now);
@@ -237,6 +248,7 @@ void begin_finish(int exit_code) {
     g.reload_wanted = false;
     g.exit_code = exit_code;
     kill_worker();
+    give_up_freeze("clusterd is exiting");
     if (g.stop.active) kill_everything();  // That stop has spared servers so far.
     begin_stop("clusterd is exiting");
 }

@@ -1,6 +1,7 @@
 // See memory.hpp.
 #include "clusterd/programs/guard/memory.hpp"
 
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 
 #include <sys/mman.h>
@@ -32,6 +33,7 @@ void release_unused_memory() {
     release_free_entries(g.mounts, [](OwnedMount const& owned) { return owned.point.empty(); });
     release_free_entries(g.armed, [](Name const& resource) { return resource.empty(); });
     release_free_objects();
+    release_free_freezables();
     release_sweep_tables();
     release_request_buffers();
     release_answer_buffer();

@@ -4,6 +4,7 @@
 // only reads mountinfo, and looks until the device is mounted nowhere. The child kills its users, shuts the filesystem down, so
 // that nothing dirty is written any more, then unmounts.
 #include "clusterd/platform/os/bound_sockets.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/nfs_stop.hpp"
@@ -174,7 +175,7 @@ pid_t start_ending(char const* point, DeviceNumber device) {
 
 void end_mounts() {
     for (OwnedMount& owned : g.mounts)
-        if (!owned.point.empty() && owned.child == 0 && is_mounted(owned.device)) {
+        if (!owned.point.empty() && owned.child == 0 && !is_frozen(owned.resource.s) && is_mounted(owned.device)) {
             pid_t const child = start_ending(owned.point.s, owned.device);
             owned.child = child > 0 ? child : 0;
         }

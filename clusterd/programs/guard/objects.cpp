@@ -2,11 +2,13 @@
 #include "clusterd/programs/guard/objects.hpp"
 
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/memory.hpp"
 
 #include <sys/wait.h>
+#include <algorithm>
 
 namespace clusterd::guard {
 namespace {
@@ -77,6 +79,12 @@ void report_banned_guest(OwnedObject& guest) {
         "resource %s: killed the %s, which started while the resource is offline on this node. For a manual start, first run "
         "'clusterctl maintenance on' for the resource's group, and use the node that owns the group",
         guest.resource.s, noun_for(guest.kind));
+}
+
+// A guest that is being started may still get a cgroup that is not frozen.
+bool is_frozen_object(OwnedObject const& object) {
+    bool const is_settled = object.kind == ObjectKind::container ? object.state == ObjectState::active : !is_guest(object.kind);
+    return is_settled && is_frozen(object.resource.s);
 }
 
 bool guest_must_die(OwnedObject& guest) {
@@ -245,6 +253,10 @@ bool any_object_may_run() {
     return false;
 }
 
+bool all_running_objects(bool (*holds)(char const* resource)) {
+    return std::ranges::all_of(objects, [holds](OwnedObject const& each) { return is_banned(each) || holds(each.resource.s); });
+}
+
 int count_guests_of(char const* resource) {
     OwnedObject* const guest = object_of(resource);
     if (guest == nullptr || !is_guest(guest->kind)) return 0;
@@ -256,15 +268,23 @@ void kill_guest_of(char const* resource) {
     if (OwnedObject* const guest = object_of(resource)) search_guests(guest, guest + 1, [](OwnedObject&) { return true; });
 }
 
+void freeze_guests() {
+    for (OwnedObject& object : objects)
+        if (!object.resource.empty() && is_guest(object.kind) && is_frozen_object(object))
+            search_guests(&object, &object + 1, [](OwnedObject&) { return false; }, freeze_cgroup_of);
+}
+
 void end_objects() {
     for (OwnedObject& object : objects) {
         if (object.resource.empty() || !is_guest(object.kind)) continue;
-        ban_guest(object);
+        if (!is_frozen_object(object)) ban_guest(object);
         if (object.kind == ObjectKind::container) close_lock_of(object);
     }
     search_all_guests();
     for (OwnedObject& object : objects) {
-        if (object.resource.empty() || is_guest(object.kind) || object.child != 0 || !storage_is_present(object)) continue;
+        if (object.resource.empty() || is_guest(object.kind) || object.child != 0 || is_frozen_object(object) ||
+            !storage_is_present(object))
+            continue;
         pid_t const child = start_ending_storage(object);
         object.child = child > 0 ? child : 0;
     }
@@ -288,7 +308,7 @@ ObjectCounts count_ending_objects() {
 void name_remaining_objects(Line& names) {
     search_all_guests();
     for (OwnedObject const& object : objects) {
-        if (object.resource.empty()) continue;
+        if (object.resource.empty() || is_frozen_object(object)) continue;
         if (is_guest(object.kind) ? object.present : object.child != 0 || storage_is_present(object))
             names.add("%s%s of %s", names.empty() ? "" : ", ", noun_for(object.kind), object.resource.s);
     }
@@ -296,7 +316,7 @@ void name_remaining_objects(Line& names) {
 
 void forget_ended_objects() {
     for (OwnedObject& object : objects) {
-        if (object.resource.empty()) continue;
+        if (object.resource.empty() || is_frozen_object(object)) continue;
         if (is_guest(object.kind))
             record(object.resource.s);
         else

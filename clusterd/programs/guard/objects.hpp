@@ -34,8 +34,10 @@ struct OwnedObject {
 // ---- objects.cpp
 void do_track_object(int slot, std::uint64_t id, Unpacker& request);
 bool any_object_may_run();
+bool all_running_objects(bool (*holds)(char const* resource));  // A free entry has an empty name.
 int count_guests_of(char const* resource);
 void kill_guest_of(char const* resource);
+void freeze_guests();  // Those that freeze.hpp lists.
 // The parts of an emergency stop. end_objects() bans and kills the guests, starts the children, and returns at once.
 void end_objects();
 struct ObjectCounts {
@@ -64,8 +66,10 @@ bool sweep_objects();
 void release_free_objects();
 
 // ---- guests.cpp
-// Sets `present` in each guest of the table, and kills the guests for which `must_die` returns true.
-void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedObject& guest));
+// Sets `present` in each guest of the table, and kills the guests for which `must_die` returns true. `found` gets each
+// cgroup of a container.
+void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedObject& guest),
+                   void (*found)(char const* resource, char const* cgroup) = nullptr);
 
 // ---- storage_stop.cpp
 bool storage_is_present(OwnedObject const& object);

@@ -1,6 +1,7 @@
 // What worker and hosts ask for, and what they are told. Whatever doesn't parse is refused with the reason; nothing here waits.
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/memory.hpp"
@@ -19,6 +20,8 @@ namespace clusterd::guard {
 bool refused(char const* what, char const* resource, bool needs_permit, Line& why) {
     if (g.stop.active)
         why.add("%s of %s refused: an emergency stop is in progress", what, resource);
+    else if (is_frozen(resource))
+        why.add("%s of %s refused: the resource is frozen", what, resource);
     else if (needs_permit && !permit_holds(boot_now()))
         why.add("%s of %s refused: this node has no permit to run resources", what, resource);
     else
@@ -345,6 +348,12 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
                 send_watchdog_armed(path, 0, "the watchdog needs a device path without spaces and a timeout of 1 to 3600 seconds");
             return;
         }
+        case Message::may_freeze:
+            do_may_freeze(u);
+            return;
+        case Message::thaw:
+            do_thaw();
+            return;
         case Message::permit_began:
             return;  // every turn of the loop looks at the permit
         default:

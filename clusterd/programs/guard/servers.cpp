@@ -1,6 +1,7 @@
 // The servers of replicated resources. A replica must outlive the permit, so an emergency stop spares a server and its
 // descendants unless the resource is armed. A process is spared only if it is known to belong to such a server.
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 
 #include <csignal>
@@ -10,12 +11,14 @@ namespace clusterd::guard {
 namespace {
 
 bool any_spared() {
+    if (any_frozen()) return true;
     for (Process const& process : g.processes)
         if (is_spared(process)) return true;
     return false;
 }
 
 bool is_spared_cgroup(char const* path) {
+    if (is_frozen_cgroup(path)) return true;
     for (Process const& process : g.processes)
         if (is_spared(process) && cgroup_path(g.cgroup, server_cgroup, process.resource.s) == path) return true;
     return false;
@@ -79,6 +82,7 @@ void do_is_armed(int slot, std::uint64_t id, Unpacker& u) {
 }
 
 bool is_spared(Process const& process) {
+    if (process.pid != 0 && role_is_daemon(process.role.s) && is_frozen(process.resource.s)) return true;
     return process.pid != 0 && role_is_server(process.role.s) && !g.finishing && !is_armed(process.resource.s);
 }
 
@@ -87,7 +91,7 @@ bool is_spared_child(Running const& child) {
         if (process.running && process.pid == child.pid) return is_spared(process);
     for (Process const& process : g.processes)
         if (is_spared(process) && is_orphan_of(process, child.pid)) return true;
-    return false;
+    return is_in_frozen_cgroup(child.pid);
 }
 
 void kill_unspared_cgroups() {

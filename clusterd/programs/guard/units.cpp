@@ -2,6 +2,7 @@
 // the unit is started, for it is systemd that puts something into it. One that is found running may be named without a permit, too: what
 // runs in a named cgroup while there is none is ended, at every turn of the loop.
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 
 #include <initializer_list>
@@ -16,7 +17,7 @@ void for_each_running_unit(Visit visit) {
         if (owned.resource.empty()) continue;
         Path path;
         Line why;
-        if (unit_cgroup(owned.path.s, path, why) && cgroup_populated(path.s)) visit(owned, path.s);
+        if (unit_cgroup(owned.path.s, path, why) && cgroup_populated(path.s) && !is_frozen_cgroup(path.s)) visit(owned, path.s);
     }
 }
 
@@ -102,6 +103,7 @@ void end_late_units(std::int64_t now) {
     if (running.empty()) return;
     Line reason;
     reason.add("%.300s are running without a permit to run resources (check whether the unit is also started at boot or manually)", running.s);
+    if (!any_frozen()) give_up_freeze(reason.s);  // Only what ran under a permit may be frozen.
     begin_stop(reason.s);
 }
 

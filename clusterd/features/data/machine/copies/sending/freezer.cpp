@@ -22,6 +22,11 @@ constexpr char pause_begins = 'B', pause_ends = 'E';
 
 bool set_frozen(std::string_view cgroup, bool frozen) {
     UniqueFd const control(::open((std::string(cgroup) + "/cgroup.freeze").c_str(), O_WRONLY | O_CLOEXEC));
+    // The guard holds a write lock on what it has frozen. Anybody can get a read lock, so that one is ignored.
+    struct flock lock{};
+    lock.l_type = F_WRLCK;
+    if (!frozen && ::fcntl(control.get(), F_OFD_SETLK, &lock) != 0)
+        if (::fcntl(control.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type == F_WRLCK) return false;
     return control && ::write(control.get(), frozen ? "1" : "0", 1) == 1;
 }
 
