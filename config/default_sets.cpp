@@ -1,5 +1,6 @@
 #include "config/default_sets.hpp"
 
+#include "clusterd/core/model/freezing.hpp"
 #include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/protection.hpp"
 #include "config/attributes.hpp"
@@ -58,6 +59,17 @@ std::vector<DefaultChange> changes_of_seventh(Defaults before, Spec const& spec)
     return changes;
 }
 
+// Both rules need no attribute, so they are shown for the groups.
+void add_rides(Defaults before, Spec const& spec, std::vector<DefaultChange>& changes) {
+    if (!crosses(Defaults::v0_7, before, spec.defaults)) return;
+    Spec newest = spec;
+    newest.defaults = Defaults::v0_7;
+    for (GroupSpec const* group : freezable_groups(newest))
+        changes.push_back({group->name, spec.defaults >= Defaults::v0_7
+                                            ? "without quorum it is frozen, and beside an outdated peer it needs no third vote"
+                                            : "without quorum it is killed, also beside an outdated peer"});
+}
+
 }  // namespace
 
 std::string name_of_defaults(Defaults defaults) {
@@ -66,6 +78,7 @@ std::string name_of_defaults(Defaults defaults) {
 
 std::vector<DefaultChange> changes_by_defaults(Defaults before, Spec const& spec) {
     std::vector<DefaultChange> changes = changes_of_seventh(before, spec);
+    add_rides(before, spec, changes);
     if (!crosses(Defaults::v0_6, before, spec.defaults)) return changes;
     char const* const slow_standby = spec.defaults >= Defaults::v0_6
                                          ? "writes stop waiting for a far slower standby, which cannot take over meanwhile"

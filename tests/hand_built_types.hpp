@@ -12,13 +12,13 @@ namespace clusterd {
 inline std::map<std::string, ResourceTraits> const& hand_built_traits() {
     static std::map<std::string, ResourceTraits> const traits{
         {"disk", {.on_shared_disk = true, .reservable = true}},
-        {"dummy", {}},
-        {"filesystem", {.on_shared_disk = true}},
-        {"ip-address", {.floating_address = true, .leads_clients_here = true}},
-        {"mirror", {.mirrored = true}},
-        {"process", {}},
+        {"dummy", {.may_freeze = true}},
+        {"filesystem", {.on_shared_disk = true, .may_freeze = true}},
+        {"ip-address", {.floating_address = true, .leads_clients_here = true, .may_freeze = true}},
+        {"mirror", {.mirrored = true, .may_freeze = true}},
+        {"process", {.may_freeze = true}},
         {"script", {}},
-        {"service", {}},
+        {"service", {.may_freeze = true}},
     };
     return traits;
 }

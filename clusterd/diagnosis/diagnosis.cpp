@@ -70,10 +70,13 @@ void warn_of_last_vote(Findings& found) {
     if (status.permit != PermitSource::alone || status.quorum.disk.empty() || found.has(Cause::only_vote) ||
         found.has(Cause::quorum_forced))
         return;
+    std::string const& group = status.facts.group_open_to_peer;
+    std::string const reason =
+        group.empty() ? "" : fmt::format(" That is because {} could still take over {}.", found.peer.name, group);
     for (Finding& finding : found.all)
         if (finding.cause == Cause::peer_stopped || finding.cause == Cause::peer_down)
-            finding.message +=
-                fmt::format(" The services now depend on the {}, and stop if it becomes unavailable.", found.third_vote());
+            finding.message += fmt::format(" The services now depend on the {}, and stop if it becomes unavailable.{}",
+                                           found.third_vote(), reason);
 }
 
 bool is_changing(GroupStatus const& group) {
@@ -167,7 +170,10 @@ bool is_down(Findings const& found, GroupStatus const& group) {
 
 }  // namespace diagnosing
 
+// What is left of a permit after the freeze serves nobody.
 bool holds_permit(Status const& status) {
+    if (status.role == Role::seeking && std::ranges::count(status.typed_warnings, Cause::groups_frozen, &Finding::cause) > 0)
+        return false;
     return status.permit != PermitSource::none && status.permit_remaining_ms > 0;
 }
 
@@ -206,6 +212,8 @@ Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t 
     auto const root = std::ranges::find_if(found.all, [&](Finding const& f) { return explains(found, result.impact, f); });
     if (root != found.all.end()) std::rotate(found.all.begin(), root, root + 1);
     prefer_fault_of_link(found);
+    auto const frozen = std::ranges::find(found.all, Cause::groups_frozen, &Finding::cause);
+    if (frozen != found.all.end() && frozen != found.all.begin()) std::rotate(found.all.begin() + 1, frozen, frozen + 1);
     result.headline = headline_of(found, result.impact);
     result.serving = serves_clients(found, result.impact);
     if (result.impact == Impact::none) {

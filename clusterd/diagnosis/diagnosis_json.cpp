@@ -77,6 +77,7 @@ boost::json::object facts_json(Status const& status) {
     out["peer_slot_age_ms"] = facts.peer_slot_age_ms < 0 ? value(nullptr) : value(facts.peer_slot_age_ms);
     out["peer_stopped"] = facts.peer_stopped_wall_ms == 0 ? value(nullptr) : value(rfc3339(facts.peer_stopped_wall_ms));
     out["port"] = facts.port;
+    out["group_open_to_peer"] = json_fields::text_or_null(facts.group_open_to_peer);
     boost::json::array warnings;
     for (auto const& warning : status.typed_warnings) {
         warnings.push_back(boost::json::object{{"code", cause_info(warning.cause).code},
@@ -103,6 +104,7 @@ void read_facts(json_fields::Fields const& in, Status& status) {
     if (in.has("peer_slot_age_ms")) facts.peer_slot_age_ms = in.integer("peer_slot_age_ms");
     facts.peer_stopped_wall_ms = parse_rfc3339(in.text_or_null("peer_stopped")).value_or(0);
     facts.port = in.small("port");
+    facts.group_open_to_peer = in.text_or_null("group_open_to_peer");
     in.each("warnings", [&status](json_fields::Fields const& warning) {
         status.typed_warnings.push_back({cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next"),
                                          warning.text_or_null("group")});

@@ -3,6 +3,7 @@
 #include "clusterd/diagnosis/failover_verdict.hpp"
 
 #include "clusterd/core/model/causes.hpp"
+#include "clusterd/core/model/freezing.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/diagnosis/diagnosis.hpp"
@@ -217,10 +218,13 @@ void add_failover_verdicts(Status& status, Spec const& spec, Readinesses const& 
     for (Finding const& finding : diagnose(status, rfc3339, most_reasons_per_cause).findings)
         facts.findings[finding.group].push_back(finding);
     ThirdVote const vote = third_vote_of(spec);
+    std::vector<GroupSpec const*> const freezable = freezable_groups(spec);
     for (std::size_t index = 0; index < std::min(status.groups.size(), spec.groups.size()); ++index) {
         GroupSpec const& group = spec.groups[index];
         status.groups[index].failover =
             FailoverJudge(facts, group, status.groups[index]).judge(planned_verdict(failover_design(vote, group)));
+        status.groups[index].failover.freezes =
+            std::ranges::binary_search(freezable, &group) && status.groups[index].maintenance_until == 0;
     }
 }
 

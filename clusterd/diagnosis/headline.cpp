@@ -17,6 +17,7 @@ std::string headline_without_permit(Findings const& found, Finding const& root) 
     bool const peer_alive = found.facts.peer_writes_slot || found.has(Cause::one_way_links);
     bool const peer_runs = found.peer.state == NodeState::up || found.peer.state == NodeState::paused ||
                            (peer_alive && slot && slot->state == Role::alone);
+    if (!peer_runs && found.has(Cause::groups_frozen)) return fmt::format("NO QUORUM: groups are frozen ({})", root.summary);
     if (!peer_runs) return "NO QUORUM: " + root.summary;
     return fmt::format("SPLIT: {} keeps running, this node may run nothing ({})", found.peer.name, root.summary);
 }

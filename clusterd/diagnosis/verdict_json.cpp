@@ -16,6 +16,7 @@ std::string failover_verdict_json(FailoverVerdict const& verdict) {
                             {"max_loss_ms", verdict.max_loss_ms < 0 ? value(nullptr) : value(verdict.max_loss_ms)},
                             {"loss_text", loss_text(verdict)},
                             {"left_out", boost::json::array(verdict.left_out.begin(), verdict.left_out.end())},
+                            {"freezes", verdict.freezes},
                             {"code", text_or_null(verdict.code)},
                             {"reason", text_or_null(verdict.reason)},
                             {"next", text_or_null(verdict.next)},
@@ -35,7 +36,8 @@ FailoverVerdict read_failover_verdict(json_fields::Fields const& in) {
             .reason = in.text_or_null("reason"),
             .next = in.text_or_null("next"),
             .left_out = std::move(left_out),
-            .steps = in.has("steps") ? json_fields::read_steps(in) : std::vector<NextStep>()};
+            .steps = in.has("steps") ? json_fields::read_steps(in) : std::vector<NextStep>(),
+            .freezes = in.has("freezes") && in.flag("freezes")};
 }
 
 }  // namespace clusterd

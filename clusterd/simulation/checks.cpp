@@ -35,7 +35,7 @@ GroupSpec const& group_of(Spec const& spec, std::string const& resource) {
 }
 
 bool same(Decision const& x, Decision const& y) {
-    return x.id == y.id && x.groups == y.groups && x.paused == y.paused && x.stores == y.stores && x.cluster == y.cluster && x.making_way == y.making_way && x.transition == y.transition && x.origin == y.origin && x.unconfirmed == y.unconfirmed && x.config->hash == y.config->hash;
+    return x.id == y.id && x.groups == y.groups && x.paused == y.paused && x.stores == y.stores && x.watched_disk == y.watched_disk && x.cluster == y.cluster && x.making_way == y.making_way && x.transition == y.transition && x.origin == y.origin && x.unconfirmed == y.unconfirmed && x.config->hash == y.config->hash;
 }
 }  // namespace
 
@@ -193,7 +193,7 @@ void Cluster::check_acted(Machine& m, bool starts) {
     auto const former = former_disks.find(votes);
     if (QuorumDisk const* on = votes == disk.id ? &disk : former != former_disks.end() ? &former->second : nullptr) stored += on->slot[0].newest >= id || on->slot[1].newest >= id;
     int const enough = has_one_vote(*d) ? 1 : 2;
-    if (enough == 1) probe("a node left and gave its vote back");
+    if (enough == 1) probe(d->watched_disk != 0 ? "the last node had the only vote" : "a node left and gave its vote back");
     if (role == Role::alone && has_gateway()) probe("a node decided alone on the gateway vote");
     if (stored < enough && !m.resume.forced && !(role == Role::alone && has_tiebreaker())) throw Violation("3", who + " acts on " + to_string(id) + ", which is stored at only " + std::to_string(stored) + " of three");
     DecisionId const last = memory.committed;

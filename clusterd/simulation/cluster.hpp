@@ -135,6 +135,8 @@ struct Running {
     bool busy = false;
     bool died_unseen = false;  // off, but nobody was told
     bool held = false;         // It is stopped with systemctl. It counts as on, because an administrator may start it.
+    bool frozen = false;       // By the guard. Its truth stays what it was, but it does nothing.
+    bool is_outdated = false;  // The peer has started its group since it was frozen.
     bool checks = false;
     std::uint64_t checks_serial = 0;
     Ns dies_at = 0;  // dying: when it is gone
@@ -166,6 +168,8 @@ struct Machine {
     bool check_scheduled = false;
     bool emergency = false, emergency_unproven = false;  // unproven: said so, and goes on
     std::uint64_t emergency_serial = 0;
+    std::set<std::string> may_freeze;
+    Instant frozen_since = forever;
     // the worker
     std::unique_ptr<Node> node;
     std::uint64_t instance = 0;  // of this process
@@ -439,6 +443,12 @@ private:
     void nothing_runs_at(Machine& m, Instant end);
     void start_emergency(Machine& m, bool by_guard);
     void emergency_over(Machine& m, std::uint64_t serial, bool late);
+
+    // freezing.cpp
+    void set_may_freeze(Machine& owner, std::vector<std::string> const& resources);
+    void freeze_listed(Machine& owner);
+    void thaw_resources(Machine& owner);
+    void note_start_for_frozen_peer(Machine const& starter, std::string const& resource);
 
     // disk.cpp
     void disk_request(Machine& m, std::function<void(std::uint64_t request)> run);

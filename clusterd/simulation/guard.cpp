@@ -56,7 +56,7 @@ void Cluster::nothing_runs_at(Machine& m, Instant end) {
         if (clock(m.self) < end) return nothing_runs_at(m, end);  // it was paused meanwhile
         if (m.guard_frozen) return;
         for (auto const& [name, running] : m.running)
-            if (!running.address && running.truth != Truth::off && running.truth != Truth::dying)
+            if (!running.address && running.truth != Truth::off && running.truth != Truth::dying && !running.frozen)
                 throw Violation("4", std::string(name_of(m.self)) + " runs " + name + " at its permit's end");
     });
 }
@@ -64,7 +64,9 @@ void Cluster::nothing_runs_at(Machine& m, Instant end) {
 void Cluster::start_emergency(Machine& m, bool by_guard) {
     if (by_guard && logging) note(std::string(name_of(m.self)) + ": the guard stops everything");
     if (m.emergency) return;
-    for (auto const& [name, files] : copied) files->emergency_stop(m.self);
+    freeze_listed(m);
+    for (auto const& [name, files] : copied)
+        if (auto const found = m.running.find(name); found == m.running.end() || !found->second.frozen) files->emergency_stop(m.self);
     m.emergency = true;
     m.emergency_unproven = false;
     std::uint64_t const serial = ++m.emergency_serial;
@@ -73,7 +75,7 @@ void Cluster::start_emergency(Machine& m, bool by_guard) {
         running.queue.clear();
         ++running.serial;
         running.busy = false;
-        if (running.truth == Truth::off) continue;
+        if (running.truth == Truth::off || running.frozen) continue;
         Ns const takes = draw(conditions.emergency);
         last = std::max(last, takes);
         after(takes, [this, &m, serial, r = &running] {
@@ -87,7 +89,7 @@ void Cluster::start_emergency(Machine& m, bool by_guard) {
 void Cluster::emergency_over(Machine& m, std::uint64_t serial, bool late) {
     if (m.emergency_serial != serial) return;
     bool gone = true;
-    for (auto& [name, running] : m.running) gone = kill(m, running) && gone;
+    for (auto& [name, running] : m.running) gone = (running.frozen || kill(m, running)) && gone;
     if (!gone) {
         if (!late) {
             after(5000 * ms, [this, &m, serial] {
@@ -95,14 +97,14 @@ void Cluster::emergency_over(Machine& m, std::uint64_t serial, bool late) {
                 probe("emergency stop not proven");
                 m.emergency_unproven = true;
                 for (auto& [name, running] : m.running) act_next(m, running);
-                if (m.node) deliver(m, event::EmergencyStopped{false, "something was killed, but is still there"});
+                if (m.node) deliver(m, event::EmergencyStopped{false, "something was killed, but is still there", m.frozen_since != forever});
             });
         }
         return after(1000 * ms, [this, &m, serial] { emergency_over(m, serial, true); });
     }
     m.emergency = false;
     for (auto& [name, running] : m.running) act_next(m, running);
-    if (m.node) deliver(m, event::EmergencyStopped{});
+    if (m.node) deliver(m, event::EmergencyStopped{true, "", m.frozen_since != forever});
 }
 
 bool Cluster::permitted(NodeIndex n) const {

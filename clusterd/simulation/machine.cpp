@@ -164,6 +164,7 @@ void Cluster::end_worker(Machine& m) {
     m.persisting = false;
     for (auto& [name, running] : m.running) ++running.checks_serial, running.checks = false;
     if (sync.id != 0) sync_break(true);
+    set_may_freeze(m, {});
 }
 
 // As at SIGHUP, or when the package is upgraded: what the worker has begun to write it completes, and nothing else stops.
@@ -205,7 +206,11 @@ void Cluster::thaw(NodeIndex n) {
     bool const guard_slept = m.guard_frozen;
     m.guard_frozen = false;
     m.frozen = false;
-    if (guard_slept && m.guard && clock(n) >= m.permit_end - m.timing.kill) {
+    if (guard_slept && m.guard && clock(n) >= m.permit_end - m.timing.kill && !m.may_freeze.empty()) {
+        for (auto& [name, running] : m.running)
+            if (!m.may_freeze.contains(name) && running.truth != Truth::dying) set_truth(m, running, Truth::off);
+        start_emergency(m, true);
+    } else if (guard_slept && m.guard && clock(n) >= m.permit_end - m.timing.kill) {
         everything_off(m, true);  // the guard has the higher priority: it stops what still runs before anything else
         deliver(m, event::EmergencyStopped{});
     }
@@ -337,7 +342,13 @@ struct Perform {
     void operator()(effect::EmergencyStop const& e) const {
         if (c.logging) c.note(std::string(name_of(m.self)) + " stops everything: " + e.reason);
         for (auto& [name, r] : m.running) r.gate_shut = true;
+        if (!e.freezes) c.set_may_freeze(m, {});
         c.start_emergency(m, false);
+    }
+    void operator()(effect::MayFreeze const& e) const { c.set_may_freeze(m, e.resources); }
+    void operator()(effect::Thaw const&) const {
+        if (!m.node->may_start()) throw Violation("freeze", std::string(name_of(m.self)) + " thaws without a permit and a committed decision");
+        c.thaw_resources(m);
     }
     void operator()(effect::RevertConfiguration const& e) const { c.revert(m, e); }
     void operator()(effect::CommandUpdate const& e) const { c.command_update(m, e); }

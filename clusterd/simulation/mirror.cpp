@@ -41,10 +41,11 @@ void Cluster::use_mirror(NodeIndex n, std::string const& name, std::uint64_t ser
     if (mirror.serial != serial) return;
     Random& r = mirror.random;
     after(r.between(20, 300) * ms, [this, n, name, serial] { use_mirror(n, name, serial); });
+    if (found->second.frozen) return;
     if (!conditions.comes_back && r.chance(0.003)) mirror.cut_until = now + r.between(10, 30'000) * ms;  // DRBD's own link
     auto &mine = mirror.copy[at(n)], &theirs = mirror.copy[at(other(n))];
     auto const ask = [&](bool on, std::string to) {
-        Command c{"mirror" + std::to_string(++mirror.asks), Verb::outdate, drbd, std::move(to)};
+        Command c{drbd + "-mark" + std::to_string(++mirror.asks), Verb::outdate, drbd, std::move(to)};
         c.on = on;
         if (on) mirror.asked = c.id;
         after(r.between(0, 400) * ms, [this, n, c] { command(n, c); });

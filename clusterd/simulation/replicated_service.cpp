@@ -40,7 +40,7 @@ void ReplicatedService::replicate(NodeIndex replica_node) {
     SimulatedServer& primary = servers[at(other(replica_node))];
     bool const paused = cluster_.machine(NodeIndex::a).paused || cluster_.machine(NodeIndex::b).paused;
     bool const connected = replica.role == CopyRole::replica && replica.following && primary.role == CopyRole::primary &&
-                           cluster_.now >= cut_until && !paused;
+                           cluster_.now >= cut_until && !paused && !running(other(replica_node)).frozen;
     if (connected) check_overwrite(replica_node);
     if (connected && !replica.is_prefix_of(primary)) {
         if (behaviour.resynchronises_itself) {
@@ -61,7 +61,8 @@ void ReplicatedService::replicate(NodeIndex replica_node) {
 }
 
 bool ReplicatedService::is_reachable(NodeIndex node) const {
-    return servers[at(node)].role == CopyRole::primary && cluster_.permitted(node) && !cluster_.stale(node);
+    if (servers[at(node)].role != CopyRole::primary || cluster_.machine(node).running.at(name_).frozen) return false;
+    return cluster_.permitted(node) && !cluster_.stale(node);
 }
 
 bool ReplicatedService::has_bounded_loss() const {

@@ -13,6 +13,7 @@ namespace clusterd::sim {
 bool Cluster::active(NodeIndex n, std::string const& resource) const {
     Machine const& m = machine(n);
     auto const found = m.running.find(resource);
+    if (found != m.running.end() && found->second.frozen) return false;
     // What waits for a fence must be safe from whatever a machine does that has power, in whatever state its processes or its clock are.
     if (m.powered && found != m.running.end() && waits_for_fence(*found->second.spec)) return found->second.truth != Truth::off;
     if (found != m.running.end() && found->second.spec->traits.replicated && !permitted(n)) return false;  // the gate covers its port
@@ -34,12 +35,16 @@ void Cluster::set_truth(Machine& m, Running& r, Truth truth) {
     if (r.truth == Truth::on && conditions.nothing_may_stop)
         throw Violation("6", std::string(name_of(m.self)) + " takes " + r.spec->name + " offline, though nothing asked for it but " + conditions.only_fault);
     r.truth = truth;
+    if (std::exchange(r.frozen, false) && copied.contains(r.spec->name)) copied.at(r.spec->name)->emergency_stop(m.self);
+    if ((truth == Truth::starting || truth == Truth::on) && !may_be_on_both(*r.spec)) note_start_for_frozen_peer(m, r.spec->name);
     if (r.spec->traits.replicated && truth != Truth::on) services.at(r.spec->name)->armed_server_killed(m.self);
     if (truth != Truth::off && truth != Truth::dying) check_two_owners(r.spec->name);
     if (truth == Truth::on && r.spec->traits.mirrored) promote(m, r);
 }
 
 void Cluster::everything_off(Machine& m, bool addresses_too) {
+    m.may_freeze.clear();
+    m.frozen_since = forever;
     for (auto& [name, r] : m.running) {
         ++r.serial;
         r.busy = false;
@@ -94,6 +99,10 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
     if (std::exchange(r.gate_shut, false)) check_two_owners(r.spec->name);  // a start opens it, and so may what a probe finds
     std::uint64_t const serial = ++r.serial;
     std::string const& name = r.spec->name;
+    if (r.frozen) {  // The guard refuses what the driver asks, and reports a stop soon.
+        r.busy = false;
+        return;
+    }
     if (r.spec->traits.replicated && !m.emergency) {
         r.current = q;
         return services.at(name)->act(m, r, q);

@@ -48,6 +48,8 @@ void Cluster::watch_slot(Machine& m, Slot const& s) {
     if (s.state == Role::alone && m.resume.role == Role::seeking && disk.slot[1 - at(m.self)].state == Role::alone) probe("two claims at once");
     if (s.state == Role::seeking && m.terms.alone > s.alone_term) probe("the less fit node waits with its term stored");
     if (s.state == Role::alone && m.resume.role == Role::joined) probe("late alone after joining");
+    if (s.stopped_term > 0 && std::ranges::any_of(m.running, [](auto const& each) { return each.second.frozen; }))
+        throw Violation("freeze", std::string(name_of(m.self)) + " writes the stop mark while it has frozen resources");
     if (s.stopped_term > 0) probe("stop mark written");
 }
 

@@ -1,7 +1,7 @@
 // See decision.hpp. Layout: "CDEC" u8 version, then the fields in the order of core/model/decision.hpp; lists with a u32 count.
 // Version 2 has the resources that make way and the groups in maintenance behind it all, version 3 the configuration's origin and what
 // comes back unless it is confirmed behind these, version 4 the copies of mirrored disks that are old, version 5 the copies of replicated resources; without any of it, the lower version is written,
-// which an older clusterd reads. Version 6 adds a change of the timing, the links or the third vote that is in progress.
+// which an older clusterd reads. Version 6 adds a change of the timing, the links or the third vote that is in progress, and version 7 the last node's watched disk.
 #include "clusterd/wire/decision.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
@@ -15,7 +15,7 @@ namespace clusterd {
 namespace {
 
 constexpr std::string_view magic = "CDEC";
-constexpr std::uint8_t version = 1, version_more = 2, version_origin = 3, version_copies = 4, version_replicas = 5, version_transition = 6;
+constexpr std::uint8_t version = 1, version_more = 2, version_origin = 3, version_copies = 4, version_replicas = 5, version_transition = 6, version_last_node = 7;
 
 constexpr std::size_t least_group = 28;  // bytes: an empty name, four of one byte each, and five empty lists or texts
 
@@ -120,13 +120,14 @@ GroupDecision read_group(wire::Reader& r) {
 std::string encode(Decision const& d, std::map<std::string, GroupDecision> const& groups) {
     wire::Writer w;
     w.raw(magic);
-    auto const& [id, cluster, stores, all_groups, making_way, paused, losses, origin, unconfirmed, old_copies, copies, transition, config] = d;
+    auto const& [id, cluster, stores, all_groups, making_way, paused, losses, origin, unconfirmed, old_copies, copies, transition, watched_disk, config] = d;
     (void)all_groups;
     auto const maintained = static_cast<std::size_t>(std::count_if(groups.begin(), groups.end(), [](auto const& g) { return g.second.maintenance_until != 0; }));
-    bool const has_copies = !old_copies.empty() || !copies.empty() || transition.in_progress();
+    bool const has_transition = transition.in_progress() || watched_disk != 0;
+    bool const has_copies = !old_copies.empty() || !copies.empty() || has_transition;
     bool const has_origin = has_copies || origin != ConfigOrigin{} || unconfirmed != Unconfirmed{};
     bool const more = has_origin || !making_way.empty() || maintained != 0;
-    w.u8(transition.in_progress() ? version_transition : !copies.empty() ? version_replicas : has_copies ? version_copies : has_origin ? version_origin : more ? version_more : version);
+    w.u8(watched_disk != 0 ? version_last_node : has_transition ? version_transition : !copies.empty() ? version_replicas : has_copies ? version_copies : has_origin ? version_origin : more ? version_more : version);
     w.decision_id(id);
     w.bytes(cluster);
     for (StoreId const store : stores) w.u64(store);
@@ -156,10 +157,11 @@ std::string encode(Decision const& d, std::map<std::string, GroupDecision> const
     if (!has_copies) return w.take();
     w.count(old_copies.size());
     for (auto const& [mirror, old] : old_copies) w.string(mirror), w.enumeration(old.node), w.i64(old.since_wall_ms), w.string(old.mark);
-    if (copies.empty() && !transition.in_progress()) return w.take();
+    if (copies.empty() && !has_transition) return w.take();
     w.count(copies.size());
     for (auto const& [resource, record] : copies) w.string(resource), wire::write_copy(w, record);
-    if (transition.in_progress()) wire::write_transition(w, transition);
+    if (has_transition) wire::write_transition(w, transition);
+    if (watched_disk != 0) w.u64(watched_disk);
     return w.take();
 }
 
@@ -200,10 +202,10 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
     wire::Reader r(bytes);
     if (r.raw(magic.size()) != magic) return Error{"the cluster state can't be read: the data has no valid header"};
     std::uint8_t const v = r.u8();
-    if (v > version_transition) return error_of(reasons::newer_format("the decision", int{v}, int{version_transition}));
+    if (v > version_last_node) return error_of(reasons::newer_format("the decision", int{v}, int{version_last_node}));
     if (r.ok() && v < version)
         return Error{"the cluster state can't be read: the format is version " + std::to_string(v) + ", this program knows versions up to " +
-                     std::to_string(version_transition) + "; install the same clusterd on both nodes"};
+                     std::to_string(version_last_node) + "; install the same clusterd on both nodes"};
     DecodedDecision out;
     Decision& d = out.decision;
     d.id = r.decision_id();
@@ -248,6 +250,7 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
     if (v >= version_replicas)
         for (std::size_t n = r.count(wire::max_groups, 28); n > 0 && r.ok(); --n) wire::read_copy(r, d.copies[r.string(wire::max_name)]);
     if (v >= version_transition) d.transition = wire::read_transition(r);
+    if (v >= version_last_node) d.watched_disk = r.u64();
     if (auto const end = r.finish("the cluster state"); !end) return Error{end.error()};
     return out;
 }

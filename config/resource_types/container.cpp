@@ -93,6 +93,7 @@ TypeInfo container_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<container name="web" engine="podman" image="localhost/web:1" options="--network host"/>)",
+        .traits = {.may_freeze = true},
         .max_per_node = most_containers,
         .runs_program = true,
         .may_use_storage = true,

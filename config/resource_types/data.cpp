@@ -266,6 +266,7 @@ TypeInfo data_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<data name="mosquitto-data" path="/var/lib/mosquitto" storage="copy"/>)",
+        .traits = {.may_freeze = true},
         .has_settings = true,
         .mounts = true,
         .stop_is_verifiable = [](ResourceSpec const& /*data*/) { return true; },

@@ -33,6 +33,7 @@ TypeInfo dummy_type() {
         .description = "a resource that does nothing, for experiments and tests; the resource can simulate delays and failures",
         .attributes = std::move(attributes),
         .example = R"(<dummy name="one" start-delay="200ms"/>)",
+        .traits = {.may_freeze = true},
         .stop_is_verifiable = [](ResourceSpec const& dummy) { return !dummy.attributes.contains("state-file"); },
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
     };

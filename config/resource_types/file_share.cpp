@@ -60,7 +60,11 @@ bool share_depends_on_its_storage(GroupSpec const& group, ResourceSpec const& sh
 }
 
 void validate_share_dependencies(Spec& spec, Validation& file) {
-    for (GroupSpec const& group : spec.groups) {
+    for (GroupSpec& group : spec.groups) {
+        for (ResourceSpec& share :
+             group.resources)  // The kernel may serve it, and an NFS server that is thawed has no grace period.
+            if (share.type == "file-share" && share.attributes.contains("protocol") && share.attributes.at("protocol") != "smb")
+                share.traits.may_freeze = false;
         bool const has_address = std::any_of(group.resources.begin(), group.resources.end(), [](ResourceSpec const& other) {
             return other.traits.floating_address || other.type == "ocf";
         });
@@ -151,7 +155,7 @@ TypeInfo file_share_type() {
                    R"(depends="data files-ip"/>)"
                    "\n"
                    R"(<ip-address name="files-ip" address="10.0.0.100/24" interface="eth0"/>)",
-        .traits = {.shares_data = true},
+        .traits = {.shares_data = true, .may_freeze = true},
         .repairable = true,
         .may_use_storage = true,
         .may_be_provided = true,

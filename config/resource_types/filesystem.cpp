@@ -182,7 +182,7 @@ TypeInfo filesystem_type() {
         .attributes = std::move(attributes),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"
                    R"(protection="permit"/>)",
-        .traits = {.on_shared_disk = true},
+        .traits = {.on_shared_disk = true, .may_freeze = true},
         .max_per_node = config_max_filesystems,
         .may_use_storage = true,
         .may_be_provided = true,

@@ -100,7 +100,7 @@ TypeInfo ip_address_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>)",
-        .traits = {.floating_address = true, .leads_clients_here = true},
+        .traits = {.floating_address = true, .leads_clients_here = true, .may_freeze = true},
         .repairable = true,
         .may_differ_per_node = true,
         .max_per_node = config_max_addresses,

@@ -68,7 +68,7 @@ TypeInfo mariadb_type() {
         .needs_root = true,
         .attributes = with_replication_attributes(std::move(attributes), "no"),
         .example = R"(<mariadb name="db" password-file="/etc/clusterd/secrets/mariadb"/>)",
-        .traits = {.replicated = true},
+        .traits = {.replicated = true, .may_freeze = true},
         .validate = validate_mariadb,
     };
 }

@@ -27,7 +27,7 @@ TypeInfo mirror_type() {
         .example = R"(<mirror name="web-disk" drbd="r0"/>)"
                    "\n"
                    R"(<filesystem name="web-data" device="/dev/drbd0" mount="/srv/web" type="ext4" depends="web-disk"/>)",
-        .traits = {.mirrored = true},
+        .traits = {.mirrored = true, .may_freeze = true},
         .may_be_provided = true,
         .server_units = {"drbd.service"},
     };

@@ -118,7 +118,7 @@ TypeInfo network_name_type() {
                    "\n"
                    R"(<network-name name="web-name" dns-name="www.example.com" server="10.0.0.53" )"
                    R"(key-file="/etc/clusterd/dns.key" depends="web-ip"/>)",
-        .traits = {.leads_clients_here = true},
+        .traits = {.leads_clients_here = true, .may_freeze = true},
         .registers_name = true,
         .server_units = {"named.service"},
         .validate = validate_update_signature,

@@ -48,6 +48,7 @@ TypeInfo process_type() {
             "a foreground process that clusterd starts and supervises; clusterd detects immediately when the process exits",
         .attributes = std::move(attributes),
         .example = R"(<process name="web-server" command="/usr/sbin/nginx -g 'daemon off;'" stop-signal="QUIT" ready="tcp:80"/>)",
+        .traits = {.may_freeze = true},
         .runs_program = true,
         .is_server = true,
         .may_use_storage = true,

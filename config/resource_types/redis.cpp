@@ -131,7 +131,7 @@ TypeInfo redis_type() {
         .attributes = with_replication_attributes(std::move(attributes), "auto"),
         .example = R"(<redis name="cache" data="/var/lib/redis" config="/etc/redis/redis.conf" )"
                    R"(password-file="/etc/clusterd/secrets/redis"/>)",
-        .traits = {.replicated = true, .acknowledges_early = true},
+        .traits = {.replicated = true, .acknowledges_early = true, .may_freeze = true},
         .validate = validate_redis,
         .validate_file = validate_redis_cluster,
         .advise = advise_on_redis,

@@ -121,7 +121,7 @@ TypeInfo route_type() {
                    "\n"
                    R"(<route name="to-branch" destination="10.1.0.0/16" gateway="10.0.0.254" interface="eth0" )"
                    R"(source="10.0.0.100" depends="web-ip"/>)",
-        .traits = {.leads_clients_here = true},
+        .traits = {.leads_clients_here = true, .may_freeze = true},
         .repairable = true,
         .may_differ_per_node = true,
         .may_be_provided = true,

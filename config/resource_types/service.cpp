@@ -42,6 +42,7 @@ TypeInfo service_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<service name="web-server" unit="nginx.service"/>)",
+        .traits = {.may_freeze = true},
         .max_per_node = config_max_services,
         .runs_program = true,
         .is_server = true,

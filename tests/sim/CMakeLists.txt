@@ -1,5 +1,5 @@
 # Scripts and random scenarios for the simulated pair (clusterd/simulation), shared with traces and pairs; and the simulator that runs them from seeds.
-unity_sources(sources sim_cluster configurations.cpp draw.cpp finishing.cpp live_changes.cpp liveness.cpp ordinary_days.cpp replicated.cpp run.cpp script.cpp service_faults.cpp tiebreakers.cpp trace.cpp)
+unity_sources(sources sim_cluster configurations.cpp draw.cpp finishing.cpp live_changes.cpp liveness.cpp ordinary_days.cpp replicated.cpp ride_through.cpp run.cpp script.cpp service_faults.cpp tiebreakers.cpp trace.cpp)
 add_library(sim_cluster STATIC ${sources})
 target_include_directories(sim_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(sim_cluster PUBLIC simulation)
@@ -29,9 +29,10 @@ if(NOT CLUSTERD_SANITIZE)
   add_test(NAME sim/clean-up COMMAND nice -n 10 $<TARGET_FILE:sim_run> --from 900000000000 --seeds 100 --minutes 4 --no-probes)
   add_test(NAME sim/ultra COMMAND nice -n 10 $<TARGET_FILE:sim_run> --from 600000000000 --seeds 15 --minutes 0.5 --no-probes)
   add_test(NAME sim/rests COMMAND nice -n 10 $<TARGET_FILE:sim_run> --from 910000000000 --seeds 60 --minutes 2 --no-probes)
+  add_test(NAME sim/ride-through COMMAND nice -n 10 $<TARGET_FILE:sim_run> --from 950000000000 --seeds 100 --minutes 3 --no-probes)
   # In this seed, a node changes its quorum disk while a cycle hangs.
   add_test(NAME sim/hung-cycle COMMAND sim_run --from 1147846114 --seeds 1 --minutes 10 --no-probes)
-  set_tests_properties(sim/hung-cycle sim/rests sim/live-changes sim/clean-up sim/ultra PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim/hung-cycle sim/ride-through sim/rests sim/live-changes sim/clean-up sim/ultra PROPERTIES LABELS sim TIMEOUT 900)
 endif()
 add_test(NAME sim/seeds COMMAND sim_run --replay ${PROJECT_SOURCE_DIR}/tests/traces/seeds)
 set_tests_properties(sim/seeds PROPERTIES LABELS traces TIMEOUT 300)

@@ -2,6 +2,7 @@
 #include "tests/sim/finishing.hpp"
 #include "tests/sim/live_changes.hpp"
 #include "tests/sim/ordinary_days.hpp"
+#include "tests/sim/ride_through.hpp"
 #include "tests/hand_built_types.hpp"
 
 namespace clusterd::sim {
@@ -460,6 +461,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     draw_mute(s);
     if (with_ordinary_days) add_ordinary_days(s);
     add_finishing(s);
+    add_ride_through(s);
     return s;
 }
 

@@ -2,6 +2,7 @@
 #include "tests/sim/liveness.hpp"
 
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/last_node.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
@@ -117,6 +118,12 @@ bool serviceable(Cluster const& c, Scenario const& s) {
     if (NodeIndex const well = s.rest.mute == 0 ? NodeIndex::b : NodeIndex::a; s.rest.mute >= 0) return sound && disk_counts(c) && counts(well) && knows_it(well);
     if (s.rest.only_heartbeats && !needs_no_other(c, NodeIndex::a) && !needs_no_other(c, NodeIndex::b)) return sound && disk_counts(c) && counts(NodeIndex::a) && counts(NodeIndex::b);
     if (all_well) return true;
+    for (auto n : {NodeIndex::a, NodeIndex::b}) {
+        Machine const& m = c.machine(n);
+        if (!m.stored || !takes_vote_of(*m.stored, other(n)) || linked) continue;
+        bool const reaches_disk = s.rest.disk[clusterd::at(n)] && c.disk_usable(n) && std::max(m.stored->watched_disk, m.stored->stores[2]) == c.disk.id;
+        if (!s.rest.up[clusterd::at(n)] || !(reaches_disk || (m.stored->watched_disk != 0 && m.has_resume && m.resume.had_quorum != 0))) return false;
+    }
     for (auto n : {NodeIndex::a, NodeIndex::b})
         if (needs_no_other(c, n)) return linked || s.rest.up[clusterd::at(n)];
     if (!c.spec().quorum_disk) return linked;
@@ -214,6 +221,8 @@ void check_liveness(Cluster& c, Scenario const& s) {
         if (std::exchange(came_back, c.memory.came_back) != c.memory.came_back) from = c.now;
         if (why = missing(c, s); why.empty() && c.now > from + bound / 2) break;
     }
+    // The last node may have begun to give the votes back just as it lost both the peer and the disk.
+    if (!why.empty() && c.spec().defaults >= Defaults::v0_7 && !serviceable(c, s)) return c.probe("liveness not asked: too little is left");
     if (!why.empty()) {
         for (auto n : {NodeIndex::a, NodeIndex::b}) c.note(c.describe(n));
         c.note(c.describe_disk());

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/simulation/copied_files.hpp"
 #include "tests/hand_built_types.hpp"
+#include "tests/sim/ride_through.hpp"
 
 namespace clusterd::sim {
 namespace {
@@ -23,10 +24,14 @@ ResourceSpec replicated_address(std::string const& name) {
     return address;
 }
 
+ConfigPtr with_defaults_of(std::uint64_t seed, ConfigPtr const& config) {
+    return seed >= first_ride_seed ? with_ride_through(*config, false) : config;
+}
+
 class RandomReplicatedRun {
 public:
     RandomReplicatedRun(std::uint64_t seed, BrokenPromise broken, OtherData data)
-        : random_(seed ^ 0x5eed), data_(data), pair_(with_other_data(draw_config(), data), seed) {
+        : random_(seed ^ 0x5eed), data_(data), pair_(with_defaults_of(seed, with_other_data(draw_config(), data)), seed) {
         ServerBehaviour& servers = pair_.service.behaviour;
         servers.broken = broken;
         servers.id_survives_crash = random_.chance(0.7);
@@ -52,7 +57,7 @@ public:
             pair_.run_until([this] { return pair_.is_in_sync(); });
             while (pair_.cluster.now < 60'000 * ms) {
                 if (data_ != OtherData::none && random_.chance(0.5)) disturb_other_data();
-                if (pair_.cluster.setup.seed >= first_seed_with_ill_storage && random_.chance(0.15)) disturb_storage();
+                if (has_feature(first_seed_with_ill_storage) && random_.chance(0.15)) disturb_storage();
                 inject_fault();
                 if (restores() && random_.chance(0.3)) handle_a_copy();
                 pair_.run(random_.between(0, longest_pause_));
@@ -127,6 +132,10 @@ private:
             case Fault::clean_stop:
                 return cluster.leave(node);
             case Fault::quorum_loss:
+                if (cluster.setup.seed >= first_ride_seed && random_.chance(0.7)) {
+                    cluster.disk_fails(other(node), true);
+                    cluster.after(lasts, [&cluster, node] { cluster.disk_fails(other(node), false); });
+                }
                 cluster.disk_fails(node, true);
                 cluster.after(lasts, [&cluster, node] { cluster.disk_fails(node, false); });
                 [[fallthrough]];
@@ -167,7 +176,8 @@ private:
                (pair_.cluster.active(NodeIndex::a, storage) || pair_.cluster.active(NodeIndex::b, storage));
     }
 
-    bool restores() const { return pair_.cluster.setup.seed >= first_seed_with_restores; }
+    bool has_feature(std::uint64_t first_seed) const { return pair_.cluster.setup.seed % first_ride_seed >= first_seed; }
+    bool restores() const { return has_feature(first_seed_with_restores); }
 
     void give_copy_command(Verb verb, NodeIndex node) {
         if (verb == Verb::use) pair_.service.accept_loss();

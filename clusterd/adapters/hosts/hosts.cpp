@@ -663,6 +663,10 @@ void Hosts::host_gone(std::string const& name) {
     if (it != impl_->connections.end()) it->second->look_if_gone();
 }
 
+void Hosts::forget_states(std::vector<std::string> const& resources) {
+    for (std::string const& name : resources)
+        if (auto const it = impl_->resources.find(name); it != impl_->resources.end()) it->second.known.reset();
+}
 void Hosts::emergency_stopped() {
     for (auto const& [name, connection] : impl_->connections) connection->end_pause();
 }

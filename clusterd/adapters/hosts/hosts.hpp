@@ -82,6 +82,8 @@ public:
     void host_gone(std::string const& name);  // GuardEvent
     // An emergency stop kills the hosts. Unlike after a crash, the new hosts must start without a delay.
     void emergency_stopped();
+    // No new host probes these by itself, because they are frozen. The core orders that when it has thawed them.
+    void forget_states(std::vector<std::string> const& resources);
 
     struct HostState {
         std::string name;

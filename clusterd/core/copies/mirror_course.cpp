@@ -22,10 +22,17 @@ bool takes_turn(Instant& last, Instant now, Duration pause = mirror_step_pause) 
     return true;
 }
 
+// DRBD would not let the peer become the primary beside a connected one.
+MirrorSteps step_while_frozen(Instant now, MirrorSight const& sight, Instant& last_step) {
+    bool const could_block = sight.is_primary && !sight.stands_alone;
+    return could_block && takes_turn(last_step, now) ? MirrorSteps{MirrorAct::disconnect} : MirrorSteps{};
+}
+
 }  // namespace
 
 MirrorSteps MirrorCourse::next(Instant now, MirrorSight const& sight, MirrorFacts const& facts) {
     observe(now, sight, facts);
+    if (facts.is_frozen) return step_while_frozen(now, sight, last_suspension_);
     if (suspended_since_ != forever && facts.users_are_killed) {
         if (!takes_turn(last_act_, now)) return {};
         return {was_mirrored_ && facts.peers_mark.empty() ? MirrorAct::release_with_proof : MirrorAct::release};

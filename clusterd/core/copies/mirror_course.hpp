@@ -4,6 +4,7 @@
 // * Suspended writes continue only under a mark that was committed after the suspension, or when nobody is left to acknowledge
 // them.
 // * A primary that is neither mirrored nor covered by a mark is suspended.
+// * The half of a frozen group is disconnected, and is neither resumed nor released.
 // * A mark is withdrawn only if the halves were seen to be mirrored after that mark was known.
 // * A half's changes are discarded only under a committed mark against it, and with its record that none was acknowledged.
 #pragma once
@@ -63,6 +64,7 @@ struct MirrorFacts {
     bool has_peer = false;          // Through the sync channel.
     bool link_is_silent = false;    // No heartbeat has crossed the mirror's link for the `suspect` time.
     bool users_are_killed = false;  // An emergency stop has killed every user of the mirror, and cannot finish.
+    bool is_frozen = false;         // Its group is frozen on this node.
     bool is_in_maintenance = false;
     bool gives_up_slow_standby = false;
     Duration suspect = {}, permit = {};

@@ -100,6 +100,7 @@ bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects&
                                    obstacle_from_own_fault(situation_of(control, now, rights, round)));
     storage_.advance(now, rights, round.decision);
     for (auto& [name, control] : controls_) {
+        if (reconciler_.is_frozen(name)) continue;
         if (reconciler_.start_is_due(name) && !obstacle_of(control.state()).empty()) {
             reconciler_.block_held_start(now, name, obstacle_of(control.state()));
             changed = true;

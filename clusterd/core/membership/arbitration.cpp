@@ -47,7 +47,7 @@ void Membership::start_cycle_if_due(Now now, Effects& out) {
         f.mine = next_slot(now);
         break;
     case Role::alone:
-        if (!forced_ && !disk_is_a_vote()) return;  // another disk answers in its place: the permit runs out
+        if (!forced_ && !disk_is_a_vote() && !watches_disk()) return;  // another disk answers in its place: the permit runs out
         f.mine = next_slot(now);
         f.mine.state = Role::alone;
         break;
@@ -163,6 +163,7 @@ void Membership::on_cycle(Now now, event::CycleDone const& done, Effects& out) {
         disk_.note_seed(f.mine);
     } else if (f.stint == stint_) {  // else it was started in another role: it changes nothing
         note_peer_slot(now, done.peer);
+        note_return_of_disk(now);
         looked_ = now.mono;
         if (role_ == Role::alone) decide_alone(now, done, out);
         else if (role_ == Role::seeking && f.step == Step::two) decide_step_two(now, done, out);
@@ -184,6 +185,7 @@ void Membership::decide_step_one(Now now, event::CycleDone const& done) {
     if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) return;
     if (!may_claim() || terms_.accepting() != 0) return;
     terms_.choose_claim(self_.node);  // stored while it waits, so that step 2 costs no fsync
+    if (lets_frozen_peer_win(now)) return;
     // A peer that lives has begun its cycles by now, and waiting for a dead one would only use up the permit of what runs here.
     Duration const longest_peer_delay = 4 * around.timing.heartbeat + 2 * disk_.last_latency();
     bool const waits_in_vain = around.unfit && around.anything_online && done.started >= peer_slot_seen_ + longest_peer_delay;
@@ -213,7 +215,7 @@ void Membership::decide_step_two(Now now, event::CycleDone const& done, Effects&
 }
 
 void Membership::decide_alone(Now now, event::CycleDone const& done, Effects& out) {
-    if (peer_slot_.alone_term > terms_.alone()) {
+    if (peer_slot_.alone_term > terms_.alone() && !is_last_node()) {
         void_permit(out);
         out.push_back(effect::EmergencyStop{text_of(reasons::peer_claimed_quorum_disk())});
         seek(now, ReasonCode::peer_claimed_quorum_disk);
@@ -253,6 +255,7 @@ bool Membership::nobody_else_can_run(Now now) const {
     if (disk_.ok() && std::max(disk_.own_slot().newest, disk_.peer_slot().newest) > around.newest) return false;
     if (peer_heard(now)) return peer().role == Role::seeking && (peer().newest <= around.newest || peer_is_of_another_cluster());
     if (now.mono - std::max(peer_view_.heard_at(), began_) < around.timing.suspect) return false;
+    if (is_last_node() && (had_quorum_ || !disk_answers(now) || !watches_disk())) return had_quorum_;
     if (self_.has_disk && !disk_.was_read()) return now.mono - began_ >= P();
     if (!disk_answers(now)) return true;
     // Who was forced to go on without this node may live by the disk.
@@ -268,6 +271,7 @@ void Membership::go_on_by_itself(Now now, Effects& out) {
         become_alone(now, by_gateway ? gateway_.answered() : now.mono, out);
         forced_ = std::exchange(forcing_, false);
         because_ = forced_ ? ReasonCode::forced_by_operator : ReasonCode::holds_only_vote;
+        if (!forced_ && is_last_node()) because_ = ReasonCode::is_last_node;
         if (!forced_ && !only_vote()) because_ = by_gateway ? ReasonCode::reached_gateway : ReasonCode::peer_confirmed_off;
         if (by_gateway) tiebreaker_.note_gateway_vote();
     }

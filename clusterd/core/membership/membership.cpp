@@ -28,6 +28,7 @@ Membership::Membership(Self self, Terms stored, ResumeState const& resume, Now n
     if (newest_echoed_ > long_ago) (void)peer_view_.clock().stood_still({r_last_, long_ago, peer().sent, newest_echoed_}, {}, around.timing.rho_permille);
     disk_.restore_beat(resume.beat);
     because_ = ReasonCode::worker_resumed;
+    had_quorum_ = resume.had_quorum != 0;
     if (role_ == Role::alone) {
         alone_since_ = now.mono;
         forced_ = resume.forced;
@@ -79,7 +80,7 @@ bool Membership::disk_is_a_vote() const {
 }
 
 // May this node enter step 2? A blank store is no vote, but at the very first start, when there is nothing to forget.
-bool Membership::may_claim() const { return (listed() || no_cluster_yet()) && disk_is_a_vote() && around.can_start && !abstains_; }
+bool Membership::may_claim() const { return (listed() || no_cluster_yet()) && disk_is_a_vote() && around.can_start && !abstains_ && has_vetted_disk(); }
 
 // Who waits in step 1: fewer networks well, then fewer groups online, then the lower id. Never a rule of safety.
 bool Membership::less_fit() const {
@@ -206,6 +207,7 @@ void Membership::seek(Now now, ReasonCode because) {
 void Membership::become_alone(Now now, Instant started, Effects& out) {
     role_ = Role::alone;
     because_ = ReasonCode::won_quorum_disk;
+    had_quorum_ = true;
     ++stint_;
     terms_.enter_alone();
     takeover_slot_seen_ = peer_slot_seen_;
@@ -222,6 +224,7 @@ void Membership::become_joined(Now now, Term term, ReasonCode because) {
     because_ = because;
     ++stint_;
     terms_.enter_joined(term);
+    had_quorum_ = true;
     tiebreaker_.note_joined();
     gateway_.forget_rounds();
     joined_with_ = peer_view_.incarnation();
@@ -403,6 +406,7 @@ void Membership::persisted(Now now, Terms const& durable, Duration took, Effects
 void Membership::advance(Now now, Effects& out) {
     lapse(now);
     accept_when_durable(now, out);
+    follow_later_decisions(now, out);
     keep_permit_without_peer(now, out);
     go_on_by_itself(now, out);
     make_offer_if_due(now);
@@ -435,7 +439,7 @@ Instant Membership::next_wakeup(Now now) const {
     case Role::alone:
         earlier(permit_end_);
         if (takeover_at() != forever && takeover_at() >= now.mono) earlier(takeover_at() + Duration{1});
-        if (disk_free && !disk_.must_read() && (forced_ || disk_is_a_vote())) earlier(next_cycle_);
+        if (disk_free && !disk_.must_read() && (forced_ || disk_is_a_vote() || watches_disk())) earlier(next_cycle_);
         break;
     case Role::seeking: {
         bool const waits_for_store = terms_.accepting() != 0 || (step_ == Step::two && terms_.claim() > terms_.foreign() && terms_.durable().alone < terms_.claim());
@@ -469,6 +473,7 @@ ResumeState Membership::resume(Now) const {
     r.newest = around.newest;
     r.joined_with = joined_with_;
     r.tiebreak = tiebreaker_.memory();
+    r.had_quorum = had_quorum_ ? 1 : 0;
     return r;
 }
 

@@ -54,6 +54,10 @@ public:
         bool unfit = false;              // It is seeking, and can serve less than the peer could (node/serving_ability.hpp).
         Tiebreaker::Facts tiebreak;
         bool may_rest = false;           // See allows_rests().
+        StoreId watched_disk = 0;        // Of the newest decision stored.
+        // The peer's slot may name a decision up to this one: it is known to leave this node its vote.
+        DecisionId vetted{UINT64_MAX, 0};
+        bool peer_may_be_frozen = false; // It owns a group that it would freeze at the end of its permit.
     };
 
     Membership(Self self, Terms stored, Now now);
@@ -92,6 +96,10 @@ public:
     bool forced() const { return forced_; }
     // The other node left cleanly and gave its vote back, and no disk has one: what is stored here is all that counts.
     bool only_vote() const { return listed() && around.newest.exists() && around.listed[at(other(self_.node))] == 0 && around.listed[at(Voter::quorum_disk)] == 0; }
+    // It has the only vote because the peer's data is outdated (ride_through.cpp).
+    bool is_last_node() const { return only_vote() && around.watched_disk != 0; }
+    // The disk has no vote, but the last node keeps its slot and its decisions there for the peer.
+    bool watches_disk() const { return is_last_node() && disk_.id() == around.watched_disk; }
     // Alone, with a permit that no disk gives.
     bool by_itself() const { return role_ == Role::alone && (forced_ || only_vote() || tiebreaker_.peer_off() || on_gateway_vote()); }
     // The quorum disk is another one from now on: it is read before anything is written to it.
@@ -130,6 +138,7 @@ public:
     Heartbeat const* deaf_peer(Now now) const;  // Its newest heartbeat, or null unless the links work only towards this node.
 
     // ---- answers
+    NodeIndex self() const { return self_.node; }
     Role role() const { return role_; }
     // joined or alone: the term. Seeking: 0.
     Term term() const { return role_ == Role::joined ? terms_.joined() : role_ == Role::alone ? terms_.alone() : 0; }
@@ -247,6 +256,10 @@ private:
     void go_on_by_itself(Now now, Effects& out);
     void end_force_if_carried(event::CycleDone const& done);
     bool nobody_else_can_run(Now now) const;
+    void follow_later_decisions(Now now, Effects& out);
+    bool has_vetted_disk() const { return disk_.peer_slot().newest <= std::max(around.newest, around.vetted); }
+    void note_return_of_disk(Now now);
+    bool lets_frozen_peer_win(Now now) const;
     bool can_be_joined_again() const;
     bool outlasts_kill(Now now) const { return permit_end_ > now.mono + around.timing.kill; }
     void keep_permit_without_peer(Now now, Effects& out);
@@ -274,6 +287,7 @@ private:
     ReasonCode because_;
     bool abstains_ = false, hands_down_ = false;
     bool forcing_ = false, forced_ = false;  // ordered; and done
+    bool had_quorum_ = false;                // This incarnation was joined or alone, and has seen no later decision than its own since.
 
     // permit and last signs of life
     Instant permit_end_ = long_ago;
@@ -298,6 +312,7 @@ private:
     Step step_ = Step::one;
     Flight flight_;
     Instant looked_ = long_ago;  // when the last cycle of this stint told how the disk is
+    Instant yields_until_ = long_ago;  // See lets_frozen_peer_win().
     std::uint64_t next_id_ = 1;
     std::uint64_t read_id_ = 0;
     Instant disk_since_ = long_ago;

@@ -34,7 +34,7 @@ bool Membership::peer_decided_apart() const {
 }
 
 void Membership::leave_peer(Now now) {
-    if (role_ != Role::joined || !disk_votes() || !can_be_alone(now) || !may_claim()) return;
+    if (role_ != Role::joined || (!is_last_node() && (!disk_votes() || !can_be_alone(now) || !may_claim()))) return;
     apart_until_ = now.mono + 2 * talk_patience();
     seek(now, ReasonCode::peer_delays_mark);
 }

@@ -1,6 +1,7 @@
 #include "clusterd/core/membership/replication.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/last_node.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -110,6 +111,13 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
         blocked_ = reasons::decision_unreadable(e.error);
         return;
     }
+    vetted_ = std::max(vetted_, id_of(e.newest));
+    if (stored_ && e.newest && e.newest->id > id_of(found_) && e.newest->cluster == stored_->cluster && e.newest->config->spec.defaults >= Defaults::v0_7) {
+        found_ = e.newest;
+        found_takes_vote_ = takes_vote_of(*found_, membership.self());
+    }
+    if (membership.role() == Role::seeking && stored_ && stored_->config->spec.defaults >= Defaults::v0_7) blocked_ = {};
+    if (has_lost_vote() && !membership.forced()) return;
     if (membership.role() != Role::alone || leading_ == 0 || learned_) return;
     if (e.newest && e.newest->id.term > leading_ && !membership.forced()) {  // the peer has decided since: the next cycle shows its claim, and ends this one's
         load_after_ = now.mono + disk_retry;
@@ -121,6 +129,20 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
     learned_ = true;
     new_cluster_ = !base_;
     blocked_ = {};
+}
+
+// A node learns that it has lost its vote before it claims the disk. If it has won the disk all the same, it decides nothing.
+void Replication::vet_disk(Now now, Membership& membership, Effects& out) {
+    if (has_lost_vote() && membership.role() == Role::alone && !membership.by_itself()) {
+        membership.step_down(now, ReasonCode::lost_vote_to_last_node, out);
+        out.push_back(effect::EmergencyStop{text_of(reasons::lost_vote_to_last_node())});
+    }
+    if (membership.role() != Role::seeking || !stored_ || stored_->config->spec.defaults < Defaults::v0_7) return;
+    bool const has_news = membership.peer_slot().newest > std::max(stored_->id, vetted_);
+    if (!has_news || load_id_ != 0 || now.mono < vet_after_ || !membership.disk_usable() || membership.disk().must_read()) return;
+    vet_after_ = now.mono + disk_retry;
+    load_id_ = next_disk_id_++;
+    out.push_back(effect::DiskLoadDecisions{load_id_, stored_->id});
 }
 
 void Replication::replace_base(DecisionPtr base) {
@@ -139,7 +161,7 @@ void Replication::propose(DecisionPtr decision) {
 DecisionPtr Replication::owed_to_disk(Membership const& membership) const {
     if (membership.handing_down() && membership.disk_votes()) return acting_;
     if (proposed_) return alone_ || membership.surroundings().seed_disk ? proposed_ : nullptr;
-    bool const lacks_it = alone_ && base_committed_ && membership.disk_votes() && membership.confirmed_on_disk() < base_->id;
+    bool const lacks_it = alone_ && base_committed_ && (membership.disk_votes() || membership.watches_disk()) && membership.confirmed_on_disk() < base_->id;
     return lacks_it ? base_ : nullptr;
 }
 
@@ -158,7 +180,7 @@ void Replication::on_disk_stored(Now now, event::DiskDecisionStored const& e, Me
     disk_store_id_ = 0;
     if (!e.ok) {
         disk_store_after_ = now.mono + disk_retry;
-        if (leading_ != 0 && !membership.handing_down()) blocked_ = reasons::decision_unwritable(e.error);
+        if (leading_ != 0 && !membership.handing_down() && !membership.is_last_node()) blocked_ = reasons::decision_unwritable(e.error);
         return;
     }
     blocked_ = {};
@@ -243,6 +265,7 @@ void Replication::count_what_both_have(Now now, Membership const& membership) {
 }
 
 void Replication::advance(Now now, Membership& membership, bool sync_up, Effects& out) {
+    vet_disk(now, membership, out);
     follow_membership(membership);
     if (membership.disks_seen() != disks_seen_) {
         disks_seen_ = membership.disks_seen();
@@ -251,6 +274,7 @@ void Replication::advance(Now now, Membership& membership, bool sync_up, Effects
     learn_from_follower(membership);
     if (leading_ != 0 && alone_ && !learned_ && membership.by_itself() && (load_id_ == 0 || !membership.disk_answers(now))) {
         base_ = stored_;  // nobody else stored any, or the operator was shown what the disk may know beyond it
+        if (membership.forced() && found()) base_ = found_;
         learned_ = true;
         new_cluster_ = !base_;
     }

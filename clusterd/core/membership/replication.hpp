@@ -51,6 +51,10 @@ public:
     // acting() was committed, as far as this process knows first hand: starts need that. A decision merely found in the store at
     // a start may never have been committed.
     bool confirmed() const { return confirmed_; }
+    // What the peer has decided without this node, as read from the disk. It is null unless it is newer than stored().
+    DecisionPtr found() const { return id_of(found_) > id_of(stored_) ? found_ : nullptr; }
+    bool has_lost_vote() const { return found_takes_vote_ && found(); }  // By that decision (model/last_node.hpp).
+    DecisionId vetted() const { return vetted_; }  // The newest that was read from the disk.
     Terms const& durable() const { return durable_; }
     Duration last_persist() const { return last_persist_; }
     // Something is to be stored, whether or not it is owed; and it was, since that was said (told once).
@@ -70,6 +74,7 @@ private:
     };
 
     void follow_membership(Membership& membership);
+    void vet_disk(Now now, Membership& membership, Effects& out);
     void learn_from_follower(Membership const& membership);
     void persist_what_is_owed(Now now, Membership const& membership, Effects& out);
     void commit(Now now, DecisionPtr const& d);
@@ -82,6 +87,9 @@ private:
     DecisionPtr stored_, acting_;
     Terms durable_;
     bool confirmed_ = false;
+    DecisionPtr found_;
+    DecisionId vetted_;
+    bool found_takes_vote_ = false;
 
     // storing
     std::deque<Ticket> tickets_;
@@ -111,7 +119,7 @@ private:
     std::uint64_t disks_seen_ = 0;
     DecisionId on_disk_;     // newest put into my area there, for my slot to name
     DecisionId disk_storing_;  // being put there, whatever is proposed by now
-    Instant load_after_ = long_ago, disk_store_after_ = long_ago;
+    Instant load_after_ = long_ago, vet_after_ = long_ago, disk_store_after_ = long_ago;
     DecisionId committed_now_;
     Reason blocked_;
 

@@ -98,6 +98,7 @@ enum class Cause : std::uint8_t {
     link_flapping,
     link_down,
     only_vote,
+    groups_frozen,
     group_held,
     files_outdated,
     files_failing,

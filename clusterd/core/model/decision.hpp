@@ -84,11 +84,12 @@ struct Decision {
     std::map<std::string, OldCopy> old_copies;  // by DRBD's name, which outlives any change of the configuration, or by a replicated resource's name
     std::map<std::string, CopyRecord> copies;   // by a replicated resource's name
     Transition transition;
+    StoreId watched_disk = 0;  // Set while the last node has the only vote: the disk that had the third (last_node.hpp).
     ConfigPtr config;  // on the wire and on disk by its hash
 };
 using DecisionPtr = std::shared_ptr<Decision const>;
 
-// A node left cleanly and gave its vote back: the other one needs nobody to go on, and who left can't begin without it.
+// A node left cleanly and gave its vote back, or its data is outdated: the other one needs nobody to go on, and the first can't begin without it.
 inline bool has_one_vote(Decision const& d) { return d.id.exists() && (d.stores[0] != 0) + (d.stores[1] != 0) + (d.stores[2] != 0) == 1; }
 
 inline DecisionId id_of(DecisionPtr const& d) { return d ? d->id : DecisionId{}; }

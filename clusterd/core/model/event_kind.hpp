@@ -26,6 +26,8 @@ enum class EventKind : std::uint8_t {
     fenced = 15,
     fencing_failed = 16,
     fence_device = 17,
+    frozen = 18,
+    thawed = 19,
     // who owns what
     first_start = 20,
     takeover = 21,

@@ -179,7 +179,8 @@ struct CopyCallEnded { std::string resource; std::uint64_t action = 0; bool succ
 struct ReplicaRestartOrdered { std::string resource; };  // It is ignored unless this node has the replica of a running primary.
 struct CommandGiven { Command command; };
 struct CommandAbandoned { std::string id; };  // nobody waits for it any more
-struct EmergencyStopped { bool proven = true; std::string message; };  // everything of resources has ended (or can't be proven to)
+// Everything of resources has ended (or can't be proven to), except what was `frozen`: the resources of the last effect::MayFreeze.
+struct EmergencyStopped { bool proven = true; std::string message; bool frozen = false; };
 struct LeaveRequested { bool machine_stops = false; };  // SIGTERM
 // `quorum force`: an operator has made sure that the peer runs nothing and can't come back by itself, and says: go on alone.
 struct Forced { std::string user; };
@@ -256,7 +257,11 @@ struct ResourceAction { ActionKind kind = ActionKind::probe; std::string resourc
 struct Checks { std::string resource; bool run = false; };            // start or stop its health agents
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };
-struct EmergencyStop { std::string reason; };                         // end everything of every resource, now
+// End everything of every resource, now. Unless it `freezes`, the list of MayFreeze is emptied first.
+struct EmergencyStop { std::string reason; bool freezes = false; };
+// From now on, an emergency stop freezes these resources. One that is frozen, and missing here, is killed by the next stop.
+struct MayFreeze { std::vector<std::string> resources; };
+struct Thaw {};                                                       // The frozen resources continue.
 struct CommandUpdate { std::string id; Outcome outcome = Outcome::running; std::string message; ReasonCode code = {}; std::vector<std::string> fields = {}; };
 // evidence: what was known when it was decided, for who asks why; may be empty.
 struct RecordEvent {
@@ -281,7 +286,7 @@ struct Left {};                                                       // a clean
 using Effect = std::variant<effect::SendHeartbeat, effect::SendSync, effect::Say, effect::Persist, effect::DiskCycle, effect::DiskRead,
                             effect::DiskStoreDecision, effect::DiskLoadDecisions, effect::Permit, effect::ResourceAction, effect::Checks,
                             effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left,
-                            effect::CopyAccess, effect::ShowCopyView, effect::FinishConnections, effect::TestStorage>;
+                            effect::CopyAccess, effect::ShowCopyView, effect::FinishConnections, effect::TestStorage, effect::MayFreeze, effect::Thaw>;
 using Effects = std::vector<Effect>;
 
 // What an event is about, and what was known when it was decided. Each may be empty.

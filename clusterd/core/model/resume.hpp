@@ -44,6 +44,7 @@ struct ResumeState {
     std::uint64_t entitled = 0;    // what it let be here, and by which configuration: Node::Impl::entitlement()
     Incarnation joined_with = 0;   // the peer's that it was joined with last, whoever is heard since; left out likewise
     TiebreakMemory tiebreak;       // An older version leaves it out, which gives no rights.
+    std::uint64_t had_quorum = 0;  // 1: as the last node, it goes on without the disk. Left out likewise.
 };
 inline constexpr std::size_t least_resume_size = offsetof(ResumeState, acted_in);
 static_assert(std::is_trivially_copyable_v<ResumeState> && sizeof(ResumeState) <= 4096);

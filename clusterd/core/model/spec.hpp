@@ -149,6 +149,7 @@ struct ResourceTraits {
     bool agent_replicates = false;    // An agent decides which copy may be promoted, so the core keeps no marks.
     bool shares_data = false;         // It writes data that both nodes use, in a way that no trait above describes.
     bool only_delays_address = false;  // An address waits for it, and stays without it while it leads to anything else.
+    bool may_freeze = false;           // Once its processes are frozen and the gates are closed, it reaches nobody (freezing.hpp).
     bool uses_block_device() const { return on_shared_disk || mirrored; }
     bool holds_shared_data() const { return uses_block_device() || copied || shares_data; }  // The same files are used on either node.
     bool operator==(ResourceTraits const&) const = default;

@@ -104,6 +104,7 @@ struct FailoverVerdict {
     std::string next = {};
     std::vector<std::string> left_out = {};  // The part of the unprotected state that an administrator has accepted.
     std::vector<NextStep> steps = {};        // The commands of `next`.
+    bool freezes = false;                    // An owner that loses its permit freezes the group, and does not kill it.
     bool operator==(FailoverVerdict const&) const = default;
 };
 struct GroupStatus {
@@ -163,7 +164,7 @@ struct StatusFacts {
     bool starting = false;          // The daemon started moments ago and has not lost a permit since.
     bool has_state = false;         // The state directory holds a decision.
     bool has_vote = false;          // That decision lists this node's state directory as a voter.
-    bool vote_returned = false;     // This node left, and the peer kept the only vote.
+    bool vote_returned = false;     // This node left or is outdated, and the peer has the only vote.
     bool peer_has_state = false;    // This and the next are from the peer's heartbeats, and false while none arrive.
     bool peer_reads_disk = false;
     bool peer_rejected = false;     // Packets arrive from the peer's address, but none is a valid heartbeat.
@@ -175,6 +176,7 @@ struct StatusFacts {
     std::int64_t peer_slot_age_ms = -1;       // Time since the peer last wrote its slot; -1 if unknown.
     std::int64_t peer_stopped_wall_ms = 0;    // When the peer was stopped cleanly; 0 if it was not, or has run since.
     int port = 7780;                          // The port of the first link.
+    std::string group_open_to_peer = {};      // This node is alone, and needs the third vote because of this group.
     bool operator==(StatusFacts const&) const = default;
 };
 struct Status {

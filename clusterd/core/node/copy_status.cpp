@@ -66,7 +66,7 @@ void warn_of_divided_data(Spec const& spec, Decision const& decision, GroupSpec 
 
 void add_copies_to_status(NodeView const& node, Status& status) {
     if (node.copies.empty()) return;
-    DecisionPtr const& acting = node.replication.acting();
+    DecisionPtr const acting = node.newest_known();
     for (GroupSpec const& group : node.spec().groups) {
         ResourceSpec const* const resource = replicated_resource(group);
         if (resource == nullptr) continue;

@@ -1,4 +1,4 @@
-// The emergency stop, in which the guard kills every resource at once, and what it may leave behind.
+// The emergency stop, in which the guard kills or freezes every resource at once, and what it may leave behind.
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
@@ -19,24 +19,34 @@ public:
     void note_right_to_start() { still_holds_ = false; }
     bool was_ordered_for(Instant permit_end) const { return permit_end_ == permit_end; }
 
+    bool kills_all() const { return kills_all_; }  // The stop in progress freezes nothing.
+
     void order(Reason const& reason, Effects& out) {
-        in_progress_ = true;
+        in_progress_ = kills_all_ = true;
         out.push_back(effect::EmergencyStop{text_of(reason)});
+    }
+
+    void order_keeping_frozen(Reason const& reason, Effects& out) {
+        in_progress_ = true;
+        out.push_back(effect::EmergencyStop{text_of(reason), true});
     }
 
     void order_for(Instant permit_end, Reason const& reason, Effects& out) {
         permit_end_ = permit_end;
-        order(reason, out);
+        order_keeping_frozen(reason, out);
     }
 
     // Membership orders emergency stops too. This finds them among the effects from the index `first` on.
     void notice_orders(Effects const& out, std::size_t first) {
-        for (std::size_t i = first; i < out.size(); ++i)
-            if (std::holds_alternative<effect::EmergencyStop>(out[i])) in_progress_ = true;
+        for (std::size_t i = first; i < out.size(); ++i) {
+            auto const* const stop = std::get_if<effect::EmergencyStop>(&out[i]);
+            if (stop != nullptr) in_progress_ = true;
+            if (stop != nullptr && !stop->freezes) kills_all_ = true;
+        }
     }
 
     void finish(bool proven) {
-        in_progress_ = false;
+        in_progress_ = kills_all_ = false;
         leftovers_ = !proven;
         still_holds_ = proven;
     }
@@ -48,7 +58,7 @@ public:
     }
 
 private:
-    bool in_progress_ = false;
+    bool in_progress_ = false, kills_all_ = false;
     bool leftovers_;
     bool still_holds_ = false;
     bool admits_peer_ = false;

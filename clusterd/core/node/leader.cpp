@@ -2,7 +2,9 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/companions.hpp"
+#include "clusterd/core/model/last_node.hpp"
 #include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/operator_events.hpp"
 #include "clusterd/core/node/placement_links.hpp"
 #include "clusterd/core/node/tiebreak_watch.hpp"
@@ -96,7 +98,8 @@ void Leader::advance(Effects& out) {
     if (!replication_.may_decide() || !node_.membership.permitted(node_.now)) return;
     drop_proposal(out);  // If one is left, it was lost with its term.
     rollback_.advance(node_.now, replication_.base().get(), out);
-    decide(out);
+    PlanView const view = plan_view(node_.now);
+    if (!returns_first_vote(view)) decide(view, out);
 }
 
 void Leader::announce_commit(Effects& out) {
@@ -119,6 +122,7 @@ void Leader::resign(Effects& out) {
     queue_.clear();
     cancel_change(reasons::apply_lost_its_leader(), out);
     rollback_.stop();
+    blocked_since_ = forever;
 }
 
 // The proposal may or may not be committed. The peer needs no answer, because it notices that it has lost its leader.
@@ -131,8 +135,7 @@ void Leader::drop_proposal(Effects& out) {
 }
 
 // In nearly every step there is nothing to decide, and then the decision is not even copied.
-void Leader::decide(Effects& out) {
-    PlanView const view = plan_view(node_.now);
+void Leader::decide(PlanView const& view, Effects& out) {
     DecisionPtr const base = replication_.base();
     bool const must_seed_disk = node_.joined() && node_.membership.surroundings().seed_disk && !node_.membership.seeded();
     bool const step_is_due = change_.observe();
@@ -165,12 +168,49 @@ void Leader::decide(Effects& out) {
     if (draft.changed) draft.decision.id = next;
 
     Plan result = plan(view, needs_draft ? draft.decision : *base);
+    if (rests_on_stale_word(result, draft)) return;
     if (!draft.changed && !result.changed) {
         if (nothing_asked) settled_.note(view, base);
         return change_.pick_resource_to_wait_for(view);
     }
     if (!result.changed) result.next = std::move(draft.decision);
     propose(std::move(result), next);
+}
+
+// A switch that fails blocks both nodes, and the peer cannot report that. A move that is stored here would keep the group from
+// being frozen, so it waits for the echo of a heartbeat that was sent after the obstacle had appeared.
+bool Leader::rests_on_stale_word(Plan const& result, Draft const& draft) {
+    auto const leaves = [](PlannedEvent const& event) { return event.for_obstacle && event.kind == EventKind::failover; };
+    auto const found = std::ranges::find_if(result.reasons, leaves);
+    GroupSpec const* const group = found == result.reasons.end() ? nullptr : find_by_name(node_.spec(), found->group).group;
+    if (group == nullptr || node_.spec().defaults < Defaults::v0_7) {
+        blocked_since_ = forever;
+        return false;
+    }
+    blocked_since_ = std::min(blocked_since_, node_.now.mono - group->ride_out);
+    return !draft.changed && node_.membership.peer_view().last_echo() < blocked_since_;
+}
+
+// The last node tries the next decision. If the marks would no longer bar the peer, the commands wait while the votes return.
+bool Leader::returns_first_vote(PlanView const& view) {
+    DecisionPtr const base = replication_.base();
+    if (!keeps_vote_from_joined_peer(node_) || replication_.base_unproven() || replication_.follower_store() == 0) return false;
+    if (queue_.empty() && settled_.is(view, base)) return false;
+    Decision tried = *base;
+    bool needs_votes = sees_another_disk(node_);
+    for (QueuedCommand const& request : queue_) {
+        if (request.command.verb == Verb::apply)
+            needs_votes = true;
+        else
+            (void)apply_command(view, request.command, tried);
+    }
+    Plan const planned = plan(view, tried);
+    if (!needs_votes && marks_bar(planned.changed ? planned.next : tried, node_.peer())) return false;
+    Plan step{true, *base, {}};
+    step.next.stores = votes_after_first_return(node_);
+    step.next.watched_disk = 0;
+    propose(std::move(step), {base->id.term, base->id.index + 1});
+    return true;
 }
 
 Leader::Draft Leader::begin_draft() const {
@@ -187,6 +227,7 @@ Leader::Draft Leader::begin_draft() const {
     }
     if (change_.undo_stale_change(decision)) draft.changed = true;
     Votes const votes = next_votes(node_, leave_.requested(), decision.stores);
+    decision.watched_disk = next_watched_disk(node_, decision, votes);
     if (std::exchange(decision.stores, votes) != votes) draft.changed = true;
     if (membership.forced() && replication_.first_of_term() && forget_current_copies(decision.config->spec, decision))
         draft.changed = true;
@@ -204,6 +245,8 @@ void Leader::propose(Plan result, DecisionId id) {
     bool const flapped_before = replication_.base() && flaps(*replication_.base(), node_.peer(), node_.now.wall_ms);
     if (!flapped_before && flaps(result.next, node_.peer(), node_.now.wall_ms))
         plan_event(Severity::warning, EventKind::node_flaps, reasons::node_is_flapping(node_.peer_name(), flaps_at));
+    if (result.next.watched_disk != 0 && replication_.base()->watched_disk == 0)
+        plan_event(Severity::info, EventKind::note, reasons::became_last_node(node_.peer_name(), node_.self_name()));
     result.next.id = proposal_ = id;
     link_placements(plan_view(node_.now), replication_.base().get(), result.next, events_);
     if (!result.next.config) result.next.config = node_.config;

@@ -60,7 +60,9 @@ private:
     void announce_commit(Effects& out);
     void resign(Effects& out);
     void drop_proposal(Effects& out);
-    void decide(Effects& out);
+    void decide(PlanView const& view, Effects& out);
+    bool rests_on_stale_word(Plan const& result, Draft const& draft);
+    bool returns_first_vote(PlanView const& view);
     Draft begin_draft() const;
     void propose(Plan result, DecisionId id);
 
@@ -88,6 +90,7 @@ private:
     std::vector<Answer> answers_;       // These are sent when it is committed.
     std::vector<PlannedEvent> events_;  // These are recorded when it is committed.
     Settled settled_;
+    Instant blocked_since_ = forever;  // When the obstacle appeared for which a group is to move.
     FailbackHolds failback_holds_;
     event::FailbackObjections failback_objections_;
     Reconfiguration change_;

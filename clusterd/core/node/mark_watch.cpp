@@ -36,6 +36,7 @@ bool MarkWatch::is_mark_awaited(std::vector<std::string> const& commanded) const
 
 // The fault that keeps the peer from storing may keep the third vote from storing too, while it still answers reads.
 bool MarkWatch::has_tested_third_vote(Instant since, Effects& out) {
+    if (membership_.is_last_node()) return true;
     QuorumDiskView const& disk = membership_.disk();
     if (disk.tested_at() >= std::max(since, node_.now.mono - third_vote_test_lifetime)) return true;
     if (!disk.owes_write_test()) membership_.test_disk(node_.now, out);

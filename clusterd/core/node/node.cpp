@@ -94,6 +94,10 @@ void Node::Impl::surround() {
     bool const votes = membership.disk_id() != 0 && a.listed[at(Voter::quorum_disk)] == membership.disk_id();
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
     a.tiebreak = tiebreak.facts(leave.requested());
+    a.watched_disk = stored ? stored->watched_disk : 0;
+    if (replication.has_lost_vote()) a.vetted = {};
+    else if (stored && stored->config->spec.defaults >= Defaults::v0_7) a.vetted = replication.vetted();
+    a.peer_may_be_frozen = frozen.peer_may_be_frozen();
     a.may_rest = allows_rests(spec(), a.timing);
     a.unfit = tiebreak.weigh_ability(networks) || (is_router_silent && yields_without_router(view, reach.has_prompt_router(peer())));
     // With a gateway, the node with fewer groups stops after an overlap. Groups that are being killed must not outweigh the peer's.
@@ -112,7 +116,8 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
     Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.why_permit_ends();
-    out.push_back(caused_by({}, record_of(Severity::critical, EventKind::permit_ended, reasons::stopping_for_permit(cause), {.evidence = view.evidence()})));
+    Reason const what = frozen.would_freeze() ? reasons::freezing_for_permit(cause) : reasons::stopping_for_permit(cause);
+    out.push_back(caused_by({}, record_of(Severity::critical, EventKind::permit_ended, what, {.evidence = view.evidence()})));
 }
 
 // ---- resources ------------------------------------------------------------------------------------------------------------------
@@ -257,6 +262,8 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     if (leave.has_tested_disk_for_peer()) replication.prove();
     replication.advance(now, membership, channel.connected(), out);
     tiebreak.reunite_decisions(replication);
+    emergency.notice_orders(out, before_round);
+    frozen.advance(leave.requested(), out);
     adopt(now, out);
     handover.take_released_groups();
     step_down.advance(leave.requested(), out);
@@ -335,7 +342,7 @@ void Node::Impl::on(Now now, event::HealthResult const& e, Effects& out) {
 }
 
 void Node::Impl::on(Now now, event::CopyObserved const& e, Effects& out) {
-    if (!emergency.in_progress()) copies.on_observed(now, e, out);
+    if (!emergency.in_progress() && !reconciler.is_frozen(e.resource)) copies.on_observed(now, e, out);
 }
 void Node::Impl::on(Now now, event::CopyCallEnded const& e, Effects& out) {
     if (!emergency.in_progress()) copies.on_call_ended(now, e, out);
@@ -386,10 +393,13 @@ void Node::Impl::on(Now now, event::FenceOrdered const& e, Effects& out) {
 void Node::Impl::on(Now, event::CommandAbandoned const& e, Effects&) { operations.abandoned(e.id); }
 
 void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
+    bool const has_frozen = e.frozen && !emergency.kills_all();
     emergency.finish(e.proven);
     step_down.release_disk_if_leftovers(out);
     copies.forget_states();
     reconciler.forget_states(now, e.proven, e.proven ? text_of(reasons::stopped_for_permit()) : e.message, out);
+    frozen.note_stop(has_frozen, out);
+    if (e.proven && frozen.is_frozen()) return;
     if (e.proven) out.push_back(record_of(Severity::warning, EventKind::all_stopped, reasons::emergency_stop_complete()));
     else out.push_back(record_of(Severity::critical, EventKind::not_all_stopped, reasons::emergency_stop_incomplete(e.message)));
 }
@@ -450,6 +460,7 @@ Instant Node::next_wakeup() const {
     // Or the plan of each second (Settled) would be made in the step that sends the next heartbeat, and hold that up.
     if (i.membership.leads() && i.spec().groups.size() >= many_groups) later(i.last.mono + std::chrono::milliseconds(1000 - i.last.wall_ms % 1000));
     later(i.step_down.next_wakeup());
+    later(i.frozen.next_wakeup());
     later(i.leave.next_wakeup());
     return at;
 }
@@ -476,6 +487,7 @@ bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_
 bool Node::may_start() const { return impl_->view.may_start(); }
 bool Node::hears_peer() const { return impl_->membership.peer_heard(impl_->last); }
 bool Node::has_leftovers() const { return impl_->emergency.leftovers(); }
+bool Node::is_frozen(std::string const& group) const { return impl_->frozen.is_frozen(group); }
 StandbyPace Node::pace_of_replica(std::string const& resource) const { return impl_->copies.pace_of_replica(resource); }
 bool Node::abandons_storage(std::string const& group) const { return impl_->copies.storage().is_abandoned(group); }
 DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }

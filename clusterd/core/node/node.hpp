@@ -62,6 +62,7 @@ public:
     bool may_start() const;        // It has a permit, and decision() is committed in the current term.
     bool hears_peer() const;       // Its heartbeats arrive.
     bool has_leftovers() const;    // An emergency stop has killed everything, but something is still there.
+    bool is_frozen(std::string const& group) const;
     StandbyPace pace_of_replica(std::string const& resource) const;
     bool abandons_storage(std::string const& group) const;  // It is ill here, and the peer's copy is to take over as it is.
     DecisionId stored_id() const;    // newest stored here

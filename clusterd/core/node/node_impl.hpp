@@ -5,6 +5,7 @@
 #include "clusterd/core/membership/fencing.hpp"
 #include "clusterd/core/node/clean_leave.hpp"
 #include "clusterd/core/node/client_reach.hpp"
+#include "clusterd/core/node/frozen_groups.hpp"
 #include "clusterd/core/node/handover.hpp"
 #include "clusterd/core/node/leader.hpp"
 #include "clusterd/core/node/mark_watch.hpp"
@@ -49,6 +50,7 @@ struct Node::Impl {
 
     NodeView const view{start, last, config, named, membership, replication, reconciler, copies, channel, emergency, peer_report};
     StepDown step_down{view, membership, emergency};
+    FrozenGroups frozen{view, emergency, reconciler};
     MarkWatch mark_watch{view, membership, replication};
     CleanLeave leave{view, membership};
     TiebreakWatch tiebreak{view};

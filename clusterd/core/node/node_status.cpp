@@ -4,6 +4,7 @@
 #include "clusterd/core/placement/group_role.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/core/model/last_node.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/node/copy_status.hpp"
@@ -57,6 +58,7 @@ QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decisio
     if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit) return QuorumState::failed;
     if (!m.disk_usable()) return QuorumState::failed;
     if (acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id() && !has_one_vote(*acting)) return QuorumState::failed;
+    if (acting && acting->watched_disk != 0 && acting->watched_disk != m.disk_id()) return QuorumState::failed;
     if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit / 5) return QuorumState::slow;
     // A joined node only reads. Its cycles may be days old, so they count only while the reads are slow too.
     if (m.role() == Role::joined && m.disk_took() <= spec.timing.permit / 5) return QuorumState::ok;
@@ -92,6 +94,18 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
     }
 }
 
+// Joined nodes need no warning: the outdated data has one, and the votes return with it.
+void warn_of_last_node(Node::Impl const& n, Status& s) {
+    std::string const& peer = name_of(n.spec(), n.peer());
+    std::string const vote = disk_or_witness(n.spec().quorum_disk.value_or(""));
+    if (n.membership.role() == Role::seeking && s.facts.vote_returned) {
+        s.warn(Cause::vote_returned, "The data on this node is outdated, so " + peer + " has the only vote. This node cannot start any group until " + peer + " is up.");
+    } else if (n.membership.role() == Role::alone && n.membership.is_last_node() && !n.membership.forced()) {
+        s.warn(Cause::only_vote, "The data on " + peer + " is outdated, so this node has the only vote, and keeps running without the " + vote + ". After a restart, it needs the " + vote + " or " + peer + " once.",
+               "Bring " + peer + " back. The votes return when its data has caught up.");
+    }
+}
+
 void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
@@ -99,6 +113,7 @@ void warn_of_votes(Node::Impl const& n, Status& s) {
                "Keep " + peer + " off until you have checked the links between the nodes. Then power it on." + (n.spec().quorum_disk ? " Restore the " + disk_or_witness(*n.spec().quorum_disk) + " after the nodes have joined." : ""));
     }
     DecisionPtr const& acting = n.replication.acting();
+    if (n.replication.has_lost_vote() || (acting && acting->watched_disk != 0)) return warn_of_last_node(n, s);
     if (!acting || !has_one_vote(*acting)) return;
     if (n.membership.only_vote()) {
         s.warn(Cause::only_vote, peer + " was stopped, and this node now holds the only vote.",
@@ -168,6 +183,9 @@ StatusFacts core_facts(Node::Impl const& n, Now now) {
     facts.has_state = stored != nullptr;
     facts.has_vote = stored && stored->stores[at(n.self())] == n.start.store;
     facts.vote_returned = stored && has_one_vote(*stored) && !m.only_vote();
+    if (n.replication.has_lost_vote() || (stored && takes_vote_of(*stored, n.self()))) facts.has_vote = false, facts.vote_returned = true;
+    if (DecisionPtr const& acting = n.replication.acting(); acting && m.role() == Role::alone && n.spec().defaults >= Defaults::v0_7)
+        if (GroupSpec const* const open = group_open_to(*acting, n.peer())) facts.group_open_to_peer = open->name;
     facts.peer_has_state = m.peer_heard(now) && m.peer().newest.exists();
     facts.peer_reads_disk = m.peer_heard(now) && m.peer().disk_ok;
     facts.disk_has_history = m.own_slot().newest.exists() || m.peer_slot().newest.exists();
@@ -192,7 +210,7 @@ Status Node::status(Now now) const {
     s.facts = core_facts(n, now);
     s.role = m.role();
     s.decision = id_of(acting);
-    if (acting) s.origin = acting->origin, s.confirm_until = acting->unconfirmed.until_wall_ms, s.old_copies = acting->old_copies;
+    if (acting) s.origin = acting->origin, s.confirm_until = acting->unconfirmed.until_wall_ms, s.old_copies = n.view.newest_known()->old_copies;
     s.term = m.term();
     // What membership has last looked at may be over by now: a status is asked for at any time.
     bool const permitted = m.permitted(now);
@@ -240,6 +258,10 @@ Status Node::status(Now now) const {
     if (m.worst_margin() != Duration::max()) s.worst_margin_ms = to_ms(m.worst_margin());
     warn_of_departure(n, s);
     warn_of_votes(n, s);
+    if (n.frozen.is_frozen()) {
+        std::int64_t const minutes = (to_ms(n.frozen.next_wakeup() - now.mono) + 59'999) / 60'000;
+        s.warn(Cause::groups_frozen, "This node has frozen " + n.frozen.names() + ". The processes continue when it has quorum again, unless " + n.view.peer_name() + " has taken over. In " + std::to_string(minutes) + " min, they are killed.");
+    }
     n.tiebreak.add_to_status(now, n.fencing, s);
     warn_of_peer(n, now, s);
     warn_of_this_node(n, s);
@@ -250,7 +272,7 @@ namespace {
 
 void fill_groups(Node::Impl const& n, Now now, Status& s) {
     auto const reports = n.view.known_reports();
-    DecisionPtr const& acting = n.replication.acting();
+    DecisionPtr const acting = n.view.newest_known();
     PlanView const view = n.leader.plan_view(now);
     s.groups.reserve(n.spec().groups.size());
     for (auto const& g : n.spec().groups) {

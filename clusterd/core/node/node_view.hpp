@@ -46,6 +46,10 @@ struct NodeView {
     std::array<std::uint32_t, 2> networks_up() const;
     // The group's entry in the decision that this node acts on, or null.
     GroupDecision const* decided(GroupSpec const& group) const;
+    // For the status: what this node acts on, or a newer decision that it has only read from the disk.
+    DecisionPtr newest_known() const {
+        return membership.role() == Role::seeking && replication.found() ? replication.found() : replication.acting();
+    }
     // The decision gives the group to this node, and the peer could run it.
     bool could_move_to_peer(GroupSpec const& group) const;
 

@@ -1,5 +1,7 @@
 #include "clusterd/core/node/vote_list.hpp"
 
+#include "clusterd/core/model/last_node.hpp"
+
 #include <algorithm>
 
 namespace clusterd {
@@ -50,13 +52,50 @@ StoreId next_disk_vote(NodeView const& node, StoreId listed) {
     return listed;
 }
 
+bool builds_as_last_node(NodeView const& node) {
+    DecisionPtr const& base = node.replication.base();
+    return base && base->watched_disk != 0 && base->stores[at(node.self())] == node.start.store;
+}
+
+// Each of the two decisions builds on one that the disk has stored, and that bars the peer from every group.
+bool becomes_last_node(NodeView const& node) {
+    Membership const& membership = node.membership;
+    if (membership.role() != Role::alone || membership.by_itself() || !membership.disk_votes()) return false;
+    DecisionPtr const& base = node.replication.base();
+    return base && !node.replication.base_unproven() && marks_bar(*base, node.peer());
+}
+
 }  // namespace
+
+StoreId next_watched_disk(NodeView const& node, Decision const& before, Votes const& next) {
+    if (next == before.stores) return before.watched_disk;
+    return becomes_last_node(node) && next[at(Voter::quorum_disk)] == 0 ? before.stores[at(Voter::quorum_disk)] : 0;
+}
+
+bool keeps_vote_from_joined_peer(NodeView const& node) {
+    return node.joined() && builds_as_last_node(node);
+}
+
+bool sees_another_disk(NodeView const& node) {
+    return disk_was_replaced(node, node.replication.base()->watched_disk);
+}
+
+// With the disk's vote first, a peer that is lost between the two decisions costs the owner nothing.
+Votes votes_after_first_return(NodeView const& node) {
+    Votes votes = node.replication.base()->stores;
+    if (node.membership.watches_disk() && disk_may_vote_again(node))
+        votes[at(Voter::quorum_disk)] = node.membership.disk_id();
+    else
+        votes[at(node.peer())] = node.replication.follower_store();
+    return votes;
+}
 
 std::optional<NodeIndex> node_returning_its_vote(NodeView const& node, bool leaving) {
     Report const* const theirs = node.known_reports()[at(node.peer())];
     if (!node.joined() || !theirs || theirs->leaving == leaving) return {};
     Membership const& membership = node.membership;
     DecisionPtr const& acting = node.replication.acting();
+    if (acting && acting->watched_disk != 0) return {};  // The peer could run nothing with that vote.
     bool const disk_votes = node.spec().quorum_disk && acting && acting->stores[at(Voter::quorum_disk)] != 0;
     bool const usable_here = membership.disk_answers(node.now) && (leaving || membership.disk_votes());
     if (disk_votes && usable_here && membership.peer().disk_ok) return {};
@@ -68,6 +107,12 @@ std::optional<NodeIndex> node_returning_its_vote(NodeView const& node, bool leav
 // a committed decision. Otherwise each node could win two of three votes, by different lists.
 Votes next_votes(NodeView const& node, bool leaving, Votes const& current) {
     Replication const& replication = node.replication;
+    if (builds_as_last_node(node)) return current;
+    if (becomes_last_node(node) && current[at(node.self())] == node.start.store) {
+        Votes fewer = current;
+        fewer[current[at(node.peer())] != 0 ? at(node.peer()) : at(Voter::quorum_disk)] = 0;
+        return fewer;
+    }
     std::optional<NodeIndex> const leaver = node_returning_its_vote(node, leaving);
     // The node that stays must already have a vote.
     auto const leaves = [&](NodeIndex index) { return replication.base() && leaver == index && current[at(other(index))] != 0; };

@@ -73,6 +73,10 @@ public:
     void on_finishing(Now now, event::FinishingChanged const& changed);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
+    // The state of a frozen group's resources stays unknown, and nothing is ordered for them, until they are thawed or forgotten.
+    void freeze(Now now, GroupSpec const& group, std::string const& message);
+    void thaw(Now now, GroupSpec const& group);
+    bool is_frozen(std::string const& resource) const;
     void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
     void note_cut_off(Now now, std::string const& resource, std::string const& obstacle);  // An empty obstacle ends it.
     void hear(Report const& news);  // What is new in the peer's report.
@@ -145,6 +149,7 @@ private:
         Waiting waiting;
         StorageTrouble storage;
         Repair repair;
+        Freeze freeze = Freeze::none;
         HoldState hold;
         FollowedFault fault;
         Outage outage;
@@ -298,6 +303,9 @@ private:
     bool begin_repair(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
     void drive_repair(Now now, Local& l, Rights const& rights, Effects& out);
     void take_repair_result(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
+
+    // reconciler_thaw.cpp
+    bool takes_first_state_after_thaw(Now now, Local& local, event::ResourceChanged const& found, Effects& out);
 
     // reconciler_report.cpp
     void touched(Now now, Local const& l);

@@ -22,6 +22,7 @@ void Reconciler::on_changed(Now now, event::ResourceChanged const& e, Effects& o
 }
 
 void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out) {
+    if (l.freeze == Freeze::frozen) return;
     if (e.action != 0 && e.action != l.action) return;  // of an action that was given up
     if (e.action == 0 && l.action != 0) return;          // its action will tell
     // An agent host repeats its last known state to a new worker, even while a start is in progress. Only a probe waits for that start.
@@ -35,6 +36,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     if (!e.message.empty() && !(asked && kind == ActionKind::stop)) l.outage.names_lack_of_space = e.names_lack_of_space;
     if (asked && kind == ActionKind::start) count_start(now, l, e.state == ResourceState::online);
     if (rechecked && e.state != ResourceState::online && (e.state == ResourceState::offline || !e.obstacle.empty())) return;
+    if (takes_first_state_after_thaw(now, l, e, out)) return;
     if (asked && l.repair.pending()) return take_repair_result(now, l, e, out);
     bool const lost = !asked && l.state == ResourceState::online && (e.state == ResourceState::failed || e.state == ResourceState::offline);
     if (lost && begin_repair(now, l, e, out)) return;
@@ -182,6 +184,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.since_wall_ms = now.wall_ms;
         l.message = why;
         l.attempts = {};
+        l.freeze = Freeze::none;
         l.waiting.rechecking = l.was_used = l.start_due = false;
         l.repair.cause.clear();
         l.hold.seen = Intervention::none;

@@ -26,6 +26,7 @@ bool Reconciler::begin_repair(Now now, Local& l, event::ResourceChanged const& e
     }
     if (e.obstacle.empty()) r.recent.push_back(now.mono);
     r.cause = cause;
+    r.follows_thaw = false;
     r.due = now.mono;
     r.failed_attempts = 0;
     return true;
@@ -46,7 +47,8 @@ void Reconciler::drive_repair(Now now, Local& l, Rights const& rights, Effects& 
 void Reconciler::take_repair_result(Now now, Local& l, event::ResourceChanged const& e, Effects& out) {
     Repair& r = l.repair;
     if (e.state == ResourceState::online) {
-        out.push_back(record_of(Severity::warning, EventKind::repaired, reasons::resource_repaired(r.cause), subject(l)));
+        if (!r.follows_thaw)
+            out.push_back(record_of(Severity::warning, EventKind::repaired, reasons::resource_repaired(r.cause), subject(l)));
         r.cause.clear();
         if (e.intervention == Intervention::unusable || l.hold.seen == Intervention::unusable) l.but = e.message;
         take_intervention(now, l, e.intervention);

@@ -48,10 +48,14 @@ struct Repair {
     std::string cause;  // Not empty while the resource is missing. It still counts as online, so that its dependents keep running.
     Instant due = long_ago;
     int failed_attempts = 0;
+    bool follows_thaw = false;    // The emergency stop has removed it, so its return is no news.
     std::vector<Instant> recent;  // Within repair_window.
 
     bool pending() const { return !cause.empty(); }
 };
+
+// See reconciler_thaw.cpp. A resource is `thawed` until a probe has found its state.
+enum class Freeze : std::uint8_t { none, frozen, thawed };
 
 // The time after a start in which the failures of one health check are ignored.
 //

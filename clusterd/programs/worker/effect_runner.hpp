@@ -48,7 +48,9 @@ public:
 
 private:
     void perform(effect::Permit const& permit) { uses_.enforcement.set_permit(permit.end); }
-    void perform(effect::EmergencyStop const&) { uses_.enforcement.begin_emergency_stop(); }
+    void perform(effect::EmergencyStop const& stop) { uses_.enforcement.begin_emergency_stop(stop.freezes); }
+    void perform(effect::MayFreeze const& list) { uses_.enforcement.set_freezable(list.resources); }
+    void perform(effect::Thaw const&) { uses_.enforcement.thaw(); }
     void perform(effect::SendHeartbeat const& send) { uses_.links.send(send.heartbeat); }
     void perform(effect::SendSync const& send) { uses_.replica.send(send.message); }
     void perform(effect::Say const& say);

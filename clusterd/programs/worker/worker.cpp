@@ -315,6 +315,7 @@ void Worker::create_enforcement(guard::Shared* shared) {
                                .cancel_waiting_starts = [this] { fences_->emergency_stop(); duties_.cancel_starts(); },
                                .addresses_closed = 
                                    [this] {
+                                       hosts_->forget_states(enforcement_->freezable());
                                        addresses_->keeper().nothing_online();
                                        connections_.keeper().nothing_online();
                                    },

@@ -87,7 +87,8 @@ TEST(Examples, WebIsReadIntoEveryField) {
     http.start_period_adapts = processes.start_period_adapts = true;
     server.health = {http, processes};
     ip.repairable = true;
-    ip.traits = {.floating_address = true, .leads_clients_here = true};
+    ip.traits = {.floating_address = true, .leads_clients_here = true, .may_freeze = true};
+    server.traits.may_freeze = true;
     ip.retry_after = server.retry_after = 2s;
     ip.retry_at_most = server.retry_at_most = 15s;
     server.restart = {3, 15min, 0s};

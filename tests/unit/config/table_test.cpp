@@ -186,6 +186,7 @@ TEST(Table, DefaultsAreThoseOfTheSpec) {
     ResourceSpec plain;
     plain.name = "p";
     plain.type = "process";
+    plain.traits.may_freeze = true;
     plain.line = 5;
     plain.attributes = resource.attributes;
     plain.health = {health};

@@ -60,6 +60,17 @@ TEST(MirrorCourse, AFormerOwnerIsReleasedOnlyWithoutUsers) {
     EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::release});
 }
 
+TEST(MirrorCourse, AFrozenHalfIsDisconnectedAndNeitherResumedNorReleased) {
+    Half half;
+    half.facts.is_frozen = true;
+    EXPECT_EQ(half.acts_within(5s), Acts{MirrorAct::disconnect});
+    half.sight = suspended_primary();
+    half.sight.stands_alone = half.facts.users_are_killed = true;
+    half.facts.peers_mark = "new";
+    EXPECT_EQ(half.acts_within(1min), Acts{});
+    EXPECT_FALSE(half.has_marked);
+}
+
 MirrorSight primary_beside_failed_disk() {
     return {.is_primary = true, .has_disk = true, .has_current_disk = true, .is_connected = true};
 }

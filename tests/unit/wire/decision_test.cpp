@@ -105,6 +105,18 @@ TEST(DecisionBytes, AChangeInProgressIsOfVersion6) {
     EXPECT_FALSE(decode_decision(encode_decision(d)));
 }
 
+TEST(DecisionBytes, TheLastNodesWatchedDiskIsOfVersion7) {
+    Decision d = sample_decision();
+    d.watched_disk = 77;
+    std::string const bytes = encode_decision(d);
+    EXPECT_EQ(bytes[4], 7);
+    auto const back = decode_decision(bytes);
+    ASSERT_TRUE(back) << back.error();
+    EXPECT_EQ(back->decision.watched_disk, 77U);
+    expect_same(back->decision, d);
+    for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(decode_decision(bytes.substr(0, n))) << n;
+}
+
 // Found by the fuzzer: it was refused for being shorter than a group can be.
 TEST(DecisionBytes, AGroupOfWhichThereIsLeastToSayComesBack) {
     Decision d;

@@ -15,5 +15,6 @@
 #include "clusterd/core/model/catalogue/placement.inc"
 #include "clusterd/core/model/catalogue/precautions.inc"
 #include "clusterd/core/model/catalogue/reconciler.inc"
+#include "clusterd/core/model/catalogue/ride_through.inc"
 #include "clusterd/core/model/catalogue/tiebreakers.inc"
 #include "clusterd/core/model/catalogue/worker.inc"

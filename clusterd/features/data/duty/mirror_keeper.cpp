@@ -84,7 +84,7 @@ void MirrorKeeper::advance() {
     bool const is_settled = !sight_.stands_alone && (!sight_.is_primary || sight_.is_mirrored == facts.peers_mark.empty());
     if (writes_wait || !is_settled) timer_ = context_.loop.at(now + unsettled_mirror_pace, [this] { advance(); });
     MirrorSteps const steps = ordered_ ? MirrorSteps{} : course_.next(now, sight_, facts);
-    if (steps.act == MirrorAct::disconnect && facts.link_is_silent && sight_.is_primary)
+    if (steps.act == MirrorAct::disconnect && facts.link_is_silent && sight_.is_primary && !facts.is_frozen)
         note(Severity::info, fmt::format("its link between {} is silent, so the writes continue without the other half",
                                          fmt::join(sight_.addresses, " and ")));
     if (steps.act) order(*steps.act);
@@ -112,6 +112,7 @@ MirrorFacts MirrorKeeper::facts_of(GroupSpec const& group) const {
             .has_peer = post_.has_peer(),
             .link_is_silent = sight_.waited_for_any > Duration{} && is_link_silent(),
             .users_are_killed = node.has_leftovers() && guard_stops_all,
+            .is_frozen = node.is_frozen(group.name),
             .is_in_maintenance = placed.maintenance_until != 0,
             .gives_up_slow_standby = node.spec().defaults >= Defaults::v0_6,
             .suspect = node.timing().suspect,

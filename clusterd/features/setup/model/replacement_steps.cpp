@@ -60,6 +60,11 @@ void release_units_of_new_node(MachinePair& pair, NodeReplacement& order) {
     stop_units(*pair.nodes[1], order.units);
 }
 
+// A node whose data is outdated gets its vote only when it has caught up.
+bool is_admitted(Status const& status) {
+    return status.facts.has_vote || status.facts.vote_returned;
+}
+
 void start_new_node(MachinePair& pair, NodeReplacement& order) {
     Machine& node = *pair.nodes[1];
     if (order.stored.replacement.pauses)
@@ -73,7 +78,7 @@ void start_new_node(MachinePair& pair, NodeReplacement& order) {
     pair.await(std::chrono::seconds(30) + 4 * order.permit, [&]() -> std::string {
         Status status;
         std::string const failure = pair.obstacle_to([&] { status = node.status(); });
-        if (status.permit == PermitSource::joined && status.facts.has_vote) return {};
+        if (status.permit == PermitSource::joined && is_admitted(status)) return {};
         return fmt::format("{} has not joined ({}). Allow UDP and TCP port {} in the firewalls of both machines", node.name,
                            failure.empty() ? worst_finding(status) : failure, order.port);
     });
@@ -81,7 +86,7 @@ void start_new_node(MachinePair& pair, NodeReplacement& order) {
 
 bool new_node_has_joined(MachinePair& pair) {
     Status status;
-    return !failure_from([&] { status = pair.nodes[1]->status(); }) && status.permit != PermitSource::none && status.facts.has_vote;
+    return !failure_from([&] { status = pair.nodes[1]->status(); }) && status.permit != PermitSource::none && is_admitted(status);
 }
 
 // The new node's state may be erased only while the survivor does not depend on it.

@@ -207,7 +207,11 @@ int give_copy_command(Options const& options, Command command, CopyWarning warni
     command.to = status->nodes[at(node)].name;
     if (command.verb == Verb::accept_loss && !status->old_copies.empty() && lacks_storage(options, resource, other(node)))
         warning = loss_warning_beside_storage;
-    require_typed_name(wrapped(warning(*status, resource, node), stdout_paint().width, 0) + "\nTo continue", resource);
+    std::string const consequence = wrapped(warning(*status, resource, node), stdout_paint().width, 0) + "\n";
+    if ((command.verb == Verb::accept_loss || command.verb == Verb::use) && node == status->self)
+        require_consent_to_loss(options, *status, consequence, "To continue", resource);
+    else
+        require_typed_name(consequence + "To continue", resource);
     return command.verb == Verb::use ? use_copy(options, *status, node, command) : give_or_stop(options, command);
 }
 

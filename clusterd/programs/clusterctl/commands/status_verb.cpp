@@ -33,7 +33,7 @@ void print_status(Daemon& daemon, Options const& options, Paint const& paint, bo
     auto const status = parse_status(json);
     if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     if (paint.terminal && !verbose) std::fputs(overview_text(*status, paint, wall_now_ms()).c_str(), stdout);
-    else std::fputs((status_text(*status, paint, wall_now_ms(), 0, {}, verbose) + protection_text(*status, paint)).c_str(), stdout);
+    else std::fputs((status_text(*status, paint, wall_now_ms(), 0, {}, verbose) + protection_text(*status, paint) + (verbose ? freezing_text(*status, paint) : "")).c_str(), stdout);
 }
 
 // The terminal's other screen, keys unbuffered, cursor hidden; put back however it ends.

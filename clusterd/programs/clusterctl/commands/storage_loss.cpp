@@ -4,12 +4,15 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/features/update/command/following.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/commands/survivor_plan.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
+#include "clusterd/wire/api.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <iostream>
+#include <thread>
 
 namespace clusterd::tool {
 namespace {
@@ -81,6 +84,32 @@ void require_typed_name(std::string const& prompt, std::string const& name) {
     throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", name)};
 }
 
+void require_consent_to_loss(Options const& options, Status const& status, std::string const& loss, std::string const& request,
+                             std::string const& name) {
+    if (!status.facts.vote_returned || status.permit != PermitSource::none) return require_typed_name(loss + request, name);
+    std::string const& peer = status.nodes[at(other(status.self))].name;
+    auto const require_silence = [&peer](Status const& seen) {
+        if (std::string const sign = peers_sign_of_life(seen); !sign.empty())
+            throw Stop{exit_refused,
+                       fmt::format("refused: {} is running: {}. 'clusterctl status' shows the next step", peer, sign)};
+    };
+    require_silence(status);
+    std::string const warning = wrapped(power_off_warning(status), stdout_paint().width, 0);
+    require_typed_name(fmt::format("{}{}{}\nTo confirm that {} is powered off, and to accept the data loss", loss,
+                                   loss.ends_with('\n') ? "" : "\n", warning, peer),
+                       name);
+    Daemon daemon(options.socket);
+    require_silence(PairSnapshot(daemon).status);
+    daemon.post("/v1/quorum/force", force_json(status.nodes[at(status.self)].name));
+    auto const deadline = std::chrono::steady_clock::now() + options.timeout;
+    for (Status seen = status; seen.permit == PermitSource::none || seen.decision.term != seen.term;
+         seen = PairSnapshot(daemon).status) {
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw Stop{exit_timed_out, "this node has no quorum yet. 'clusterctl status' shows the next step"};
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+}
+
 int accept_storage_loss(Options const& options, std::string const& name, std::string const& node) {
     Daemon daemon(options.socket);
     PairSnapshot const pair(daemon);
@@ -92,7 +121,7 @@ int accept_storage_loss(Options const& options, std::string const& name, std::st
     std::erase_if(marks, [&](std::string const& mark) { return node_of(mark) != outdated; });
     if (std::string const& actual = pair.status.nodes[at(outdated)].name; !node.empty() && node != actual)
         throw Stop{exit_refused, fmt::format("refused: the outdated copy of {} is on {}, not on {}", name, actual, node)};
-    require_typed_name(loss_question(pair, marks) + "To accept the data loss", name);
+    require_consent_to_loss(options, pair.status, loss_question(pair, marks), "To accept the data loss", name);
     for (std::string const& mark : marks) {
         Command withdrawal{.verb = Verb::outdate, .target = mark, .to = pair.status.old_copies.at(mark).mark};
         withdrawal.on = false;

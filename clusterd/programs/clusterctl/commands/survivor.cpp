@@ -96,11 +96,8 @@ private:
             text += wrapped(fmt::format("WARNING: {} was still running after the links failed, so it may be running now.", peer()),
                             width, 0) +
                     "\n";
-        std::string const warning = fmt::format(
-            "First power {0} off, and keep it off. clusterd cannot check that. If {0} runs, or starts without a working link to "
-            "{1}, the groups run on both nodes, which can destroy their data.",
-            peer(), self());
-        return text + wrapped(warning, width, 0) + fmt::format("\nTo confirm that {} is powered off", peer());
+        return text + wrapped(power_off_warning(pair_.status), width, 0) +
+               fmt::format("\nTo confirm that {} is powered off", peer());
     }
 
     // Only what the user has seen is given up. A forced quorum has warned of every mirror and copy.

@@ -58,6 +58,13 @@ std::string peers_sign_of_life(Status const& status) {
     return status.facts.peer_rejected ? "packets arrive from its address" : "";
 }
 
+std::string power_off_warning(Status const& status) {
+    return fmt::format(
+        "First power {0} off, and keep it off. clusterd cannot check that. If {0} runs, or starts without a working link to "
+        "{1}, the groups run on both nodes, which can destroy their data.",
+        status.nodes[at(other(status.self))].name, status.nodes[at(status.self)].name);
+}
+
 SurvivorPlan plan_for_survivor(Status const& status, Spec const& spec, TimeText const& time_text) {
     SurvivorPlan plan{.forces_quorum = !holds_permit(status) || status.quorum.peer_may_run,
                       .confirms_fencing = std::ranges::count(status.typed_warnings, Cause::fencing, &Finding::cause) > 0,

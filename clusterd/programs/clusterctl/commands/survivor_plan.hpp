@@ -23,6 +23,9 @@ struct SurvivorPlan {
 // What shows that the peer runs, or an empty text.
 std::string peers_sign_of_life(Status const& status);
 
+// The sentences that ask for the peer to be powered off before quorum is forced.
+std::string power_off_warning(Status const& status);
+
 SurvivorPlan plan_for_survivor(Status const& status, Spec const& spec, TimeText const& time_text);
 
 // The groups that should and may run on this node, but are not online.

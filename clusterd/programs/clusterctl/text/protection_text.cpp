@@ -34,4 +34,16 @@ std::string protection_text(Status const& status, Paint const& paint) {
     return out.empty() ? out : "\n" + paint(Tone::faint, "SHARED DISKS") + "\n" + out;
 }
 
+std::string freezing_text(Status const& status, Paint const& paint) {
+    std::string frozen, killed;
+    for (auto const& g : status.groups) {
+        std::string& groups = g.failover.freezes ? frozen : killed;
+        groups += (groups.empty() ? "" : ", ") + g.name;
+    }
+    if (frozen.empty()) return "";
+    std::string out = "\n" + paint(Tone::faint, "WITHOUT QUORUM") + "\n";
+    out += "  " + wrapped(frozen + ": frozen, and killed only after a takeover or ten minutes", paint.width - 2, 4) + "\n";
+    return killed.empty() ? out : out + "  " + wrapped(killed + ": killed", paint.width - 2, 4) + "\n";
+}
+
 }  // namespace clusterd::tool

@@ -11,4 +11,7 @@ namespace clusterd::tool {
 // A line for each kind of protection, with the groups that have it; empty where no group has a shared disk.
 std::string protection_text(Status const& status, Paint const& paint);
 
+// What an owner that loses its permit does with each group. It is empty if it would kill them all.
+std::string freezing_text(Status const& status, Paint const& paint);
+
 }  // namespace clusterd::tool

@@ -2,6 +2,8 @@
 
 #include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/freezing.hpp"
+#include "clusterd/platform/guard/protocol.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/reach.hpp"
 
@@ -144,9 +146,21 @@ void Enforcement::close_everything() {
     callbacks_.addresses_closed();
 }
 
+void Enforcement::set_freezable(std::vector<std::string> const& resources) {
+    static_assert(most_frozen_resources <= guard::max_freezable);
+    freezable_ = resources;
+    guard_.may_freeze(resources);
+}
+
+void Enforcement::thaw() {
+    guard_.thaw();
+    frozen_watchdogs_.end();
+}
+
 // Another thread waits for the guard's response, so that heartbeats continue meanwhile.
-void Enforcement::begin_emergency_stop() {
+void Enforcement::begin_emergency_stop(bool freezes) {
     close_everything();
+    if (!freezes && !freezable_.empty()) set_freezable({});
     stop_ = Stop::requested;
     emergency_thread_->run([this, back = emergency_thread_->back(), requested_at = loop_.now().mono] {
         auto const stopped = guard_.emergency_stop();
@@ -173,7 +187,10 @@ void Enforcement::stop_ended(StopSource source, bool proven, std::string const& 
     last_stop_ = result;
     stop_ = Stop::none;
     close_everything();
-    callbacks_.stopped(event::EmergencyStopped{proven, message});
+    bool const frozen = shared_ != nullptr && (shared_->granted.load() & guard::holds_frozen) != 0;
+    frozen ? frozen_watchdogs_.begin() : frozen_watchdogs_.end();
+    if (!frozen && !freezable_.empty()) set_freezable({});  // The core forgets its list too.
+    callbacks_.stopped(event::EmergencyStopped{proven, message, frozen});
 }
 
 void Enforcement::record_gate_event(Severity severity, Reason const& reason) const {

@@ -13,6 +13,7 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/shared.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/programs/worker/permit/frozen_watchdogs.hpp"
 #include "clusterd/programs/worker/permit/sealed_ports.hpp"
 #include "clusterd/programs/worker/permit/watchdog.hpp"
 
@@ -66,7 +67,10 @@ public:
     SealedPorts& sealed_ports() { return sealed_ports_; }
     PortGate const& port_gate() const { return port_gate_; }
 
-    void begin_emergency_stop();
+    void begin_emergency_stop(bool freezes = false);
+    void set_freezable(std::vector<std::string> const& resources);
+    std::vector<std::string> const& freezable() const { return freezable_; }
+    void thaw();
     // The guard reports the end of every emergency stop, also of one that it began itself.
     void guard_reported_stop(bool proven, std::string const& message);
     bool is_stopping() const { return stop_ == Stop::requested; }
@@ -102,6 +106,8 @@ private:
     bool has_addresses_ = false;
     Stop stop_ = Stop::none;
     StopResult last_stop_;
+    std::vector<std::string> freezable_;
+    FrozenWatchdogs frozen_watchdogs_{loop_};
     Watchdog watchdog_;
     std::unique_ptr<IoThread> emergency_thread_;
     PortGate port_gate_;

@@ -138,7 +138,7 @@ MountPolicy::Action ManagedMounts::action_for(GroupSpec const& group, ResourceSp
     if (found == newest->groups.end()) return Action::unmount;  // The group is new, and no node has started it.
     GroupDecision const& state = found->second;
     // A peer that has handed over its vote cannot start anything before it has met this node again.
-    bool const peer_has_left = has_one_vote(*newest) && newest->stores[at(self_)] != 0;
+    bool const peer_has_left = has_one_vote(*newest) && newest->stores[at(self_)] != 0 && newest->watched_disk == 0;
     if (!decision_ || !has_permit_) return peer_has_left ? Action::unmount : if_peer_may_have_it;
     bool const by_hand = state.maintenance_until != 0 || grace_.contains(group.name);
     if (state.owner == self_) return by_hand && !state.draining_to ? Action::adopt : Action::unmount;

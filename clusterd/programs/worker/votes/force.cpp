@@ -43,7 +43,7 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
     if (std::string const sign = sign_of_life(s); !sign.empty())
         text += "WARNING: " + peer + " appears to be running: " + sign + ". Do not force quorum while the other node runs. 'clusterctl status' shows the cause and the next step.\n";
     text += "Continue only if " + peer + " is powered off, or if you are sure that the other node runs no resource of this cluster and stays disconnected. clusterd cannot check the other node, and will start all groups on this node.\n";
-    if (DecisionPtr const known = node.decision(); known && has_one_vote(*known))
+    if (DecisionPtr const known = node.decision(); known && has_one_vote(*known) && known->watched_disk == 0)
         text += fmt::format("{0} kept running alone when this node left. If {0} starts and cannot reach this node, {0} will run alone again. Make sure that the links work before you power on {0}.\n", peer);
     return text;
 }
@@ -55,7 +55,7 @@ Result<Done> check_forced_quorum(Node const& node, Status const& s) {
     if (peer.state == NodeState::up || peer.state == NodeState::paused || (s.facts.peer_writes_slot && slot && slot->state == Role::alone))
         return Error{peer.name + " is running and has quorum, so forcing quorum on this node would run every group twice. 'clusterctl status' shows why the nodes have not joined"};
     DecisionPtr const known = node.decision();
-    bool const has_vote = known && known->stores[at(s.self)] != 0 && known->stores[2] != 0;  // else it can't take over by the disk
+    bool const has_vote = known && !s.facts.vote_returned && known->stores[at(s.self)] != 0 && known->stores[2] != 0;  // else it can't take over by the disk
     bool const disk_says = has_vote && s.quorum.state == QuorumState::ok && slot && slot->state == Role::alone && node.stored_id().exists();
     if (disk_says)
         return Error{fmt::format("there is no need to force quorum: the {1} works, and shows that {0} was running alone. If {0} is off, this node takes over automatically within seconds", peer.name, disk_or_witness(s.quorum.disk))};

@@ -92,7 +92,9 @@ std::optional<LoneNode> read_lone_node() {
 // A node without a vote is not needed for a decision, and neither is the third vote then.
 void ask_third_vote(LoneNode& node) {
     node.knows_last_decision = has_one_vote(node.decision) && node.decision.stores[at(node.self)] != 0;
-    if (!node.spec.quorum_disk || has_one_vote(node.decision)) return;
+    bool const was_last_node = node.knows_last_decision && node.decision.watched_disk != 0;  // Its peer may have been forced.
+    if (was_last_node) node.knows_last_decision = false;
+    if (!node.spec.quorum_disk || (has_one_vote(node.decision) && !was_last_node)) return;
     auto const keys = load_keys("/etc/clusterd/key");
     auto const view = quorum_show(*node.spec.quorum_disk, keys ? &*keys : nullptr, node.spec.witness);
     if (!view) return;

@@ -1,0 +1,16 @@
+// Scenarios with `defaults="0.7"`, in which groups are frozen and the last node needs no third vote.
+#pragma once
+
+#include "tests/sim/scenario.hpp"
+
+namespace clusterd::sim {
+
+inline constexpr std::uint64_t first_ride_seed = 950'000'000'000, ride_seeds = 50'000'000'000;
+
+// With `mirrors`, each group has one, so that marks can bar a node from all of them.
+ConfigPtr with_ride_through(Config const& plain, bool mirrors);
+
+// It changes only the seeds above. Further faults cut both nodes off, or stall or pause both.
+void add_ride_through(Scenario& scenario);
+
+}  // namespace clusterd::sim
