@@ -38,6 +38,7 @@ void note(World const& w, Choice last) {
         ++reached[y.stopped_term > 0 && y.stopped_term >= y.alone_term ? "takeover by stop mark" : "takeover by time"];
     }
     if (w.excused) ++reached["forced, and the peer comes back"];
+    if (w.bounds.last_node && w.role(0) == Role::alone) ++reached["the last node is alone"];
     if (last.move == Move::force) ++reached["forced"];
     if (last.move == Move::fenced) ++reached["the other was switched off"];
     if (last.move != Move::decide && last.move != Move::deliver && last.move != Move::persist) return;
@@ -260,6 +261,7 @@ public:
                                 from_.push_back(World::started(b, s));
                                 handing_down_.push_back(from_.back());
                                 handing_down_.back().bounds.hands_down = true;
+                                riding_.push_back(World::started(riding(b, s), s));
                                 if (s == World::Start::cold || s == World::Start::joined) {
                                     Bounds one = b;
                                     one.one_vote = true;
@@ -273,7 +275,7 @@ public:
     bool take(std::uint64_t number, std::vector<Found>& found) {
         ++walks;
         sim::Random random(number);
-        auto const& from = number % 32 == 3 ? one_vote_ : number % 8 == 7 ? fencing_ : number % 8 == 5 ? handing_down_ : from_;
+        auto const& from = number % 32 == 19 ? riding_ : number % 32 == 3 ? one_vote_ : number % 8 == 7 ? fencing_ : number % 8 == 5 ? handing_down_ : from_;
         if (!walk(from[random.below(from.size())], random, 100, found, steps)) return false;
         std::printf("walk %llu finds it; again: exhaustive --walk %llu\n", static_cast<unsigned long long>(number), static_cast<unsigned long long>(number));
         return true;
@@ -281,7 +283,13 @@ public:
     std::uint64_t walks = 0, steps = 0;
 
 private:
-    std::vector<World> from_, fencing_, one_vote_, handing_down_;
+    static Bounds riding(Bounds b, World::Start s) {
+        b.last_node = s == World::Start::cold || s == World::Start::b_waits;
+        b.freezes = !b.last_node;
+        return b;
+    }
+
+    std::vector<World> from_, fencing_, one_vote_, handing_down_, riding_;
 };
 
 bool walk_all(double seconds, Options const& o, Sum& sum, std::vector<Found>& found) {
@@ -321,7 +329,7 @@ Options parse(int count, char** words) {
 // Where all was looked at that must be.
 bool reached_all(Options const& o) {
     bool all = true;
-    for (char const* name : {"both joined", "one alone", "both slots say alone", "takeover by time", "takeover by stop mark", "a cycle ends after joining", "a joined node hands down", "forced, and the peer comes back", "the other was switched off"}) {
+    for (char const* name : {"both joined", "one alone", "both slots say alone", "takeover by time", "takeover by stop mark", "a cycle ends after joining", "a joined node hands down", "forced, and the peer comes back", "the other was switched off", "the last node is alone"}) {
         if (o.only == "search" || o.one || reached.contains(name)) continue;
         std::printf("never reached: %s\n", name);
         all = false;

@@ -47,6 +47,9 @@ CLUSTERD_PEEK(baseline_beat_)
 CLUSTERD_PEEK(takeover_slot_seen_)
 CLUSTERD_PEEK(forcing_)
 CLUSTERD_PEEK(forced_)
+CLUSTERD_PEEK(had_quorum_)
+CLUSTERD_PEEK(yields_until_)
+CLUSTERD_PEEK(looked_)
 
 #undef CLUSTERD_PEEK
 #define PEEK(membership, member) (peek(::clusterd::exhaustive::Tag_##member{}, membership))  // found by its argument

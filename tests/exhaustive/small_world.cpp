@@ -10,6 +10,7 @@ namespace {
 constexpr Duration tick_length = std::chrono::milliseconds(10);
 constexpr Duration instant = std::chrono::microseconds(1);  // just after now; heartbeats of one moment differ by nanoseconds
 constexpr StoreId disk_store = 30;
+constexpr DecisionId last_nodes_decision{1, 3};
 
 Now at_time(Instant i) { return Now{i, 0, 0}; }
 }  // namespace
@@ -30,7 +31,9 @@ static void set_running(Membership& m, bool running) {
     m.observe(around);
 }
 
-World::World(Bounds const& b) : bounds(b) {}
+World::World(Bounds const& b) : bounds(b) {
+    if (b.last_node) disk[0].newest = last_nodes_decision;
+}
 
 Membership World::make(int i, int incarnation, Terms const& stored, ResumeState const* resume, Instant now) const {
     Membership::Self self;
@@ -46,6 +49,9 @@ Membership World::make(int i, int incarnation, Terms const& stored, ResumeState 
     a.timing.rho_permille = bounds.drift ? 1000 / bounds.permit : 0;
     a.newest = {1, 1};
     a.listed = {10, bounds.one_vote ? 0 : StoreId{20}, bounds.one_vote ? 0 : disk_store};
+    a.peer_may_be_frozen = bounds.freezes;
+    if (bounds.last_node && i == 0) a.newest = last_nodes_decision, a.listed = {10, 0, 0}, a.watched_disk = disk_store;
+    if (bounds.last_node && i == 1) a.vetted = {};
     a.fitness.groups_online = bounds.groups_equal || i == 1 ? 1 : 2;
     m.observe(a);
     m.stage_decision(a.newest, 0);
@@ -312,6 +318,7 @@ void World::excuse_the_forced() {
 
 char const* World::broken() const {
     if (rule) return rule;
+    if (bounds.last_node && disk[1].alone_term != 0) return "a node without a vote has claimed the disk";
     if (!nodes[0] || !nodes[1] || !valid(0) || !valid(1) || excused) return nullptr;
     bool const a = at_(0).m.role() == Role::alone, b = at_(1).m.role() == Role::alone;
     if (a && b) return "both nodes are alone with a valid permit";
@@ -428,7 +435,8 @@ void fold_membership(Membership const& m, Fold const& f, Fold const& peers, std:
           static_cast<std::uint64_t>(disk.ok()) << 12 | static_cast<std::uint64_t>(disk.fresh()) << 13 |
           static_cast<std::uint64_t>(PEEK(m, read_id_) != 0) << 14 | static_cast<std::uint64_t>(m.surroundings().anything_running) << 15 | static_cast<std::uint64_t>(disk.must_read()) << 16 |
           static_cast<std::uint64_t>(PEEK(m, forcing_)) << 17 | static_cast<std::uint64_t>(PEEK(m, forced_)) << 18 |
-          static_cast<std::uint64_t>(PEEK(m, off_in_) == PEEK(m, stint_)) << 19);
+          static_cast<std::uint64_t>(PEEK(m, off_in_) == PEEK(m, stint_)) << 19 | static_cast<std::uint64_t>(m.is_last_node() && PEEK(m, had_quorum_)) << 20);
+    if (m.surroundings().peer_may_be_frozen) f.time(PEEK(m, yields_until_)), f.time(PEEK(m, looked_));
     f.terms(terms.wanted());
     f.terms(terms.durable());
     for (Instant const i : {PEEK(m, permit_end_), PEEK(m, began_), PEEK(m, started_), PEEK(m, r_last_), PEEK(m, last_grant_), PEEK(m, newest_echoed_), m.peer_view().last_echo(),

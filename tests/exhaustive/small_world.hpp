@@ -24,6 +24,8 @@ struct Bounds {
     bool fence = false;           // a node that is alone may have the other switched off, and hear of it late
     bool one_vote = false;        // B has left and given its vote back, and is started again: A needs nobody, and no disk
     bool hands_down = false;      // a joined node has another decision for its slot at every moment
+    bool last_node = false;       // A has the only vote, and watches the disk. B's stored decision still lists all three votes.
+    bool freezes = false;         // Each node takes its peer for the owner of frozen groups, and may let it win.
 };
 
 enum class Move : std::uint8_t {

@@ -7,4 +7,4 @@ a number chosen at the start of a program says which mutant it runs (chosen.cpp)
 from rules.listing import MUTANTS, ORDER  # noqa: F401
 from rules import membership, node, placement, reconciler, copies, tiebreakers, group_checks  # noqa: F401  in this order they are numbered
 from rules import live_changes, farewell, vote_trust, pace, finishing, probation, copied, storage, holds, mirrors, reach  # noqa: F401
-from rules import outages  # noqa: F401
+from rules import outages, ride_through  # noqa: F401

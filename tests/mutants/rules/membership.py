@@ -138,7 +138,7 @@ mutant("step-2-without-its-read", "Step 2 of arbitration ignores the peer's slot
        (ARBITRATION, "if («y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)») {\n        if (lost)", "false"),
        (ARBITRATION, "bool const lost = «y.alone_term > terms_.alone()»;", "false"))
 mutant("alone-blind-to-higher", "A node that is alone ignores that the peer's alone-term is higher.",
-       (ARBITRATION, "if («peer_slot_.alone_term > terms_.alone()») {", "false"))
+       (ARBITRATION, "if («peer_slot_.alone_term > terms_.alone()» && !is_last_node()) {", "false"))
 mutant("waits-carried-over", "Disk reads from before a node became seeking shorten the node's waits.",
        (MEMBERSHIP, "«peer_slot_known_ = false;\n    peer_slot_seen_ = forever;»", ""))
 mutant("retired-without-a-grant", "Joining retires the peer's alone-term, even without a grant from the peer.",
@@ -149,7 +149,7 @@ mutant("slowest-cycle-ends-the-wait", "The less fit node stops waiting for its p
        (MEMBERSHIP, "- around.timing.heartbeat - 3 * «disk_.last_latency()»;", "cycle_p99()"))
 mutant("blank-disk-votes", "A quorum disk that the decision does not list gives permits.",
        (ARBITRATION, "if (now.mono < done.started + P() && «disk_is_a_vote()») renew_permit", "true"),
-       (ARBITRATION, "if («!forced_ && !disk_is_a_vote()») return;", "false"))
+       (ARBITRATION, "if («!forced_ && !disk_is_a_vote()» && !watches_disk()) return;", "false"))
 mutant("blank-store-claims", "A node enters step 2 of arbitration although the decision does not list the node's store.",
        (MEMBERSHIP, "return «(listed() || no_cluster_yet())» && disk_is_a_vote()", "true"))
 mutant("forced-against-a-living-peer",
