@@ -14,18 +14,19 @@ REGULAR = {
         power-cut/owner power-cut/standby power-cut/both power-cut/vote reboot/owner renamed-peer/standby freeze/owner
         freeze/standby heartbeat-port/standby sync-port/standby mirror-port/standby witness-port/owner slow-disk/standby
         hung-disk/standby hung-disk/owner failing-disk/standby full-disk/standby killed/owner restarted/standby reloaded/both
-        open-key-reload/owner drbd-disconnect/owner""",
-    "one-link": "cable/owner cable/both short-cable/owner deaf/owner mute/owner link/both large-packets/both",
+        open-key-reload/owner drbd-disconnect/owner switch-reboot/both stall/both vote-away-while-off/standby""",
+    "one-link": """cable/owner switch-reboot/both flapping-switch/both short-cable/owner deaf/owner mute/owner link/both
+        large-packets/both""",
     "classic": """power-cut/owner power-cut/both reboot/standby freeze/owner one-cable/owner cable/owner drop/owner link/both
         sync-port/standby large-packets/both hung-disk/vote failing-disk/vote failing-disk/owner hung-disk/standby killed/owner
         full-disk/owner""",
     "containers": """power-cut/owner power-cut/standby reboot/both freeze/standby cable/owner drop/vote mute/standby
         sync-port-reload/owner database-port/standby large-packets/both slow-disk/standby hung-disk/standby full-disk/owner
-        killed/standby reloaded/owner""",
+        killed/standby reloaded/owner switch-reboot/both flapping-switch/both stall/both vote-away-while-off/standby""",
 }
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
-SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect", *(name for name in FAULTS if "-in-" in name))
+SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect", *(name for name in FAULTS if "-in-" in name or FAULTS[name].is_harmless))
 
 
 @dataclasses.dataclass(frozen=True)

@@ -13,7 +13,7 @@ from tools import LabError
 PORT = 8080
 # As with SQLite, a reader waits for a writer. The front page therefore hangs while the disk does.
 SERVER = f"""#!/usr/bin/python3
-import os, socketserver, threading, uuid
+import os, socket, socketserver, threading, time, uuid
 lock, instance = threading.Lock(), uuid.uuid4().hex
 def files(number):
     with lock, open(os.environ["STATE_DIRECTORY"] + "/notes", "a+") as file:
@@ -47,6 +47,11 @@ class Handler(socketserver.BaseRequestHandler):
             store, _, number = words[1][1:].partition("/")
             body = (rows if store == "rows" else files)(number) + "."
             self.request.sendall(f"HTTP/1.0 200 OK\\r\\nContent-Length: {{len(body)}}\\r\\n\\r\\n{{body}}".encode())
+def feed_watchdog():
+    while socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"WATCHDOG=1", os.environ["NOTIFY_SOCKET"]):
+        time.sleep(1)
+if "WATCHDOG_USEC" in os.environ:
+    threading.Thread(target=feed_watchdog).start()
 if "DATABASE" in os.environ:
     import psycopg2
     database = connect()

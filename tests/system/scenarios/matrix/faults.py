@@ -6,9 +6,11 @@ import pathlib
 import time
 from collections.abc import Callable
 
+import tools
 from harness.network import THIRD, ip, switch_drops
+from harness.protect_steps import findings
 from scenarios.matrix.sites import GROUP, MIRROR_FILE, SITES, VOLUME
-from tools import wait_for
+from tools import LabError, wait_for
 
 EITHER, NODES, ALL = ("owner", "standby"), ("owner", "standby", "both"), ("owner", "standby", "both", "vote")
 
@@ -148,6 +150,27 @@ def in_growth(site, machine, fault):
         yield
 
 
+@contextlib.contextmanager
+def flapping_switch(site, machine):
+    for permits_off, seconds_on in ((1.5, 0.5), (0.8, 2), (1, 4), (0.5, 1)):
+        with one_cable(site, machine):
+            time.sleep(permits_off * site.permit_s)
+        time.sleep(seconds_on)
+    yield
+
+
+@contextlib.contextmanager
+def vote_away_while_off(site, standby):
+    standby.power_off()
+    wait_for("the owner to have the only vote", lambda: findings(site.pair.other(standby), "only-vote"), 60, 0.5)
+    began = time.time()
+    with drop(site, site.vote):
+        time.sleep(60)
+        if (pause := max(max(client.pauses(began, time.time())) for client in site.clients)) > tools.slowness:
+            raise LabError(f"a client has waited {pause:.1f} s while the witness was away")
+        yield
+
+
 @dataclasses.dataclass(frozen=True)
 class Fault:
     strike: Callable
@@ -159,6 +182,7 @@ class Fault:
     seconds: float = 0  # The same, if it is longer.
     recovery_s: float = 45  # How much longer the clients may wait for their service.
     pairs: tuple = tuple(SITES)
+    is_harmless: bool = False  # One machine would survive it, so the processes must stay the same.
     is_short = property(lambda self: self.permits < 1)
 
 
@@ -179,6 +203,10 @@ FAULTS = {
     "short-cable": Fault(cable, permits=SHORT),
     "cable": Fault(cable, permits=1, seconds=10),
     "one-cable": Fault(one_cable, EITHER, pairs=(*CABLED, "classic")),
+    "switch-reboot": Fault(one_cable, ("both",), seconds=20, pairs=WITH_WITNESS, is_harmless=True),
+    "flapping-switch": Fault(flapping_switch, ("both",), permits=1, pairs=WITH_WITNESS, is_harmless=True),
+    "stall": Fault(freeze, ("both",), seconds=20, pairs=WITH_WITNESS, is_harmless=True),
+    "vote-away-while-off": Fault(vote_away_while_off, ("standby",), permits=1, pairs=WITH_WITNESS, is_harmless=True),
     "direct-cable": Fault(direct_cable, ("standby",), "copy", seconds=30, pairs=CABLED),
     "direct-link": Fault(direct_link, ("standby",), "copy", pairs=CABLED),
     "one-cable-in-resync": Fault(variant(in_resync, fault=one_cable), ("standby",), permits=2, pairs=CABLED),

@@ -64,7 +64,10 @@ class Play:
         with self.check(5):
             headlines.expect_agreement()
         self.figures["outage"] = max(max(client.pauses(self.began, time.time())) for client in self.site.clients)
-        if self.cell.spares_owner():
+        if all(name in FAULTS and FAULTS[name].is_harmless for name, _ in self.cell.blows):
+            with self.check(3):
+                self.expect_ridden_through(ended)
+        elif self.cell.spares_owner():
             with self.check(3):
                 self.expect_undisturbed(ended)
         if "healed" in self.figures:
@@ -115,14 +118,24 @@ class Play:
         return [message for (when, _, message), kind in sorted(self.pair.incidents.seen.items())
                 if when >= self.began and kind in kinds and not any(start <= when <= end for start, end in outside)]
 
-    def expect_undisturbed(self, ended):
+    def expect_same_servers(self):
         if interruptions := self.incidents(*INTERRUPTIONS):
             raise LabError(interruptions[0])
-        is_slowness = self.cell.blows[0][0] == "slow-disk"
-        start = self.began + DETECTION_OF_SLOWNESS_S * is_slowness
         for client in self.site.clients:
             if len({write.server for write in client.writes[-len(client.since(self.began)) - 1:]}) > 1:
                 raise LabError(f"the server of the {client.name} was restarted")
+
+    def expect_ridden_through(self, ended):
+        self.expect_same_servers()
+        self.figures["delay"] = max(client.pauses(ended, time.time())[0] for client in self.site.clients)
+        if self.figures["delay"] > NOTICEABLE_PAUSE_S * tools.slowness:
+            raise LabError(f"a client has waited {self.figures['delay']:.1f} s after the end of the fault")
+
+    def expect_undisturbed(self, ended):
+        self.expect_same_servers()
+        is_slowness = self.cell.blows[0][0] == "slow-disk"
+        start = self.began + DETECTION_OF_SLOWNESS_S * is_slowness
+        for client in self.site.clients:
             pauses = [round(each, 1) for each in client.pauses(start, time.time()) if each > NOTICEABLE_PAUSE_S * tools.slowness]
             if len(pauses) > 1 or sum(pauses) > self.site.permit_s + 5:
                 raise LabError(f"the client of the {client.name} had pauses of {pauses} s")

@@ -112,10 +112,12 @@ class WithDirectCable(Recommended):
 
 class Containers(Site):
     options = {"release": "bare", "installed": ("python3", "python3-psycopg2", "postgresql")}
+    settings = ""  # Further lines for the unit.
 
     def build(self):
         alpha = self.pair.alpha
-        install_application(alpha, ACCOUNT + "\nEnvironment=DATABASE=postgresql:///notes", "After=postgresql.service")
+        install_application(alpha, f"{ACCOUNT}\nEnvironment=DATABASE=postgresql:///notes\n{self.settings}",
+                            "After=postgresql.service")
         self.boot_with_witness()
         patiently("PostgreSQL", lambda: alpha.sh("pg_isready"))
         alpha.sh("""cd /; runuser -u postgres -- sh -ec "createuser notes; createdb -O notes notes
