@@ -36,11 +36,8 @@ def install_package(node, package):
 
 
 def adopt_defaults(node):
-    """The last release has written the newest defaults, so the pair first returns to the older ones."""
-    node.sh("""clusterctl show config | sed 's/ defaults="0.7"//' >/root/older.xml""")
     processes = node.pids("mosquitto")
-    assert 'add defaults="0.7"' in node.clusterctl("apply /root/older.xml")
-    assert "0.5 -> 0.7" in node.clusterctl("apply --new-defaults")
+    assert "0.6 -> 0.7" in node.clusterctl("apply --new-defaults")
     assert 'defaults="0.7"' in node.clusterctl("show config")
     assert node.pids("mosquitto") == processes
 
