@@ -89,8 +89,10 @@ def unplug_owner(pair):
     with pair.expecting(*CUT_OFF):
         run(["ip", "link", "set", pair[owner].port, "down"])
         probe.wait_served(pair.other(owner))
-        wait_for("the old owner to stop nginx", lambda: not pair[owner].pids("nginx"), limit=60, every=0.5)
+        wait_for("the old owner to freeze or stop nginx", limit=60, every=0.5,
+                 condition=lambda: not pair[owner].pids("nginx") or "groups-frozen" in str(pair[owner].status()))
     run(["ip", "link", "set", pair[owner].port, "up"])
+    wait_for("the old owner to stop nginx", lambda: not pair[owner].pids("nginx"), limit=60, every=0.5)
     settled_owner(pair)
     report("cable of the owner unplugged", probe)
 
