@@ -279,4 +279,4 @@ def test_reports(pair):
     oracle.read()
 
     alpha.power_off()
-    wait_for("the warning", lambda: findings(beta, "only-vote"))
+    wait_for("the warning", lambda: "The services now depend on the" in str(beta.status()["diagnosis"]["findings"]))
