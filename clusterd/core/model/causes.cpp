@@ -261,7 +261,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "Start the other node, or repair the quorum disk or witness."},
     {Cause::groups_frozen, "groups-frozen", Severity::warning, "this node's groups are frozen",
      "This node has lost its permit, and has frozen its services. They continue if the other node has not taken them over.",
-     "Restore the network. After ten minutes, the services are killed, and start anew when there is quorum."},
+     "Restore the network. After ten minutes, the services are killed, and start again when there is quorum."},
     {Cause::group_held, "group-held", Severity::warning, "a group stays on its node for now",
      "A group does not fail over or fail back yet. The message gives the reason and the time.",
      "The group can move again as soon as the cause of the delay is gone."},

@@ -30,7 +30,7 @@ REASON(frozen_group_was_lost, "", "the other node has taken over, or the configu
        "Run 'clusterctl status' to see where the groups run now.")
 REASON(freeze_lasted_too_long, "", "this node has had no quorum for ten minutes",
        "A freeze has a time limit, so that the processes do not hold their memory and locks for ever.",
-       "Restore the network. The groups then start anew.")
+       "Restore the network. The groups then start again.")
 REASON(freeze_ended_by_operator, "", "clusterd is being stopped, or quorum was forced",
        "Without quorum, nothing proves that the other node has not run the groups.",
        "No action is needed.")

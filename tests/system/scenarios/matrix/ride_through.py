@@ -50,7 +50,7 @@ def only_the_outdated_node_remains(site, owner):
         standby.sh("echo postgres-db | clusterctl copy accept-loss postgres-db")
         await_service(site, 60)
         pair.boot(owner)
-        wait_for("the former owner to give way", lambda: owner.status()["facts"]["peer_writes_slot"])
+        wait_for("the former owner to notice its peer", lambda: owner.status()["facts"]["peer_writes_slot"])
         assert owner.systemctl("is-active", "notes", check=False).returncode != 0
 
 
