@@ -125,20 +125,6 @@ bool names_defaults(std::string const& xml) {
     return xml.find("defaults") != std::string::npos && editing::outline_of(xml).attribute("defaults") != nullptr;
 }
 
-std::optional<std::string> addition_to_fifth_format(std::string const& xml) {
-    if (names_defaults(xml)) return "the attribute 'defaults' of <cluster>";
-    constexpr std::pair<char const*, char const*> additions[] = {
-        {"mirror", "grow"}, {"filesystem", "seal"}, {"filesystem", "uuid"}, {"process", "fault-follows"}};
-    if (std::ranges::none_of(additions, [&xml](auto const& each) { return xml.find(each.second) != std::string::npos; }))
-        return std::nullopt;
-    for (editing::ElementText const& group : editing::outline_of(xml).children)
-        for (editing::ElementText const& each : group.children)
-            for (auto const& [tag, name] : additions)
-                if (each.tag == tag && each.attribute(name) != nullptr)
-                    return std::string("the attribute '") + name + "' of <" + tag + ">";
-    return std::nullopt;
-}
-
 std::string with_newest_defaults(std::string const& xml) {
     editing::ElementText const cluster = editing::outline_of(xml);
     editing::TextEditor editor(xml);

@@ -28,10 +28,8 @@ struct MissingSafeguard {
 // What the newest defaults would prevent. `spec` was made of `xml`.
 std::vector<MissingSafeguard> missing_safeguards(std::string const& xml, Spec const& spec);
 
-// `xml` is valid in these two. Version 0.5.0 cannot read the attribute.
+// `xml` is valid in these two.
 bool names_defaults(std::string const& xml);
-// What version 0.5.0 could not read.
-std::optional<std::string> addition_to_fifth_format(std::string const& xml);
 std::string with_newest_defaults(std::string const& xml);
 
 }  // namespace clusterd

@@ -63,4 +63,13 @@ TypeInfo const& descriptor_of(HealthSpec const& check) {
     return descriptor_or_empty(find_agent(check.type));
 }
 
+OnChange on_change_of(std::string_view type, std::string_view attribute) {
+    TypeInfo const& info = descriptor_or_empty(find_type(type));
+    if (auto const row = std::ranges::find(info.attributes, attribute, &Attribute::name); row != info.attributes.end())
+        return row->on_change;
+    for (auto const& [name, on_change] : info.derived)
+        if (name == attribute.substr(0, attribute.find(' '))) return on_change;
+    return OnChange::restart;
+}
+
 }  // namespace clusterd

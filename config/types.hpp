@@ -5,6 +5,7 @@
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
+#include "config/release.hpp"
 
 #include <string>
 #include <string_view>
@@ -48,6 +49,14 @@ enum class AttributeKind : std::uint8_t {
 std::string_view kind_name(AttributeKind kind);     // "yes-no": also the simple type's name in cluster.xsd
 std::string_view kind_allowed(AttributeKind kind);  // for people: what may stand there
 
+// What happens to a resource that is online when one of its attributes changes.
+enum class OnChange : std::uint8_t {
+    restart,
+    adjust_driver,   // The driver stays, and Driver::adjust() gets the new value.
+    replace_driver,  // A new driver takes the running resource over.
+    skip_driver,     // Only the worker reads the attribute, so the driver never gets it.
+};
+
 struct Attribute {
     std::string_view name;
     AttributeKind kind = AttributeKind::text;
@@ -59,6 +68,8 @@ struct Attribute {
     bool needs_root = false;              // the daemon must run as root where it is given
     std::vector<std::string_view> planned = {};  // choices that the design names and this version doesn't have
     bool secret_file = false;             // a path to a file that holds secrets: the form to use instead of writing them here
+    Release since = Release::v0_1;          // Needed only if the attribute is younger than its element.
+    OnChange on_change = OnChange::restart;  // Only of a resource's attribute.
 };
 // "a duration from 1ms to 1h", "one of: yes, no": made from the row.
 std::string allowed_text(Attribute const& attribute);
@@ -74,6 +85,9 @@ struct TypeInfo {
     bool needs_root = false;
     std::vector<Attribute> attributes;  // its own, beside those of every resource (or every <health>)
     std::string_view example = {};
+    Release since = Release::v0_1;
+    // Those attributes that clusterd adds itself, and whose change restarts nothing. One name covers all that continue after a space.
+    std::vector<std::pair<std::string_view, OnChange>> derived = {};
 
     // Traits of a resource type, for the core and the validation.
     ResourceTraits traits = {};
@@ -123,6 +137,8 @@ TypeInfo const* find_agent(std::string_view name);
 // For an unknown type, and for a fence device, these return a descriptor without any attributes or traits.
 TypeInfo const& descriptor_of(ResourceSpec const& resource);
 TypeInfo const& descriptor_of(HealthSpec const& check);
+// `attribute` is a key of ResourceSpec::attributes.
+OnChange on_change_of(std::string_view type, std::string_view attribute);
 
 // Types and cluster-wide elements that the design names and this version doesn't have.
 std::vector<std::string_view> const& planned_types();
@@ -134,6 +150,7 @@ struct ElementInfo {
     std::string_view parents;  // for people
     std::string_view description;
     std::vector<Attribute> attributes;
+    Release since = Release::v0_1;
 };
 std::vector<ElementInfo> const& elements();
 ElementInfo const& element(std::string_view name);  // must exist

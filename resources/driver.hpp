@@ -69,7 +69,7 @@ public:
     virtual void prepare(Instant /*deadline*/) {}
     // Tell the neighbours again, so many times, where an address is that is online here. Returns at once; never beside another call.
     virtual void announce(int /*times*/) {}
-    // Attributes for which is_habit() is true have changed. It may be called beside any other call, and returns at once.
+    // Attributes with OnChange::adjust_driver have changed. It may be called beside any other call, and returns at once.
     virtual void adjust(ResourceSpec const& /*resource*/) {}
     // Whether the next action may outlast its deadline, with DriverContext::extend.
     virtual void be_patient(bool /*patient*/) {}

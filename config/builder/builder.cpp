@@ -342,6 +342,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.retry_after = given.duration("retry-after");
     if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
     made.traits = type->traits;
+    made.live_attributes = {[](std::string_view of_type, std::string_view name) { return on_change_of(of_type, name) != OnChange::restart; }};
     if (made.traits.replicated) made.replication = replication_spec(made);
     made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");

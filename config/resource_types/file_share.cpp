@@ -94,7 +94,10 @@ std::vector<Attribute> file_share_attributes() {
          .kind = AttributeKind::text,
          .description = "the name that clients use; by default, the resource's name (for NFS, the path /NAME)"},
         {.name = "read-only", .kind = AttributeKind::yes_no, .description = "whether clients can only read", .default_value = "no"},
-        {.name = "comment", .kind = AttributeKind::text, .description = "SMB: the comment that appears in the list of shares"},
+        {.name = "comment",
+         .kind = AttributeKind::text,
+         .description = "SMB: the comment that appears in the list of shares",
+         .on_change = OnChange::adjust_driver},
         {.name = "browseable",
          .kind = AttributeKind::yes_no,
          .description = "SMB: whether the share appears in the list of shares",
@@ -155,6 +158,7 @@ TypeInfo file_share_type() {
                    R"(depends="data files-ip"/>)"
                    "\n"
                    R"(<ip-address name="files-ip" address="10.0.0.100/24" interface="eth0"/>)",
+        .derived = {{"group-storage", OnChange::adjust_driver}, {"server-checked", OnChange::adjust_driver}},
         .traits = {.shares_data = true, .may_freeze = true},
         .repairable = true,
         .may_use_storage = true,

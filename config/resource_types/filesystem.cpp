@@ -147,7 +147,8 @@ TypeInfo filesystem_type() {
         {.name = "credentials-file",
          .kind = AttributeKind::path,
          .description = "for CIFS, a file with the lines username=NAME and password=SECRET",
-         .secret_file = true},
+         .secret_file = true,
+         .since = Release::v0_2},
         {.name = "fsck",
          .kind = AttributeKind::choice,
          .description = "when to check an ext3 or ext4 filesystem. auto: run e2fsck -p before each mount (e2fsck skips a clean "
@@ -158,7 +159,8 @@ TypeInfo filesystem_type() {
          .kind = AttributeKind::choice,
          .description = "yes: enforce the quotas of users and groups on ext4 or xfs; no: do not turn quotas on. By default, they "
                         "are enforced if the mount options or ext4's quota feature ask for them",
-         .choices = {"yes", "no"}},
+         .choices = {"yes", "no"},
+         .since = Release::v0_4},
         {.name = "protection",
          .kind = AttributeKind::choice,
          .description = "how a failed node is prevented from writing to the filesystem; this attribute is not needed if the "
@@ -168,11 +170,14 @@ TypeInfo filesystem_type() {
         {.name = "uuid",
          .kind = AttributeKind::uuid,
          .description = "the only ext3, ext4 or xfs filesystem that may be mounted; with defaults=\"0.6\", the default is the one "
-                        "that was mounted first"},
+                        "that was mounted first",
+         .since = Release::v0_6},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
          .description = "whether every access to the mount point fails where the filesystem is not mounted; the default is yes "
-                        "with defaults=\"0.6\", and otherwise no"},
+                        "with defaults=\"0.6\", and otherwise no",
+         .since = Release::v0_6,
+         .on_change = OnChange::adjust_driver},
     };
     return {
         .name = "filesystem",
@@ -182,6 +187,7 @@ TypeInfo filesystem_type() {
         .attributes = std::move(attributes),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"
                    R"(protection="permit"/>)",
+        .derived = {{"group-storage", OnChange::adjust_driver}},
         .traits = {.on_shared_disk = true, .may_freeze = true},
         .max_per_node = config_max_filesystems,
         .may_use_storage = true,

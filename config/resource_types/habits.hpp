@@ -1,4 +1,4 @@
-// The attributes that let a protected application behave as on one machine. A change of them restarts nothing.
+// The attributes that let a protected application behave as on one machine.
 // None has a default value, so that the attributes of existing resources stay the same in an upgrade.
 #pragma once
 
@@ -7,7 +7,12 @@
 namespace clusterd {
 
 inline Attribute manual_stop_attribute(std::string_view description) {
-    return {.name = "manual-stop", .kind = AttributeKind::choice, .description = description, .choices = {"undo", "hold"}};
+    return {.name = "manual-stop",
+            .kind = AttributeKind::choice,
+            .description = description,
+            .choices = {"undo", "hold"},
+            .since = Release::v0_5,
+            .on_change = OnChange::adjust_driver};
 }
 
 inline Attribute hold_warning_attribute() {
@@ -15,16 +20,20 @@ inline Attribute hold_warning_attribute() {
             .kind = AttributeKind::duration,
             .description = "a hold that lasts longer than this causes an alert; the default is 15min",
             .min = "1s",
-            .max = "365d"};
+            .max = "365d",
+            .since = Release::v0_5,
+            .on_change = OnChange::adjust_driver};
 }
 
-inline Attribute fault_follows_attribute() {
+inline Attribute fault_follows_attribute(Release since) {
     return {.name = "fault-follows",
             .kind = AttributeKind::choice,
             .description =
                 "what happens if the resource keeps failing after its failure has moved the group. move: the group fails over "
                 "again; restart (the default with defaults=\"0.6\"): the resource is restarted where it is",
-            .choices = {"move", "restart"}};
+            .choices = {"move", "restart"},
+            .since = since,
+            .on_change = OnChange::adjust_driver};
 }
 
 }  // namespace clusterd

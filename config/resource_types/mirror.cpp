@@ -17,7 +17,9 @@ TypeInfo mirror_type() {
          .max = "1h"},
         {.name = "grow",
          .kind = AttributeKind::yes_no,
-         .description = "yes: a group's mirror in files or in a volume group is enlarged when it is half full"},
+         .description = "yes: a group's mirror in files or in a volume group is enlarged when it is half full",
+         .since = Release::v0_6,
+         .on_change = OnChange::adjust_driver},
     };
     return {
         .name = "mirror",

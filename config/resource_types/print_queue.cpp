@@ -117,6 +117,7 @@ TypeInfo print_queue_type() {
         .example = R"(<ip-address name="print-ip" address="10.0.0.100/24" interface="eth0"/>)"
                    "\n"
                    R"(<print-queue name="laser" device="ipp://10.0.0.20/ipp/print" depends="print-ip"/>)",
+        .derived = {{"server-checked", OnChange::adjust_driver}},
         .traits = {.may_freeze = true},
         .may_be_provided = true,
         .server_units = {"cups.service"},

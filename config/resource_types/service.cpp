@@ -26,7 +26,8 @@ TypeInfo service_type() {
          .kind = AttributeKind::choice,
          .description = "a signal to send to the main process when the stop begins; set this attribute if a normal stop of the "
                         "unit would wait for open connections to close",
-         .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
+         .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"},
+         .since = Release::v0_2},
         warm_attribute(),
         runs_attribute(),
         trial_attribute(),
@@ -34,7 +35,7 @@ TypeInfo service_type() {
         manual_stop_attribute("what 'systemctl stop' does on the owner. undo: the cluster starts the unit again; "
                               "hold (the default with defaults=\"0.6\"): it stays stopped until it is started"),
         hold_warning_attribute(),
-        fault_follows_attribute(),
+        fault_follows_attribute(Release::v0_5),
     };
     return {
         .name = "service",
@@ -42,6 +43,7 @@ TypeInfo service_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<service name="web-server" unit="nginx.service"/>)",
+        .derived = {{"unit-rules", OnChange::adjust_driver}},
         .traits = {.may_freeze = true},
         .max_per_node = config_max_services,
         .runs_program = true,

@@ -9,7 +9,9 @@ namespace clusterd {
 inline Attribute trial_attribute() {
     return {.name = "trial",
             .kind = AttributeKind::yes_no,
-            .description = "whether the standby tries the start in a sandbox, daily and after each change; the default is no"};
+            .description = "whether the standby tries the start in a sandbox, daily and after each change; the default is no",
+            .since = Release::v0_3,
+            .on_change = OnChange::skip_driver};
 }
 
 }  // namespace clusterd

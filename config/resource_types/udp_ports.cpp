@@ -29,7 +29,8 @@ Attribute udp_ports_attribute() {
             .kind = AttributeKind::text,
             .description =
                 "the server's UDP ports, such as 1812 1813; a reply from one of them gets the group's address as its source if "
-                "the request was sent to that address"};
+                "the request was sent to that address",
+            .since = Release::v0_4};
 }
 
 void validate_udp_ports(ElementValidation const& element) {

@@ -133,11 +133,9 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             }
             r.attributes["node"] = node;
             r.attributes["peer"] = peer;
-            r.attributes.erase("http-port");
-            r.attributes.erase("compare-every");
-            r.attributes.erase("reach");
         }
-        if (r.attributes.contains("trial")) r.attributes.erase("trial");  // A change of it must not replace the driver.
+        for (Attribute const& row : descriptor_of(r).attributes)
+            if (row.on_change == OnChange::skip_driver && r.attributes.contains(std::string(row.name))) r.attributes.erase(std::string(row.name));
         if (descriptor_of(r).needs_node_name) r.attributes["node"] = node;
         if (descriptor_of(r).traits.floating_address && lifetimes()) {
             r.attributes["permit"] = format_duration(permit_length);

@@ -19,14 +19,14 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
     }
 }
 
-// The driver of a virtual server applies changes of the real servers while it stays online (config/resource_types/virtual_servers.hpp).
-// The attribute `trial` concerns only the standby, and the worker serves `http-port`, `reach` and `compare-every`.
-bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) {
-    auto const without_live_parts = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "http-port" || attribute.first == "compare-every" || attribute.first == "reach" || attribute.first == "trial" || is_habit(attribute.first); });
+// Both are of the same type.
+bool differ_only_in_live_parts(ResourceSpec const& was, ResourceSpec const& is) {
+    auto const without_live_parts = [&is](AttributeMap::Map attributes) {
+        std::erase_if(attributes, [&is](auto const& attribute) { return is.live_attributes.contain(is.type, attribute.first); });
         return attributes;
     };
-    return was == is || without_live_parts(was) == without_live_parts(is);
+    if (was.attributes == is.attributes) return true;
+    return is.live_attributes.contain != nullptr && without_live_parts(was.attributes) == without_live_parts(is.attributes);
 }
 
 // The resource is in both configurations, and has to be stopped and started again.
@@ -36,15 +36,9 @@ bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec cons
 
 }  // namespace
 
-bool is_habit(std::string_view attribute) {
-    return attribute == "manual-stop" || attribute == "hold-warning" || attribute == "fault-follows" || attribute == "seal" ||
-           attribute == "grow" || attribute == "unit-rules" || attribute == "group-storage" || attribute == "comment" ||
-           attribute == "server-checked";
-}
-
 // What it depends on belongs to how it was started: it must not be online without what it needs.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
-    return was.type == is.type && differ_only_in_live_parts(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
+    return was.type == is.type && differ_only_in_live_parts(was, is) && was.depends == is.depends && was.isolate == is.isolate;
 }
 
 bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& is) {

@@ -51,7 +51,5 @@ bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& i
 
 // Can `was`, online, go on as `is`? Of the same name; groups are compared by the caller.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is);
-// Whether it is one of config/resource_types/habits.hpp, or `seal`. A running driver follows a change of these.
-bool is_habit(std::string_view attribute);
 
 }  // namespace clusterd

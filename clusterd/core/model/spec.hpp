@@ -161,6 +161,12 @@ struct WrittenLimits {
     friend bool operator==(WrittenLimits, WrittenLimits) { return true; }
 };
 
+// Tells the core which attributes may change while the resource stays online. config/ takes that from the type's descriptor.
+struct LiveAttributes {
+    bool (*contain)(std::string_view type, std::string_view attribute) = nullptr;  // Null means none.
+    friend bool operator==(LiveAttributes, LiveAttributes) { return true; }       // They follow from the type.
+};
+
 struct ResourceSpec {
     std::string name;
     std::string type;
@@ -181,6 +187,7 @@ struct ResourceSpec {
     bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
     ResourceTraits traits;
     ReplicationSpec replication;  // It applies only with the trait `replicated`.
+    LiveAttributes live_attributes = {};
     bool operator==(ResourceSpec const&) const = default;
 };
 

@@ -5,7 +5,7 @@
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/programs/agent/hook.hpp"
 #include "clusterd/programs/agent/mail.hpp"
-#include "clusterd/core/model/change.hpp"
+#include "config/types.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/commands/installation.hpp"
 #include "clusterd/wire/lack_facts.hpp"
@@ -27,15 +27,15 @@ namespace {
 constexpr std::size_t max_threads = 256;  // checks of servers that answer late wait in one each
 
 host::State state_of(DriverOutcome const& o) {
-    return {o.state, on_single_line(o.message), o.restart_here, o.obstacle, o.intervention};
+    return {o.state, on_single_line(o.message), o.restart_here, o.obstacle, o.intervention, o.needs_repair};
 }
 
-bool differ_only_in_habits(AttributeMap const& was, AttributeMap const& is) {
-    auto const without_habits = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) { return is_habit(attribute.first); });
+bool keeps_driver(ResourceSpec const& was, ResourceSpec const& is) {
+    auto const fixed = [&is](AttributeMap::Map attributes) {
+        std::erase_if(attributes, [&is](auto const& attribute) { return on_change_of(is.type, attribute.first) == OnChange::adjust_driver; });
         return attributes;
     };
-    return was == is || without_habits(was) == without_habits(is);
+    return was.type == is.type && (was.attributes == is.attributes || fixed(was.attributes) == fixed(is.attributes));
 }
 
 DriverOutcome with_obstacle(DriverOutcome outcome, Driver& driver, ResourceSpec const& resource, Instant deadline) {
@@ -163,7 +163,7 @@ void AgentHost::on(host::Hello const& m) {
 void AgentHost::on(host::Configure& m) {
     Resource& r = resources_[m.resource.name];
     if (makers_.resources) makers_.resources(resources_.size());
-    bool const driver_same = r.spec && r.spec->type == m.resource.type && differ_only_in_habits(r.spec->attributes, m.resource.attributes);
+    bool const driver_same = r.spec && keeps_driver(*r.spec, m.resource);
     bool const checks_same = driver_same && r.spec->health == m.resource.health;
     if (m.resource.attributes == last_attributes_) m.resource.attributes = last_attributes_;
     last_attributes_ = m.resource.attributes;

@@ -1,8 +1,8 @@
 // The element <accounts>, and what `clusterctl add accounts` does to it.
 #include "clusterd/features/data/machine/accounts/selection.hpp"
+#include "config/additions.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/parse.hpp"
-#include "config/third_format.hpp"
 
 #include <gmock/gmock.h>
 
@@ -58,8 +58,8 @@ TEST(AccountsElement, IdsMatterWhereFilesKeepTheirNumbers) {
 }
 
 TEST(AccountsElement, ItWaitsUntilBothNodesAreUpgraded) {
-    EXPECT_FALSE(addition_to_third_format(spec_of(cluster_with(""))));
-    EXPECT_TRUE(addition_to_third_format(spec_of(cluster_with("<accounts name='a' users='*'/>"))));
+    EXPECT_FALSE(addition_after(Release::v0_3, cluster_with("")));
+    EXPECT_TRUE(addition_after(Release::v0_3, cluster_with("<accounts name='a' users='*'/>")));
 }
 
 }  // namespace

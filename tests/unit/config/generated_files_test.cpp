@@ -30,7 +30,9 @@ TEST(GeneratedFiles, ConfigurationPage) {
         if (info.name == "param") continue;  // It is on the page of <ocf>.
         std::string const heading =
             info.name == "resource" ? "### What every resource takes" : "### `<" + std::string(info.name) + ">`";
-        EXPECT_TRUE(page.replace_table(heading, attribute_table_text(info.attributes))) << "no attribute table below " << heading;
+        TableOf const subject = info.name == "resource" ? TableOf::resource : TableOf::other;
+        EXPECT_TRUE(page.replace_table(heading, attribute_table_text(info.attributes, subject)))
+            << "no attribute table below " << heading;
     }
     EXPECT_TRUE(page.replace_table("## Resource types", type_table_text()));
     expect_generated("docs/reference/configuration.md", page.text());
@@ -42,7 +44,8 @@ TEST(GeneratedFiles, TypePages) {
         std::string const heading = "# " + std::string(type.name);
         std::string const existing = read_source_file(name);
         ReferencePage page(existing.empty() ? first_section_text(heading, type) : existing);
-        EXPECT_TRUE(page.replace_table(heading, attribute_table_text(type.attributes))) << name << " has no attribute table";
+        EXPECT_TRUE(page.replace_table(heading, attribute_table_text(type.attributes, TableOf::resource)))
+            << name << " has no attribute table";
         if (type.takes_parameters) {
             EXPECT_TRUE(page.replace_table(heading, attribute_table_text(element("param").attributes), 1))
                 << name << " has no table for <param>";

@@ -1,6 +1,6 @@
 // The <health> and <hook> elements of a group, the attribute `with`, <api-address>, and GSS-TSIG.
+#include "config/additions.hpp"
 #include "config/advice/advice.hpp"
-#include "config/first_format.hpp"
 #include "config/with_defaults.hpp"
 #include "typed_files.hpp"
 
@@ -75,8 +75,8 @@ TEST(GroupElements, CompanionsShareTheirPossibleNodes) {
 }
 
 TEST(GroupElements, AreRefusedWhileThePeerRunsTheFirstRelease) {
-    EXPECT_EQ(addition_to_first_format(group("<health type='load'/>")), "<health> directly in a <group> in line 5");
-    EXPECT_EQ(addition_to_first_format(group("<hook command='/x'/>")), "<hook> in line 5");
+    EXPECT_EQ(addition_after(Release::v0_1, group("<health type='load'/>")), "<health> directly in a <group> in line 5");
+    EXPECT_EQ(addition_after(Release::v0_1, group("<hook command='/x'/>")), "<hook> in line 5");
 }
 
 }  // namespace

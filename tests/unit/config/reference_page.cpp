@@ -75,13 +75,16 @@ bool ReferencePage::replace_table(std::string const& heading, std::string const&
     return false;
 }
 
-std::string attribute_table_text(std::vector<Attribute> const& attributes) {
-    std::string text = "| Attribute | Default | Allowed values | Meaning |\n|---|---|---|---|\n";
+std::string attribute_table_text(std::vector<Attribute> const& attributes, TableOf subject) {
+    std::string text = subject == TableOf::resource
+                           ? "| Attribute | Default | Allowed values | A change restarts it | Meaning |\n|---|---|---|---|---|\n"
+                           : "| Attribute | Default | Allowed values | Meaning |\n|---|---|---|---|\n";
     for (Attribute const& attribute : attributes) {
         std::string value = attribute.required ? "required" : "";
         if (!attribute.default_value.empty()) value = fmt::format("`{}`", attribute.default_value);
-        text += fmt::format("| `{}` | {} | {} | {} |\n", attribute.name, value, as_markdown(allowed_text(attribute)),
-                            as_markdown(attribute.description));
+        char const* const restarts = attribute.on_change == OnChange::restart ? " yes |" : " no |";
+        text += fmt::format("| `{}` | {} | {} |{} {} |\n", attribute.name, value, as_markdown(allowed_text(attribute)),
+                            subject == TableOf::resource ? restarts : "", as_markdown(attribute.description));
     }
     return text;
 }

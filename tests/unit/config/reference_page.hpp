@@ -22,7 +22,8 @@ private:
     std::vector<std::string> lines_;
 };
 
-std::string attribute_table_text(std::vector<Attribute> const& attributes);
+enum class TableOf : std::uint8_t { resource, other };
+std::string attribute_table_text(std::vector<Attribute> const& attributes, TableOf subject = TableOf::other);
 // The list of all resource types, with links to their pages.
 std::string type_table_text();
 // A first version of a type's page or a check's section: heading, description, attributes and example.

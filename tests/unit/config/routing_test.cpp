@@ -1,8 +1,8 @@
 // Lists of addresses, virtual MAC addresses, route types and virtual servers in a configuration.
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "config/additions.hpp"
 #include "config/builder/depends.hpp"
-#include "config/first_format.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/virtual_servers.hpp"
 #include "tests/unit/config/files.hpp"
@@ -122,8 +122,9 @@ TEST(RoutingConfiguration, IsRefusedWhileThePeerRunsTheFirstRelease) {
                                  "<ip-address name='a' interface='e' address='10.0.0.1/24' label='e:a'/>",
                                  "<route name='r' destination='10.1.0.0/16' gateway='10.0.0.1 10.0.0.2'/>",
                                  "<route name='r' destination='10.1.0.0/16' type='blackhole'/>"})
-        EXPECT_TRUE(addition_to_first_format(test::group(resource))) << resource;
-    EXPECT_FALSE(addition_to_first_format(
+        EXPECT_TRUE(addition_after(Release::v0_1, test::group(resource))) << resource;
+    EXPECT_FALSE(addition_after(
+        Release::v0_1,
         test::group("<network-name name='n' dns-name='a.example' server='10.0.0.9' key-file='/k' address='10.0.0.1 10.0.0.2'/>")));
 }
 

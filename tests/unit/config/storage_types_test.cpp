@@ -1,5 +1,5 @@
 // The rules for volumes, the further filesystem types, containers and virtual machines.
-#include "config/first_format.hpp"
+#include "config/additions.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {
@@ -56,9 +56,9 @@ TEST(StorageTypes, BadValuesAreExplained) {
 }
 
 TEST(StorageTypes, AreAdditionsToTheFirstFormat) {
-    EXPECT_TRUE(addition_to_first_format(group(permitted_volumes)));
-    EXPECT_TRUE(addition_to_first_format(group(mount_of("ext3", "/dev/sdc", "protection='permit'"))));
-    EXPECT_FALSE(addition_to_first_format(group(mount_of("xfs", "/dev/sdc", "protection='permit'"))));
+    EXPECT_TRUE(addition_after(Release::v0_1, group(permitted_volumes)));
+    EXPECT_TRUE(addition_after(Release::v0_1, group(mount_of("ext3", "/dev/sdc", "protection='permit'"))));
+    EXPECT_FALSE(addition_after(Release::v0_1, group(mount_of("xfs", "/dev/sdc", "protection='permit'"))));
 }
 
 }  // namespace

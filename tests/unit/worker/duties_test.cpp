@@ -108,11 +108,11 @@ TEST_F(DutiesTest, ADatabaseServerWaitsTooButItsCallIsNeverLost) {
 
 TEST_F(DutiesTest, APeerWithoutDutiesGetsNoConfigurationThatNeedsThem) {
     MixedVersions versions(NodeIndex::a, alpha.peer);
-    versions.peer_reads_second_format();
+    versions.peer_reads(Release::v0_2);
     EXPECT_TRUE(versions.check_readable({}, "<cluster><group/></cluster>"));
     EXPECT_FALSE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
     EXPECT_FALSE(versions.check_readable({}, "<cluster><alert mail='a@b'/></cluster>"));
-    versions.peer_has_duties();
+    versions.peer_reads(Release::v0_3);
     EXPECT_TRUE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
 }
 

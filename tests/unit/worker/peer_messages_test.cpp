@@ -86,7 +86,7 @@ TEST_F(PeerChannel, ALineReachesOnlyTheHandlerOfItsType) {
 TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
     MixedVersions versions(NodeIndex::a, peer);
     up = false;
-    versions.found_old_agent_hosts(NodeIndex::a);
+    versions.found_agent_hosts(NodeIndex::a, Release::v0_1);
     EXPECT_THAT(sent, testing::IsEmpty());
     up = true;
     versions.peer_connected();
@@ -99,10 +99,10 @@ TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {
     for (std::string const element :
          {"<group storage-timeout='1min'/>", "<redis reach='any'/>", "<data options='noexec'/>", "<data path='/a b'/>"}) {
         MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads_fourth_format();
+        versions.peer_reads(Release::v0_4);
         EXPECT_TRUE(versions.check_readable({}, "<cluster><filesystem options='noexec'/></cluster>"));
         EXPECT_FALSE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
-        versions.peer_reads_fifth_format();
+        versions.peer_reads(Release::v0_5);
         EXPECT_TRUE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
     }
 }
@@ -114,11 +114,11 @@ TEST_F(PeerChannel, NewDefaultsWaitUntilBothNodesRunOnlyTheNewVersion) {
     for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
         up = true;
         MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads_fifth_format();
+        versions.peer_reads(Release::v0_5);
         EXPECT_FALSE(versions.check_readable({}, xml));
-        versions.peer_reads_sixth_format();
+        versions.peer_reads(Release::v0_6);
         EXPECT_TRUE(versions.check_readable({}, xml));
-        versions.found_fifth_format_hosts(node);
+        versions.found_agent_hosts(node, Release::v0_5);
         EXPECT_FALSE(versions.check_readable({}, xml));
         EXPECT_TRUE(versions.check_readable({}, "<cluster description='defaults'></cluster>"));
         up = false;
@@ -128,59 +128,49 @@ TEST_F(PeerChannel, NewDefaultsWaitUntilBothNodesRunOnlyTheNewVersion) {
 }
 
 TEST_F(PeerChannel, SeventhDefaultsWaitForThePeer) {
-    Spec newest;
-    newest.defaults = Defaults::v0_7;
     up = true;
     MixedVersions versions(NodeIndex::a, peer);
-    versions.peer_reads_sixth_format();
-    EXPECT_FALSE(versions.check_runnable(newest));
-    versions.peer_reads_seventh_format();
-    EXPECT_TRUE(versions.check_runnable(newest));
+    versions.peer_reads(Release::v0_6);
+    EXPECT_FALSE(versions.check_readable({}, "<cluster defaults='0.7'/>"));
+    versions.peer_reads(Release::v0_7);
+    EXPECT_TRUE(versions.check_readable({}, "<cluster defaults='0.7'/>"));
 }
 
 TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {
-    Spec plain;
-    plain.groups.emplace_back().resources.resize(2);
-    plain.groups[0].resources[0].traits.replicated = true;
-    Spec with_data = plain;
-    with_data.groups[0].resources[1].type = "data";
-    Spec with_mirror = plain;
-    with_mirror.groups[0].resources[1].traits.mirrored = true;
+    std::string const plain = "<cluster><group><redis/></group></cluster>";
+    std::string const with_data = "<cluster><group><redis/><data/></group></cluster>";
+    std::string const with_mirror = "<cluster><group><redis/><mirror/></group></cluster>";
     for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
         MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_has_duties();
-        EXPECT_TRUE(versions.check_runnable(plain));
-        EXPECT_FALSE(versions.check_runnable(with_data));
-        EXPECT_FALSE(versions.check_runnable(with_mirror));
-        versions.peer_reads_fourth_format();
-        versions.peer_has_duties();
-        EXPECT_TRUE(versions.check_runnable(with_data));
-        versions.found_third_format_hosts(node);
-        EXPECT_FALSE(versions.check_runnable(with_data));
+        versions.peer_reads(Release::v0_3);
+        EXPECT_TRUE(versions.check_readable({}, plain));
+        EXPECT_FALSE(versions.check_readable({}, with_data));
+        EXPECT_FALSE(versions.check_readable({}, with_mirror));
+        versions.peer_reads(Release::v0_4);
+        versions.peer_reads(Release::v0_3);
+        EXPECT_TRUE(versions.check_readable({}, with_data));
+        versions.found_agent_hosts(node, Release::v0_3);
+        EXPECT_FALSE(versions.check_readable({}, with_data));
         EXPECT_TRUE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
     }
     EXPECT_THAT(sent, testing::ElementsAre("has agent hosts of format 3"));
 }
 
 TEST_F(PeerChannel, UdpPortsAndAServicesProcessCheckWaitForTheUpgrade) {
-    ResourceSpec with_ports, with_check;
-    with_ports.attributes["udp-ports"] = "1194";
-    with_check.type = "service";
-    with_check.health.emplace_back().type = "process";
-    for (ResourceSpec const& resource : {with_ports, with_check}) {
-        Spec spec;
-        spec.groups.emplace_back().resources.push_back(resource);
+    for (std::string const resource : {"<process udp-ports='1194'/>", "<service><health type='process'/></service>",
+                                       "<container former-unit='a.service'/>", "<container former-restart='always'/>"}) {
+        std::string const xml = "<cluster><group>" + resource + "</group></cluster>";
         MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_has_duties();
-        EXPECT_FALSE(versions.check_runnable(spec));
-        versions.peer_reads_fourth_format();
-        EXPECT_TRUE(versions.check_runnable(spec));
+        versions.peer_reads(Release::v0_3);
+        EXPECT_FALSE(versions.check_readable({}, xml));
+        versions.peer_reads(Release::v0_4);
+        EXPECT_TRUE(versions.check_readable({}, xml));
     }
 }
 
 TEST_F(PeerChannel, ThePeersOldAgentHostsAreForgottenWhenItReconnects) {
     MixedVersions versions(NodeIndex::a, peer);
-    versions.found_old_agent_hosts(NodeIndex::b);
+    versions.found_agent_hosts(NodeIndex::b, Release::v0_1);
     EXPECT_THAT(sent, testing::IsEmpty());
     Status before;
     versions.add_warnings(before);

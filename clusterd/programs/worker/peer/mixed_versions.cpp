@@ -3,11 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/transition.hpp"
-#include "config/default_sets.hpp"
-#include "config/first_format.hpp"
-#include "config/fourth_format.hpp"
-#include "config/second_format.hpp"
-#include "config/third_format.hpp"
+#include "config/additions.hpp"
 
 #include <fmt/format.h>
 
@@ -28,14 +24,17 @@ Error drivers_cannot_read(NodeSpec const& node, std::string const& addition) {
                     node.name, addition)};
 }
 
+// Otherwise an agent host ignores what it does not know, which does no harm.
+bool drivers_must_know(Release addition, Release hosts) {
+    return hosts < addition && (hosts == Release::v0_1 || addition == Release::v0_4 || addition == Release::v0_6);
+}
+
 }  // namespace
 
 void MixedVersions::peer_connected() {
-    peer_format_ = Format::first;
-    hosts_[at(other(self_))] = AgentHosts::current;
-    if (hosts_[at(self_)] == AgentHosts::old) peer_.send(PeerMessage::has_old_agent_hosts);
-    if (hosts_[at(self_)] == AgentHosts::third_format) peer_.send(PeerMessage::has_third_format_hosts);
-    if (hosts_[at(self_)] == AgentHosts::fifth_format) peer_.send(PeerMessage::has_fifth_format_hosts);
+    peer_release_ = Release::v0_1;
+    hosts_[at(other(self_))] = this_release;
+    announce_own_hosts();
     peer_.send(PeerMessage::reads_second_format);
     peer_.send(PeerMessage::reads_fourth_format);
     peer_.send(PeerMessage::reads_fifth_format);
@@ -44,58 +43,31 @@ void MixedVersions::peer_connected() {
     peer_.send(PeerMessage::lets_go);
 }
 
-void MixedVersions::found_old_agent_hosts(NodeIndex node) {
-    bool const is_news = std::exchange(hosts_[at(node)], AgentHosts::old) != AgentHosts::old;
-    if (is_news && node == self_) peer_.send(PeerMessage::has_old_agent_hosts);
+void MixedVersions::announce_own_hosts() const {
+    if (hosts_[at(self_)] == Release::v0_1) peer_.send(PeerMessage::has_old_agent_hosts);
+    if (hosts_[at(self_)] == Release::v0_3) peer_.send(PeerMessage::has_third_format_hosts);
+    if (hosts_[at(self_)] == Release::v0_5) peer_.send(PeerMessage::has_fifth_format_hosts);
 }
 
-void MixedVersions::found_third_format_hosts(NodeIndex node) {
-    if (hosts_[at(node)] >= AgentHosts::third_format) return;
-    hosts_[at(node)] = AgentHosts::third_format;
-    if (node == self_) peer_.send(PeerMessage::has_third_format_hosts);
+void MixedVersions::found_agent_hosts(NodeIndex node, Release release) {
+    if (hosts_[at(node)] <= release) return;
+    hosts_[at(node)] = release;
+    if (node == self_) announce_own_hosts();
 }
 
-void MixedVersions::found_fifth_format_hosts(NodeIndex node) {
-    if (hosts_[at(node)] != AgentHosts::current) return;
-    hosts_[at(node)] = AgentHosts::fifth_format;
-    if (node == self_) peer_.send(PeerMessage::has_fifth_format_hosts);
-}
-
-Result<Done> MixedVersions::check_sixth_format(Spec const& spec, std::string const& addition) const {
-    if (peer_.connected() && peer_format_ < Format::sixth) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
+Result<Done> MixedVersions::check_known(Spec const& spec, Release release, std::string const& addition) const {
+    if (peer_.connected() && peer_release_ < release) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
     for (std::size_t node = 0; node < hosts_.size(); ++node)
-        if (hosts_[node] != AgentHosts::current) return drivers_cannot_read(spec.nodes[node], addition);
-    return Done{};
-}
-
-Result<Done> MixedVersions::check_seventh_format(Spec const& spec, std::string const& addition) const {
-    if (peer_.connected() && peer_format_ < Format::seventh) return peer_cannot_read(spec.nodes[at(other(self_))], addition);
-    return Done{};
-}
-
-Result<Done> MixedVersions::check_runnable(Spec const& next) const {
-    if (next.defaults >= Defaults::v0_7)
-        if (auto known = check_seventh_format(next, "defaults=\"0.7\""); !known) return known;
-    auto const addition = addition_to_third_format(next);
-    if (!addition) return Done{};
-    if (peer_.connected() && peer_format_ < Format::fourth) return peer_cannot_read(next.nodes[at(other(self_))], *addition);
-    for (std::size_t node = 0; node < hosts_.size(); ++node)
-        if (hosts_[node] >= AgentHosts::third_format) return drivers_cannot_read(next.nodes[node], *addition);
+        if (drivers_must_know(release, hosts_[node])) return drivers_cannot_read(spec.nodes[node], addition);
     return Done{};
 }
 
 Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& xml) const {
-    if (peer_.connected() && peer_format_ < Format::fifth)
-        if (auto const addition = addition_to_fourth_format(xml)) return peer_cannot_read(spec.nodes[at(other(self_))], *addition);
-    if (peer_.connected() && peer_format_ < Format::third)
-        if (auto const addition = peer_format_ == Format::first ? addition_to_first_format(xml) : addition_to_second_format(xml))
-            return peer_cannot_read(spec.nodes[at(other(self_))], *addition);
-    for (std::size_t node = 0; node < hosts_.size(); ++node) {
-        if (hosts_[node] != AgentHosts::old) continue;
-        if (auto const addition = addition_to_first_format(xml)) return drivers_cannot_read(spec.nodes[node], *addition);
-    }
-    auto const addition = addition_to_fifth_format(xml);
-    return addition ? check_sixth_format(spec, *addition) : Done{};
+    // The search takes the loop's time, and there may be 10,000 resources.
+    if (std::min({peer_.connected() ? peer_release_ : this_release, hosts_[0], hosts_[1]}) == this_release) return Done{};
+    for (auto const& [release, addition] : additions_in(xml))
+        if (auto known = check_known(spec, release, addition); !known) return known;
+    return Done{};
 }
 
 Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& next, bool on_trial) const {
@@ -107,11 +79,11 @@ Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& ne
         active.quorum_disk.has_value() != next.quorum_disk.has_value() || active.tiebreaker != next.tiebreaker;
     bool const disk_on_trial = on_trial && (active.quorum_disk != next.quorum_disk || active.witness != next.witness);
     bool const needs_steps = other_timing || other_kind_of_vote || disk_on_trial || links_of(active) != links_of(next);
-    if (needs_steps && peer_.connected() && peer_format_ == Format::first)
+    if (needs_steps && peer_.connected() && peer_release_ == Release::v0_1)
         return error_of(reasons::live_change_needs_upgrade(active.nodes[at(other(self_))].name));
     // An old driver would not take the lifetime off its address when the permit becomes too short for one.
     for (std::size_t node = 0; node < hosts_.size() && other_timing; ++node)
-        if (hosts_[node] == AgentHosts::old)
+        if (hosts_[node] == Release::v0_1)
             return Error{fmt::format(
                 "{0} still uses the resource drivers of the previous version, which cannot follow a change of the timing. "
                 "First run 'systemctl restart clusterd' on {0}",
@@ -126,7 +98,7 @@ void MixedVersions::add_warnings(Status& status) const {
         return !entry.second.by_agent && state.role != CopyRole::unknown && !state.takes_orders;
     });
     for (std::size_t node = 0; node < hosts_.size(); ++node) {
-        if (hosts_[node] != AgentHosts::old && !(node == at(self_) && has_old_drivers)) continue;
+        if (hosts_[node] != Release::v0_1 && !(node == at(self_) && has_old_drivers)) continue;
         std::string const& name = status.nodes[node].name;
         status.warn(Cause::restart_needed,
                     name + " was upgraded in place, and still uses the resource drivers of the previous version.",

@@ -1,7 +1,5 @@
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 
-#include "config/first_format.hpp"
-
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -19,7 +17,7 @@ struct PeerKeyword {
 
 constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::has_old_agent_hosts, "has old agent hosts", PeerPayload::none},
-    {PeerMessage::reads_second_format, reads_second_format, PeerPayload::none},
+    {PeerMessage::reads_second_format, "reads configuration format 2", PeerPayload::none},
     {PeerMessage::lets_go, "lets go", PeerPayload::none},
     {PeerMessage::do_you_store, "do you store", PeerPayload::none},
     {PeerMessage::this_is_stored, "this is stored", PeerPayload::none},

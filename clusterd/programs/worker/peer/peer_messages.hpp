@@ -13,7 +13,7 @@ namespace clusterd {
 
 enum class PeerMessage {
     has_old_agent_hosts,  // Agent hosts of version 0.1.0 have survived an upgrade in place.
-    reads_second_format,  // See config/first_format.hpp.
+    reads_second_format,  // Each format is that of the release with its number. See config/additions.hpp.
     lets_go,              // See event::PeerLetsGo.
     do_you_store,         // See Word in events.hpp.
     this_is_stored,       // See Word in events.hpp.
@@ -33,8 +33,8 @@ enum class PeerMessage {
     revisions_more,
     revision,
     has_third_format_hosts,  // Agent hosts of version 0.2.0 or 0.3.0 have survived an upgrade in place.
-    reads_fourth_format,     // See config/third_format.hpp.
-    reads_fifth_format,      // See config/fourth_format.hpp.
+    reads_fourth_format,
+    reads_fifth_format,
     has_fifth_format_hosts,  // Agent hosts of version 0.4.0 or 0.5.0 have survived an upgrade in place.
     reads_sixth_format,      // See config/default_sets.hpp.
     has_seventh_defaults,    // It also keeps a persistent maintenance.
