@@ -31,8 +31,8 @@ enum class FaultKind : std::uint8_t {
     logged_error,     // The message quotes the possible cause of a service's failure.
 };
 
-// Logic looks at the cause, the names and the facts, never at the texts. wire/finding_json.hpp says which members each document
-// carries.
+// Logic should look at the cause, the names and the facts. tests/tools/layers_test.py lists the files that still search the texts.
+// wire/finding_json.hpp says which members each document carries.
 struct Finding {
     Cause cause = unspecified_cause();
     std::string message = {};

@@ -11,7 +11,7 @@ namespace clusterd {
 
 struct Error {
     std::string message;  // names the thing, what was expected and what to do next
-    ReasonCode code = {};  // Set for the errors that a caller reacts to. Callers never inspect the message.
+    ReasonCode code = {};  // Set for the errors that a caller reacts to. Only an older peer's errors are told apart by their message.
 };
 
 inline Error error_of(Reason const& reason) { return {text_of(reason), reason.code}; }

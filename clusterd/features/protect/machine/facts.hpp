@@ -107,6 +107,7 @@ struct UnitFacts {
     Names bound_sockets = {};         // These of its sockets start and stop with it, so they are no resources.
     std::string linked_file = {};     // Its unit file, if systemd reaches that through a link.
     bool is_pulled_in = false;        // Another of the units requires or wants it.
+    bool is_client = false;           // It uses one of the servers that move.
 };
 
 struct ContainerFacts {

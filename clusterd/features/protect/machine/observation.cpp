@@ -55,6 +55,8 @@ std::int64_t start_time_of(ServiceDescription const& service) {
                : 0;
 }
 
+using CompanionUnits = std::map<std::string, UnitFacts>;
+
 class Observer {
 public:
     Observer(MachineInventory const& inventory, ProtectOptions const& requested, Spec const& spec, Texts skipped)
@@ -64,13 +66,13 @@ public:
           paths_(facts_, std::move(skipped), places_that_follow(spec)),
           packages_(inventory, paths_) {}
 
-    // `reasons` says why a unit is there that the user has not named.
-    void begin(Texts const& units, Properties const& reasons) {
+    // `companions` says why a unit is there that the user has not named.
+    void begin(Texts const& units, CompanionUnits const& companions) {
         for (std::string const& unit : units)
             if (!is_cron_unit(unit)) (is_replicable(unit) ? named_databases_ : units_).insert(unit);
         facts_.is_stateless = true;
         for (std::string const& unit : units)
-            if (units_.contains(unit)) observe_unit({.name = unit, .reason = reasons.contains(unit) ? reasons.at(unit) : ""});
+            if (units_.contains(unit)) observe_unit(companions.contains(unit) ? companions.at(unit) : UnitFacts{.name = unit});
         pulled_ = units_pulled_in_by(units_);
         for (std::string const& unit : pulled_.passing) observe_step(unit);
         for (std::string const& file : requested_.written) paths_.add_written(file);
@@ -84,14 +86,18 @@ public:
         follow_clues(nullptr);
     }
 
-    Properties companions() const {
+    CompanionUnits companions() const {
         Neighbours const around = neighbours();
-        Properties found = around.companions(facts_, packages_.own(), around.clients(named_databases_, requested_));
+        auto const clients = around.clients(named_databases_, requested_);
+        CompanionUnits found;
+        for (auto const& [unit, reason] : around.companions(facts_, packages_.own(), clients))
+            found[unit] = {.name = unit, .reason = reason, .is_client = std::ranges::count(clients, unit, &ClientFacts::unit) > 0};
         for (auto const& [unit, main] : named_units_)
             if (!units_.contains(unit) && group_of_unit(spec_, unit) == nullptr && properties_of(unit)["ActiveState"] == "active")
-                found[unit] = "it shares the state of " + main;
+                found[unit] = {.name = unit, .reason = "it shares the state of " + main};
         for (auto const& [unit, reason] : pulled_.lasting)
-            if (group_of_unit(spec_, unit) == nullptr && database_type_of(unit).empty()) found[unit] = reason;
+            if (group_of_unit(spec_, unit) == nullptr && database_type_of(unit).empty())
+                found[unit] = {.name = unit, .reason = reason, .is_pulled_in = !pulled_.parts.contains(unit)};
         for (std::string const& name : requested_.without) found.erase(editing::unit_name(name));
         return found;
     }
@@ -357,7 +363,6 @@ private:
         ServiceDescription service =
             inventory_.services.contains(unit.name) ? inventory_.services.at(unit.name) : ServiceDescription();
         unit.has_processes = !service.processes.empty();
-        unit.is_pulled_in = unit.reason.ends_with(pulled_in_reason);
         std::ranges::copy(inventory_.sockets.udp_ports_of(service), std::back_inserter(unit.udp_ports));
         for (UnitListener const& each : machine::listeners_of(service.processes))
             unit.listeners.emplace_back(each.address, each.port);
@@ -611,14 +616,14 @@ private:
 // Each further unit changes what the accounts and directories mean, so the observation begins again.
 std::unique_ptr<Observer> observer_with_companions(MachineInventory const& inventory, Texts units, ProtectOptions const& requested,
                                                    Spec const& spec, Texts const& skipped) {
-    Properties reasons;
+    CompanionUnits companions;
     for (int round = 0;; ++round) {
         auto observer = std::make_unique<Observer>(inventory, requested, spec, skipped);
-        observer->begin(units, reasons);
-        Properties more = round < 3 ? observer->companions() : Properties();
+        observer->begin(units, companions);
+        CompanionUnits more = round < 3 ? observer->companions() : CompanionUnits();
         if (more.empty()) return observer;
-        for (auto const& [unit, reason] : more) units.push_back(unit);
-        reasons.merge(more);
+        for (auto const& [unit, facts] : more) units.push_back(unit);
+        companions.merge(more);
     }
 }
 

@@ -130,9 +130,7 @@ private:
         plan_.services.push_back(unit);
         if (!unit.reason.empty())
             plan_.add_note(fmt::format("{} moves too, because {}. To keep it here, {}", unit.name, unit.reason,
-                                       unit.reason.starts_with("it uses ") || unit.reason.starts_with("it has loaded ")
-                                           ? "give it the group's address, and "
-                                           : ""),
+                                       unit.is_client ? "give it the group's address, and " : ""),
                            "add '--without " + unit.name + "'.", "clear its tick box.");
         std::string const address = requested_.address.substr(0, requested_.address.find('/'));
         auto const is_reached = [&address](auto const& listener) {

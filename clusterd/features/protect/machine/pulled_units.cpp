@@ -62,9 +62,12 @@ public:
             std::string const unit = open_.back();
             open_.pop_back();
             for (std::string const& other : graph_.related(unit, {"Requires", "Wants", "BindsTo", "PartOf"}))
-                consider(other, unit + pulled_in_reason);
+                consider(other, unit + " pulls it in");
             for (std::string const& other : graph_.related(unit, {"ConsistsOf"}))
-                if (is_active(other) && is_only_ours(other)) consider(other, "it is a part of " + unit);
+                if (is_active(other) && is_only_ours(other)) {
+                    if (!found_.lasting.contains(other)) found_.parts.insert(other);
+                    consider(other, "it is a part of " + unit);
+                }
         }
         std::erase_if(found_.shared, [this](auto const& entry) { return own_.contains(entry.first); });
         return found_;

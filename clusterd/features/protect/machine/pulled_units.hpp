@@ -5,13 +5,12 @@
 
 namespace clusterd::applications {
 
-inline constexpr char pulled_in_reason[] = " pulls it in";  // It follows a unit's name.
-
 // Each map has a clause with the reason for each unit.
 struct PulledUnits {
     using Reasons = std::map<std::string, std::string>;
     Reasons lasting = {};  // Only the application uses these active services, so they move with it.
     Names passing = {};    // So it is with these, but they are not active, or no services. Only their files follow.
+    Names parts = {};      // These are only parts of another unit, which neither requires nor wants them.
     Reasons shared = {};   // These active services are enabled themselves, or others use them.
 };
 
