@@ -31,6 +31,7 @@ struct DriverOutcome {
     bool restart_here = true;                      // false: starting it again on this node can't help
     std::string obstacle = {};                     // The agent host fills this in from Driver::obstacle() after an action.
     Intervention intervention = Intervention::none;  // Only with the state online.
+    bool needs_repair = false;                       // A start has failed because the data is damaged, so no node can use it.
 };
 
 struct DriverContext {

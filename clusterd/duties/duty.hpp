@@ -1,4 +1,7 @@
-// A duty is a part of the worker that watches or serves the pair, and decides nothing about ownership. all_duties.cpp lists them.
+// A duty is a part of the worker that watches or serves the pair. all_duties.cpp lists them.
+//
+// Only the core decides who owns a group, but a duty can influence that: it may give orders, delay a start, and withhold an event
+// from the core until a deadline (withheld_event.hpp).
 //
 // Everything runs on the loop's thread, which must not block: files, programs and long computations belong in a job (job.hpp).
 // Regular work, and work that follows a change, is a task (scheduler.hpp).
@@ -11,6 +14,7 @@
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/duties/job.hpp"
 #include "clusterd/duties/scheduler.hpp"
+#include "clusterd/duties/withheld_event.hpp"
 #include "clusterd/platform/loop/loop.hpp"
 
 #include <functional>
@@ -25,9 +29,8 @@ namespace clusterd {
 class EventRecorder;
 class GuardClient;
 class Hosts;
-class KeyChange;
+class MachineChanges;
 class Node;
-class Standby;
 struct Readinesses;
 
 struct DutyRequest {
@@ -58,6 +61,16 @@ public:
     virtual void release_starts() = 0;
 };
 
+// The readiness checks of both nodes.
+class Inspections {
+public:
+    virtual ~Inspections() = default;
+    virtual MachineChanges& changes() = 0;
+    virtual void look() = 0;  // This node inspects itself soon.
+    virtual void look_on_both() = 0;
+    virtual Readinesses both() const = 0;
+};
+
 struct DutyPaths {
     std::string state_dir, run_dir, key_file;
 };
@@ -71,14 +84,15 @@ struct DutyContext {
     EventRecorder& recorder;
     Hosts& hosts;
     GuardClient& guard;
-    Standby& standby;
-    KeyChange const& keys;
+    Inspections& standby;
     Jobs& jobs;
     Scheduler& scheduler;
     std::function<Status()> status;          // As the API shows it. Its cost grows with the number of resources.
     std::function<Readinesses()> readiness;  // As the API shows it.
     std::function<void(Event)> order;  // Passes an operator's order to the core. Duty::before may be called before it returns.
-    std::function<void(effect::CommandUpdate const&)> tell = {};  // Reports on a command in place of the core.
+    std::function<void(effect::CommandUpdate const&)> tell;  // Reports on a command in place of the core.
+    std::function<std::string()> key_file_text;              // What the key file should contain.
+    bool is_system_service;                                  // See platform/os/own_service.hpp.
 };
 
 class Duty {
@@ -93,8 +107,9 @@ public:
     // Each event before the core gets it, and each effect before it is performed. These are on the path of a failover.
     virtual void see(Event const& /*event*/) {}
     virtual void before(Effect const& /*effect*/) {}
-    // Nobody else sees what a duty withholds. The duty passes it on later, with DutyContext::order or DutyContext::tell.
-    virtual bool withholds(Event const& /*event*/) { return false; }
+    // Each event is offered to the duties in their order, before anybody sees it.
+    virtual void intercept(EventOffer& /*offer*/) {}
+    // The duty reports the command's end itself, with DutyContext::tell.
     virtual bool withholds_update(effect::CommandUpdate const& /*update*/) { return false; }
     // Delays a start until DutyPost::release_starts. The duty must limit that time, because clients are waiting.
     virtual bool holds_back(effect::ResourceAction const& /*start*/) { return false; }

@@ -11,9 +11,10 @@
 #include <utility>
 
 namespace clusterd {
+namespace {
 
 // Starting a program reads the disk, and a killed process may hang in the kernel, so the loop waits for neither.
-struct Jobs::Processes {
+struct JobChildren {
     Loop& loop;
     std::string program;
     std::unique_ptr<IoThread> starter = {};  // A job gets SIGKILL when this thread exits.
@@ -35,11 +36,9 @@ struct Jobs::Processes {
     }
 };
 
-namespace {
-
 class JobLink : public std::enable_shared_from_this<JobLink> {
 public:
-    JobLink(Jobs::Processes& processes, std::string name, Job::Callbacks callbacks)
+    JobLink(JobChildren& processes, std::string name, Job::Callbacks callbacks)
         : processes_(processes), name_(std::move(name)), callbacks_(std::move(callbacks)) {}
 
     void start() {
@@ -127,7 +126,7 @@ private:
         callbacks_.ended(message);
     }
 
-    Jobs::Processes& processes_;
+    JobChildren& processes_;
     std::string name_;
     Job::Callbacks callbacks_;
     bool closed_ = false;
@@ -151,30 +150,39 @@ private:
     std::shared_ptr<JobLink> link_;
 };
 
+class JobProcesses final : public Jobs {
+public:
+    JobProcesses(Loop& loop, std::string program) : processes_{loop, std::move(program)} {}
+    ~JobProcesses() override {
+        for (os::ChildProcess& child : processes_.killed)
+            if (!child.wait_for(std::chrono::milliseconds(50))) child.detach();
+    }
+
+    std::unique_ptr<Job> start(std::string const& name, Job::Callbacks callbacks) override {
+        return std::make_unique<JobOwner>(std::make_shared<JobLink>(processes_, name, std::move(callbacks)));
+    }
+
+    std::unique_ptr<Job> run_sharing(int shared, std::string const& name, std::string_view line, Duration patience,
+                                     std::function<void(Result<std::string>)> done) override {
+        Job::Callbacks callbacks;
+        callbacks.line = [done](std::string const& answer) { done(answer); };
+        callbacks.ended = [done = std::move(done)](std::string const& why) { done(Error{why}); };
+        auto link = std::make_shared<JobLink>(processes_, name, std::move(callbacks));
+        link->close_after_first_line();
+        link->share(shared);
+        link->end_after(patience, "did not answer within " + std::to_string(to_ms(patience) / 1000) + " s");
+        link->send(line);
+        return std::make_unique<JobOwner>(std::move(link));
+    }
+
+private:
+    JobChildren processes_;
+};
+
 }  // namespace
 
-Jobs::Jobs(Loop& loop, std::string program) : processes_(std::make_shared<Processes>(Processes{loop, std::move(program)})) {}
-
-Jobs::~Jobs() {
-    for (os::ChildProcess& child : processes_->killed)
-        if (!child.wait_for(std::chrono::milliseconds(50))) child.detach();
-}
-
-std::unique_ptr<Job> Jobs::start(std::string const& name, Job::Callbacks callbacks) {
-    return std::make_unique<JobOwner>(std::make_shared<JobLink>(*processes_, name, std::move(callbacks)));
-}
-
-std::unique_ptr<Job> Jobs::run(std::string const& name, std::string_view line, Duration patience,
-                               std::function<void(Result<std::string>)> done, int shared) {
-    Job::Callbacks callbacks;
-    callbacks.line = [done](std::string const& answer) { done(answer); };
-    callbacks.ended = [done = std::move(done)](std::string const& why) { done(Error{why}); };
-    auto link = std::make_shared<JobLink>(*processes_, name, std::move(callbacks));
-    link->close_after_first_line();
-    link->share(shared);
-    link->end_after(patience, "did not answer within " + std::to_string(to_ms(patience) / 1000) + " s");
-    link->send(line);
-    return std::make_unique<JobOwner>(std::move(link));
+std::unique_ptr<Jobs> make_job_processes(Loop& loop, std::string program) {
+    return std::make_unique<JobProcesses>(loop, std::move(program));
 }
 
 void JobSet::run(std::string const& name, std::string_view line, Duration patience, std::function<void(Result<std::string>)> done) {

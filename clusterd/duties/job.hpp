@@ -27,22 +27,23 @@ public:
     virtual void send(std::string_view line) = 0;
 };
 
+// Neither function calls back before it returns.
 class Jobs {
 public:
-    Jobs(Loop& loop, std::string program);
-    ~Jobs();
-
-    std::unique_ptr<Job> start(std::string const& name, Job::Callbacks callbacks);
+    virtual ~Jobs() = default;
+    virtual std::unique_ptr<Job> start(std::string const& name, Job::Callbacks callbacks) = 0;
     // Sends one line and passes the job's first line to `done`. The job is then killed, as it is when `patience` ends.
-    // The job gets `shared` as job_shared_descriptor. The caller must never close it.
     std::unique_ptr<Job> run(std::string const& name, std::string_view line, Duration patience,
-                             std::function<void(Result<std::string>)> done, int shared = -1);
-
-    struct Processes;
-
-private:
-    std::shared_ptr<Processes> processes_;
+                             std::function<void(Result<std::string>)> done) {
+        return run_sharing(-1, name, line, patience, std::move(done));
+    }
+    // The job also gets `shared` as job_shared_descriptor. The caller must never close it.
+    virtual std::unique_ptr<Job> run_sharing(int shared, std::string const& name, std::string_view line, Duration patience,
+                                             std::function<void(Result<std::string>)> done) = 0;
 };
+
+// The real jobs. `program` is cluster-agent.
+std::unique_ptr<Jobs> make_job_processes(Loop& loop, std::string program);
 
 // Jobs that run side by side, each as with Jobs::run. Destroying the set kills them.
 class JobSet {

@@ -31,8 +31,10 @@ void put(Writer& w, State const& s) {
     w.boolean(s.restart_here);
     w.string(std::string_view(s.message).substr(0, max_text));
     // Optional and last in its frame, so that the frames of a host from before an upgrade stay readable.
-    if (!s.obstacle.empty() || s.intervention != Intervention::none) w.string(std::string_view(s.obstacle).substr(0, max_text));
-    if (s.intervention != Intervention::none) w.enumeration(s.intervention);
+    bool const has_intervention = s.intervention != Intervention::none || s.needs_repair;
+    if (!s.obstacle.empty() || has_intervention) w.string(std::string_view(s.obstacle).substr(0, max_text));
+    if (has_intervention) w.enumeration(s.intervention);
+    if (s.needs_repair) w.boolean(true);
 }
 State state(Reader& r) {
     State s;
@@ -43,7 +45,9 @@ State state(Reader& r) {
     s.obstacle = r.string(max_text);
     bool const has_intervention = r.left() != 0;
     if (has_intervention) s.intervention = r.enumeration(Intervention::broken_after_upgrade);
-    if (has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
+    bool const has_repair = r.left() != 0;
+    if (has_repair) s.needs_repair = r.boolean();
+    if (has_repair ? !s.needs_repair : has_intervention ? s.intervention == Intervention::none : s.obstacle.empty()) r.fail("an optional field is present but empty");
     return s;
 }
 

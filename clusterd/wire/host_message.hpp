@@ -32,6 +32,7 @@ struct State {
     bool restart_here = true;
     std::string obstacle = {};
     Intervention intervention = Intervention::none;
+    bool needs_repair = false;
     bool operator==(State const&) const = default;
 };
 
@@ -100,7 +101,7 @@ struct Pong {
 inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
 inline constexpr std::uint64_t knows_fifth_format = 0xffff'ffff'0000'0005;  // Likewise, for holds, seals and patient checks.
 inline constexpr std::uint64_t knows_sixth_format = 0xffff'ffff'0000'0006;  // Likewise, for the defaults of version 0.6.
-inline constexpr std::uint64_t knows_seventh_format = 0xffff'ffff'0000'0007;  // Likewise, for Action::needs_progress.
+inline constexpr std::uint64_t knows_seventh_format = 0xffff'ffff'0000'0007;  // Likewise, for Action::needs_progress and State::needs_repair.
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

@@ -6,9 +6,6 @@
 
 namespace clusterd {
 
-// A failed start whose message has these words keeps the group on its node (features/data/duty/damage_watch.hpp).
-inline constexpr std::string_view needs_repair_words = "; it needs a repair: clusterctl repair ";
-
 // The kernel and `e2fsck -p` set this flag of ext3 and ext4, and only a complete check clears it.
 inline bool superblock_has_errors(std::string const& device, Instant deadline) {
     constexpr std::size_t magic_and_state = 0x38;

@@ -357,7 +357,10 @@ private:
         return {ResourceState::failed, say(said("e2fsck", result)), !damaged};
     }
     DriverOutcome needs_repair(std::string const& evidence) const {
-        return {ResourceState::failed, say(fmt::format("it is damaged{}{}; {}", needs_repair_words, resource_.name, evidence)), false};
+        return {.state = ResourceState::failed,
+                .message = say(fmt::format("it is damaged; it needs a repair: clusterctl repair {}; {}", resource_.name, evidence)),
+                .restart_here = false,
+                .needs_repair = true};
     }
 
     DriverOutcome online(DeviceNumber device) {

@@ -68,7 +68,7 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
 }
 
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
-    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention, names_lack_of_space(s.message)};
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention, names_lack_of_space(s.message), s.needs_repair};
 }
 
 }  // namespace
@@ -332,6 +332,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         end_later_if_unneeded(c);
         if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
         if (was.kind == ActionKind::prepare) return;
+        // A host of version 0.6.0 says it only in these words.
+        if (c.format() < 7 && done.outcome.message.find("; it needs a repair: clusterctl repair ") != std::string::npos) done.outcome.needs_repair = true;
         if (is_copy_call(was.kind)) return deliver(event::CopyCallEnded{was.resource, was.action, done.outcome.state == ResourceState::online, done.outcome.message});
         auto const it = resources.find(was.resource);
         bool const news = it == resources.end() || it->second.known != done.outcome;

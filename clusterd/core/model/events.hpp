@@ -158,6 +158,7 @@ struct ResourceChanged {
     std::string obstacle = {};  // The precondition that is missing on this node (Driver::obstacle), or empty.
     Intervention intervention = Intervention::none;  // Only of a resource that is online.
     bool names_lack_of_space = false;
+    bool needs_repair = false;  // See DriverOutcome. A duty acts on it, and the core does not.
 };
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; Activity activity = Activity::unknown; bool names_lack_of_space = false; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };

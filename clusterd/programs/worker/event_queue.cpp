@@ -22,15 +22,15 @@ void EventQueue::start() {
     dispatch(event::Tick{});
 }
 
-void EventQueue::dispatch(Event event) {
-    waiting_.push_back(std::move(event));
+void EventQueue::dispatch(Event event, std::size_t offered) {
+    waiting_.emplace_back(std::move(event), offered);
     if (state_ != State::idle) return;
     state_ = State::stepping;
     end_delay_window_if_due();
     while (!waiting_.empty()) {
-        Event const next = std::move(waiting_.front());
+        auto const [next, next_offered] = std::move(waiting_.front());
         waiting_.pop_front();
-        callbacks_.step(next);
+        if (!callbacks_.is_withheld || !callbacks_.is_withheld(next, next_offered)) callbacks_.step(next);
     }
     state_ = State::idle;
     arm_timer();
@@ -58,8 +58,8 @@ void EventQueue::end_delay_window_if_due() {
     auto const worst = std::chrono::duration_cast<std::chrono::microseconds>(worst_delay_);
     delay_window_start_ = now;
     worst_delay_ = Duration{0};
-    if (std::holds_alternative<event::Tick>(waiting_.back())) waiting_.pop_back();  // Every step handles the deadlines.
-    waiting_.emplace_back(event::Measured{static_cast<std::uint32_t>(std::min<std::int64_t>(worst.count(), INT32_MAX))});
+    if (std::holds_alternative<event::Tick>(waiting_.back().first)) waiting_.pop_back();  // Every step handles the deadlines.
+    waiting_.emplace_back(event::Measured{static_cast<std::uint32_t>(std::min<std::int64_t>(worst.count(), INT32_MAX))}, 0);
 }
 
 void EventQueue::record_timer_delay(Instant due) {

@@ -18,12 +18,14 @@ public:
         std::function<void(Event const&)> step;
         std::function<Instant()> next_wakeup;
         std::function<void(Duration)> timer_delayed;
+        std::function<bool(Event const&, std::size_t offered)> is_withheld = {};  // If so, there is no step.
     };
     EventQueue(Loop& loop, Callbacks callbacks);
 
     // Events are only queued until this call, which ends with the first Tick.
     void start();
-    void dispatch(Event event);
+    // `offered` is the number of duties that have let the event pass already.
+    void dispatch(Event event, std::size_t offered = 0);
 
 private:
     enum class State { not_started, idle, stepping };
@@ -35,7 +37,7 @@ private:
     Loop& loop_;
     Callbacks callbacks_;
     State state_ = State::not_started;
-    std::deque<Event> waiting_;
+    std::deque<std::pair<Event, std::size_t>> waiting_;
     Loop::HandlePtr timer_;
     Instant timer_due_ = forever;
     Instant delay_window_start_;

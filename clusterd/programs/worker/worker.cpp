@@ -1,4 +1,5 @@
 // See worker.hpp.
+#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/programs/worker/worker.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
@@ -39,7 +40,6 @@ std::vector<std::string> compare_fixed_settings(Spec const& before, Spec const& 
 // ---- one step ----------------------------------------------------------------------------------------------------------------
 
 void Worker::step(Event const& event) {
-    if (duties_.withholds(event)) return;
     Now const now = loop_.now();
     observe(now, event);
     Effects const effects = node_.step(now, event);
@@ -237,7 +237,8 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       versions_(self_, peer_),
       queue_(loop, {.step = [this](Event const& event) { step(event); },
                     .next_wakeup = [this] { return node_.next_wakeup(); },
-                    .timer_delayed = [this](Duration delay) { counts_.scheduling.add(delay); }}),
+                    .timer_delayed = [this](Duration delay) { counts_.scheduling.add(delay); },
+                    .is_withheld = [this](Event const& event, std::size_t offered) { return duties_.withholds(event, offered); }}),
       recorder_(loop, node_.spec().nodes[at(self_)].name, options_, *store_, counts_, peer_,
                 {.recorded = [this](EventRecord const& event) { wake_api(event); },
                  .send_failover = [this](FailoverRecord const& failover) { replica_->send(sync::History{failover}); },
@@ -250,8 +251,9 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       metrics_(loop, recorder_, {.snapshot = [this] { return report_->metrics_snapshot(); }, .text_ready = [this] { wake_api(); }}),
       config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
                       [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }),
-      jobs_(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent")),
-      duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_) {
+      jobs_(make_job_processes(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent"))),
+      duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_,
+              [this](Event event, std::size_t offered) { queue_.dispatch(std::move(event), offered); }) {
     create_resource_parts(start);
     create_enforcement(start.shared);
     addresses_ = std::make_unique<FloatingAddresses>(
@@ -401,9 +403,11 @@ void Worker::create_duties() {
         api_->server().command_update(update);
     };
     DutyPaths const paths{options_.state_dir, options_.run_dir, options_.key};
-    DutyContext const context{self_,     loop_,     node_,        paths,    recorder_,  *hosts_,
-                              *guard_,   *standby_, *key_change_, jobs_,    scheduler_, [this] { return report_->status(); },
-                              readiness, order,     tell};
+    DutyContext const context{.self = self_, .loop = loop_, .node = node_, .paths = paths, .recorder = recorder_, .hosts = *hosts_,
+                              .guard = *guard_, .standby = *standby_, .jobs = *jobs_, .scheduler = scheduler_,
+                              .status = [this] { return report_->status(); }, .readiness = readiness, .order = order, .tell = tell,
+                              .key_file_text = [this] { return key_file_text(key_change_->ring()); },
+                              .is_system_service = os::is_system_service()};
     for (DutyEntry const& entry : all_duties())
         duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });

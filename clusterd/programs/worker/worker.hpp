@@ -110,7 +110,7 @@ private:
     std::unique_ptr<NetworkWatch> networks_;
     std::unique_ptr<QuorumAccess> quorum_;
     std::unique_ptr<KeyChange> key_change_;
-    Jobs jobs_;
+    std::unique_ptr<Jobs> jobs_;
     Duties duties_;
     std::unique_ptr<StatusReport> report_;
     std::unique_ptr<WorkerApi> api_;

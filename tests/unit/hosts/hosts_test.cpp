@@ -432,6 +432,27 @@ TEST_F(Scripted, AHostThatDoesNotKnowTheNewestFormatIsReported) {
     EXPECT_EQ(reports, (std::vector{3, 5}));
 }
 
+TEST_F(Scripted, OnlyAnOlderHostSaysInWordsThatDataNeedsARepair) {
+    resource("one");
+    begin(guard);
+    auto const hello = next<host::Hello>();
+    ASSERT_TRUE(hello);
+    std::uint64_t action = 0;
+    auto const needs_repair = [&](std::uint64_t format, host::State const& outcome) {
+        guard.say(host::Pong{format});
+        guard.say(host::Welcome{hello->session});
+        act(++action, ActionKind::start, "one");
+        auto asked = next<host::Action>();
+        while (asked && asked->kind != ActionKind::start) guard.say(host::ActionDone{asked->ticket, "one", {}}), asked = next<host::Action>();
+        guard.say(host::ActionDone{asked.value().ticket, "one", outcome});
+        return answer(action, "one").value().needs_repair;
+    };
+    host::State const words{ResourceState::failed, "it is damaged; it needs a repair: clusterctl repair one", false};
+    EXPECT_TRUE(needs_repair(host::knows_sixth_format, words));
+    EXPECT_FALSE(needs_repair(host::knows_seventh_format, words));
+    EXPECT_TRUE(needs_repair(host::knows_seventh_format, {.state = ResourceState::failed, .message = "other words", .needs_repair = true}));
+}
+
 TEST_F(Scripted, PermitsAreToldOnlyWhereAnAddressMayBeAnnounced) {
     resource("one");
     begin(guard);

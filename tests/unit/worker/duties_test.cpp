@@ -21,7 +21,7 @@ struct ScriptedDuty : Duty {
 };
 
 struct DutySide {
-    DutySide(Loop& loop, NodeIndex self) : duties(loop, self, {"alpha", "beta"}, peer) {
+    DutySide(Loop& loop, NodeIndex self) : duties(loop, self, {"alpha", "beta"}, peer, {}) {
         duties.add("test", [this](DutyPost& post) {
             auto made = std::make_unique<ScriptedDuty>(post);
             duty = made.get();

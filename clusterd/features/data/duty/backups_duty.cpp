@@ -5,7 +5,6 @@
 #include "clusterd/features/data/duty/duties.hpp"
 #include "clusterd/features/data/model/backup_risks.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
-#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/data.hpp"
@@ -28,7 +27,7 @@ public:
     BackupsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
     void follow() override {
-        if (!is_active_ || std::exchange(config_, context_.node.config()) == context_.node.config()) return;
+        if (!context_.is_system_service || std::exchange(config_, context_.node.config()) == context_.node.config()) return;
         std::string const before = pack(question_);
         read_configuration();
         if (pack(question_) != before) task_.run_within(background_pause(backup_search_delay));
@@ -103,7 +102,6 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    bool const is_active_ = os::is_system_service();
     ConfigPtr config_;
     FindBackups question_;
     std::map<std::string, std::string> groups_;  // By path.

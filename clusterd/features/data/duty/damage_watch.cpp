@@ -5,23 +5,24 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/features/update/duty/operation_driver.hpp"
 #include "config/attributes.hpp"
-#include "resources/storage/damage.hpp"
 
 #include <fmt/format.h>
 
 #include <set>
 
 namespace clusterd {
+namespace {
 
-bool DamageWatch::withholds(Event const& event) {
-    auto const* const changed = std::get_if<event::ResourceChanged>(&event);
-    if (changed == nullptr || is_passing_on_ || changed->state != ResourceState::failed || changed->action == 0) return false;
-    if (changed->message.find(needs_repair_words) == std::string::npos) return false;
-    ResourceSpec const* const resource = find_by_name(context_.node.spec(), changed->resource).resource;
-    if (resource == nullptr || resource->type != "filesystem") return false;
-    failed_[resource->name] = {*changed,
-                               context_.loop.at(context_.loop.now().mono, [this, name = resource->name] { take_offline(name); })};
-    return true;
+constexpr Duration longest_wait_for_offline = std::chrono::seconds(10);
+
+}  // namespace
+
+void DamageWatch::intercept(EventOffer& offer) {
+    auto const* const changed = std::get_if<event::ResourceChanged>(&offer.event());
+    if (changed == nullptr || !changed->needs_repair || changed->state != ResourceState::failed || changed->action == 0) return;
+    if (find_by_name(context_.node.spec(), changed->resource).resource == nullptr) return;
+    failed_[changed->resource] = offer.withhold(longest_wait_for_offline);
+    take_offline(changed->resource);
 }
 
 void DamageWatch::take_offline(std::string const& resource) {
@@ -31,22 +32,13 @@ void DamageWatch::take_offline(std::string const& resource) {
                           .to = {},
                           .user = "clusterd",
                           .reason = "the filesystem needs a repair"};
-    pass_on_after(command.target, std::chrono::seconds(10));
     context_.order(event::CommandGiven{command});
 }
 
-void DamageWatch::pass_on_after(std::string const& resource, Duration delay) {
-    failed_.at(resource).timer = context_.loop.at(context_.loop.now().mono + delay, [this, resource] {
-        is_passing_on_ = true;
-        if (auto const event = std::exchange(failed_.at(resource).withheld, std::nullopt)) context_.order(*event);
-        is_passing_on_ = false;
-    });
-}
-
 void DamageWatch::follow() {
-    std::erase_if(failed_, [this](auto const& each) { return !each.second.withheld && !is_held_offline(each.first); });
-    for (auto const& [resource, start] : failed_)
-        if (start.withheld && is_held_offline(resource)) pass_on_after(resource, Duration{0});
+    std::erase_if(failed_, [this](auto const& each) { return !each.second.is_pending() && !is_held_offline(each.first); });
+    for (auto const& [resource, failure] : failed_)
+        if (is_held_offline(resource)) failure.release();
 }
 
 bool DamageWatch::is_held_offline(std::string const& resource) const {

@@ -14,23 +14,16 @@ public:
     explicit DamageWatch(DutyContext const& context) : context_(context) {}
 
     // The core would begin a failover, so it learns of the failed start only after the decision, or after some seconds.
-    bool withholds(Event const& event);
+    void intercept(EventOffer& offer);
     void follow();
     std::vector<Finding> findings(std::vector<FilesystemSpace> const& measured) const;
 
 private:
-    struct FailedStart {
-        std::optional<event::ResourceChanged> withheld;
-        Loop::HandlePtr timer;
-    };
-
     bool is_held_offline(std::string const& resource) const;
     void take_offline(std::string const& resource);
-    void pass_on_after(std::string const& resource, Duration delay);
 
     DutyContext const& context_;
-    std::map<std::string, FailedStart> failed_;
-    bool is_passing_on_ = false;
+    std::map<std::string, WithheldEvent> failed_;  // The failed start of each damaged filesystem.
 };
 
 }  // namespace clusterd

@@ -64,7 +64,7 @@ class SpaceDuty final : public Duty {
 public:
     SpaceDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
-    bool withholds(Event const& event) override { return damage_.withholds(event); }
+    void intercept(EventOffer& offer) override { damage_.intercept(offer); }
 
     void follow() override {
         damage_.follow();

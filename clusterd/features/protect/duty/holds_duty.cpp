@@ -81,18 +81,17 @@ public:
     }
 
     // A restart of clusterd keeps the holds, and a reboot ends them.
-    bool withholds(Event const& event) override {
-        if (!std::holds_alternative<event::LeaveRequested>(event) || has_asked_systemd_) return false;
+    void intercept(EventOffer& offer) override {
+        if (!std::holds_alternative<event::LeaveRequested>(offer.event())) return;
         // A hold may be on its way, because scripts stop a unit just before they power off.
         auto const has_holds = [](GroupSpec const& group) { return std::ranges::any_of(group.resources, can_be_held); };
-        if (std::ranges::none_of(context_.node.spec().groups, has_holds)) return false;
-        has_asked_systemd_ = true;
-        thread().run([this, back = thread().back()] {
+        if (std::ranges::none_of(context_.node.spec().groups, has_holds)) return;
+        thread().run([request = offer.withhold(2 * shutdown_question_timeout), back = thread().back()] {
             auto const systemd = SystemdManager::connect(boot_now() + shutdown_question_timeout);
-            back->post(
-                [this, stops = systemd && (*systemd)->machine_is_stopping()] { context_.order(event::LeaveRequested{stops}); });
+            back->post([request, stops = systemd && (*systemd)->machine_is_stopping()] {
+                request.release_as(event::LeaveRequested{stops});
+            });
         });
-        return true;
     }
 
 private:
@@ -155,7 +154,6 @@ private:
     DutyPost& post_;
     std::map<std::string, std::string> held_;  // Each resource with its unit, if an administrator may start that here.
     std::set<std::string> elsewhere_;          // The groups whose units say so in their status.
-    bool has_asked_systemd_ = false;
     std::unique_ptr<IoThread> thread_;
 };
 

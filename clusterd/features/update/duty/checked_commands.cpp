@@ -19,6 +19,7 @@ namespace {
 
 constexpr Duration proof_pace = std::chrono::milliseconds(100), proof_pace_per_resource = std::chrono::microseconds(100);
 constexpr Duration notable_health_wait = std::chrono::seconds(2);
+constexpr Duration longest_evidence_check = std::chrono::seconds(40);  // Each of its questions ends sooner.
 
 struct CheckedCommand {
     Command command;
@@ -31,23 +32,24 @@ struct CheckedCommand {
     Instant online_at = forever;
     Duration unhealthy_for{};
     bool is_asking = false, has_announced_wait = false;
-    bool is_withheld = false;  // The core does not have the command yet.
+    WithheldEvent given = {};  // While it is pending, the core does not have the command.
 };
 
 class CheckedCommands final : public Duty {
 public:
     CheckedCommands(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
-    bool withholds(Event const& event) override {
-        if (auto const* const abandoned = std::get_if<event::CommandAbandoned>(&event)) open_.erase(abandoned->id);
-        auto const* const given = std::get_if<event::CommandGiven>(&event);
-        if (given == nullptr || cleared_.erase(given->command.id) != 0) return false;
+    void intercept(EventOffer& offer) override {
+        if (auto const* const abandoned = std::get_if<event::CommandAbandoned>(&offer.event())) close(abandoned->id);
+        auto const* const given = std::get_if<event::CommandGiven>(&offer.event());
+        if (given == nullptr) return;
         Command const& command = given->command;
         cancel_overtaken_by(command);
         if (command.prove) open_.emplace(command.id, CheckedCommand{command});
-        if (!command.moves_groups() || context_.node.would_refuse(context_.loop.now(), command)) return false;
-        check_evidence(command);
-        return true;
+        if (!command.moves_groups() || context_.node.would_refuse(context_.loop.now(), command)) return;
+        // A move without its evidence could stop a server that cannot start elsewhere.
+        auto const give_up = [this, id = command.id] { cancel(id, "its checks have not ended in time"); };
+        check_evidence(command, offer.withhold(longest_evidence_check, give_up));
     }
 
     bool withholds_update(effect::CommandUpdate const& update) override {
@@ -98,15 +100,22 @@ private:
             bool const is_reversed = earlier.verb == Verb::move
                                          ? later.verb == Verb::move && !later.to.empty() && later.to != earlier.to
                                          : later.verb == (earlier.drain ? Verb::resume : Verb::pause);
-            if (checked.is_withheld && earlier.target == later.target && is_reversed) overtaken.push_back(id);
+            if (checked.given.is_pending() && earlier.target == later.target && is_reversed) overtaken.push_back(id);
         }
-        for (std::string const& id : overtaken) {
-            open_.erase(id);
-            context_.tell(update_of(id, Outcome::failed, reasons::move_cancelled("a later command has reversed it")));
-        }
+        for (std::string const& id : overtaken) cancel(id, "a later command has reversed it");
     }
 
-    void check_evidence(Command command) {
+    void cancel(std::string const& id, std::string const& why) {
+        close(id);
+        context_.tell(update_of(id, Outcome::failed, reasons::move_cancelled(why)));
+    }
+
+    void close(std::string const& id) {
+        if (auto const entry = open_.extract(id)) entry.mapped().given.settle();
+    }
+
+    void check_evidence(Command command, WithheldEvent const& given) {
+        close(command.id);  // A client may repeat its request.
         Status const status = context_.status();
         View const view = view_for_duty(context_, status);
         Arrival const arrival = arrival_of(view, *context_.node.decision(), command);
@@ -114,22 +123,20 @@ private:
         CheckedCommand& checked = open_[command.id] = {command, arrival};
         if (command.verb != Verb::move) forget_what_is_down(checked.arrival, status);
         for (FailoverRecord const& move : view.failovers()) checked.earlier_moves.insert(move.id);
-        checked.is_withheld = true;
+        checked.given = given;
         if (auto const owner = find_node(view.spec, view.owner_of(command.target));
             owner && command.verb == Verb::move && view.spec.defaults >= Defaults::v0_6) {
             checked.answers = std::make_shared<AnswerWait>(context_.loop, post_);
             checked.answers->learn_pages(*owner, command.target);
         }
-        checks_.run(view, {arrival}, command.force, [this, command](Evidence const& evidence) {
-            if (!open_.contains(command.id)) return;  // It was abandoned or overtaken.
-            open_.at(command.id).is_withheld = false;
+        checks_.run(view, {arrival}, command.force, [this, command, given](Evidence const& evidence) {
+            if (!given.is_pending()) return;  // It was abandoned or overtaken.
             if (Reason const refusal = evidence.refusal()) {
-                open_.erase(command.id);
+                close(command.id);
                 return context_.tell(update_of(command.id, Outcome::refused, refusal));
             }
             for (Reason const& warning : evidence.warnings()) context_.tell(update_of(command.id, Outcome::running, warning));
-            cleared_.insert(command.id);
-            context_.order(event::CommandGiven{command});
+            given.release_as(event::CommandGiven{command});
         });
     }
 
@@ -223,7 +230,6 @@ private:
     DutyPost& post_;
     EvidenceChecks checks_{context_, post_};
     std::map<std::string, CheckedCommand> open_;
-    std::set<std::string> cleared_;  // The commands that are on their way to the core.
     std::map<std::uint64_t, std::unique_ptr<Job>> tests_;
     std::uint64_t last_test_ = 0;
     JobSet searches_{context_.jobs};

@@ -5,8 +5,7 @@
 #include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/features/update/model/data_versions.hpp"
 #include "clusterd/features/update/model/migration.hpp"
-#include "clusterd/platform/os/own_service.hpp"
-#include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/programs/worker/standby/machine_changes.hpp"
 
 #include <algorithm>
 
@@ -35,7 +34,7 @@ public:
 
     void follow() override {
         DecisionPtr const decision = context_.node.decision();
-        if (!is_active_ || !decision) return;
+        if (!context_.is_system_service || !decision) return;
         if (auto const old = std::exchange(config_, context_.node.config()); old != config_) read_configuration(old != nullptr);
         int worked_on = 0;
         for (std::string const& group : groups_) {
@@ -52,17 +51,13 @@ public:
     }
 
     // The peer must hear of an upgrade that came just before a reboot, or it would advise a second migration.
-    bool withholds(Event const& event) override {
-        if (!std::holds_alternative<event::LeaveRequested>(event) || std::exchange(is_leaving_, true)) return false;
+    void intercept(EventOffer& offer) override {
+        if (!std::holds_alternative<event::LeaveRequested>(offer.event())) return;
         bool const has_data = std::ranges::count(known_.tenures, INT64_MAX, &Tenure::to_ms) > 0;
+        is_leaving_ = true;
         follow();
-        if (!has_data || groups_.empty()) return false;
-        auto const leave = [this, event] {
-            if (!std::exchange(has_left_, true)) context_.order(event);
-        };
-        leave_timer_ = context_.loop.at(context_.loop.now().mono + longest_survey_before_leaving, leave);
-        task_.run_now(leave);
-        return true;
+        if (has_data && !groups_.empty())
+            task_.run_now([request = offer.withhold(longest_survey_before_leaving)] { request.release(); });
     }
 
     void peer_connected() override { post_.tell_peer(versions_json(DataVersions{known_.marks})); }
@@ -153,14 +148,12 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    bool const is_active_ = os::is_system_service();
     ConfigPtr config_;
     std::vector<std::string> groups_;
     VersionSurvey survey_;
     std::vector<VersionOrder> asked_;
     DataVersions known_, saved_;
-    bool is_current_ = false, is_leaving_ = false, has_left_ = false;
-    Loop::HandlePtr leave_timer_;
+    bool is_current_ = false, is_leaving_ = false;
     int worked_on_ = 0;
     StoredDocument file_{context_.loop, context_.paths.state_dir + "/data-versions.json", [this] { return versions_json(known_); }};
     std::unique_ptr<Job> job_;

@@ -28,43 +28,45 @@ public:
     }
 
     void before(Effect const& effect) override {
-        if (std::holds_alternative<effect::EmergencyStop>(effect)) starts_.clear();
+        if (std::holds_alternative<effect::EmergencyStop>(effect))
+            while (!starts_.empty()) forget(starts_.begin()->first);
         auto const* const action = std::get_if<effect::ResourceAction>(&effect);
         if (action == nullptr || action->kind != ActionKind::start || arriving_group_of(action->resource) == nullptr) return;
         binding_.insert(action->resource);
         bind_.allow();
+        forget(action->resource);
         if (can_be_cancelled(action->resource)) starts_[action->resource] = {action->action};
     }
 
-    bool withholds(Event const& event) override {
-        auto const* const changed = std::get_if<event::ResourceChanged>(&event);
+    void intercept(EventOffer& offer) override {
+        auto const* const changed = std::get_if<event::ResourceChanged>(&offer.event());
         auto const found = changed != nullptr ? starts_.find(changed->resource) : starts_.end();
-        if (found == starts_.end()) return false;
+        if (found == starts_.end()) return;
         Start& start = found->second;
-        if (changed->action != (start.news.empty() ? start.action : 0)) return false;
-        if (changed->state != ResourceState::online) {
-            start.news = {*changed};
-            start.news.front().action = start.action;
-            release(changed->resource);
-            return true;
-        }
-        if (start.news.empty())
-            start.timer = context_.loop.at(context_.loop.now().mono + warm_start_must_last,
-                                           [this, name = changed->resource] { release(name); });
-        start.news.push_back(*changed);
-        return true;
+        if (changed->action != (start.news.empty() ? start.action : 0)) return;
+        WithheldEvent const news = offer.withhold(warm_start_must_last, [this, name = changed->resource] { release(name); });
+        if (changed->state == ResourceState::online) return start.news.push_back(news);
+        // The program has not lasted, so its end becomes the result of its start.
+        event::ResourceChanged result = *changed;
+        result.action = start.action;
+        forget(result.resource);
+        news.release_as(result);
     }
 
 private:
     struct Start {
         std::uint64_t action = 0;
-        std::vector<event::ResourceChanged> news = {};  // The first is the result of the action.
-        Loop::HandlePtr timer = {};
+        std::vector<WithheldEvent> news = {};  // The first is the result of the action.
     };
 
     void release(std::string const& resource) {
         if (auto const entry = starts_.extract(resource))
-            for (event::ResourceChanged const& each : entry.mapped().news) context_.order(each);
+            for (WithheldEvent const& each : entry.mapped().news) each.release();
+    }
+
+    void forget(std::string const& resource) {
+        if (auto const entry = starts_.extract(resource))
+            for (WithheldEvent const& each : entry.mapped().news) each.settle();
     }
 
     // Null unless the resource is a warm program whose group is moving to this node.

@@ -41,8 +41,8 @@ public:
     std::unique_ptr<Duty> duty;
 };
 
-Duties::Duties(Loop& loop, NodeIndex self, std::array<std::string, 2> node_names, PeerMessages const& peer)
-    : loop_(loop), self_(self), node_names_(std::move(node_names)), peer_(peer) {}
+Duties::Duties(Loop& loop, NodeIndex self, std::array<std::string, 2> node_names, PeerMessages const& peer, PassOn pass_on)
+    : loop_(loop), self_(self), node_names_(std::move(node_names)), peer_(peer), pass_on_(std::move(pass_on)) {}
 
 Duties::~Duties() = default;
 
@@ -64,8 +64,13 @@ void Duties::later(std::function<void()> work) {
     });
 }
 
-bool Duties::withholds(Event const& event) {
-    return std::ranges::any_of(posts_, [&event](auto const& post) { return post->duty->withholds(event); });
+bool Duties::withholds(Event const& event, std::size_t offered) {
+    for (std::size_t place = offered; place < posts_.size(); ++place) {
+        EventOffer offer(event, withheld_, [this, place](Event released) { pass_on_(std::move(released), place + 1); });
+        posts_[place]->duty->intercept(offer);
+        if (offer.is_taken()) return true;
+    }
+    return false;
 }
 
 bool Duties::withholds(Effect const& effect) {

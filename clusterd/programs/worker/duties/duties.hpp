@@ -18,12 +18,15 @@ namespace clusterd {
 class Duties {
 public:
     using Maker = std::function<std::unique_ptr<Duty>(DutyPost&)>;
+    // It gets each event that a duty has released, and must offer it to withholds() again.
+    using PassOn = std::function<void(Event event, std::size_t offered)>;
 
-    Duties(Loop& loop, NodeIndex self, std::array<std::string, 2> node_names, PeerMessages const& peer);
+    Duties(Loop& loop, NodeIndex self, std::array<std::string, 2> node_names, PeerMessages const& peer, PassOn pass_on);
     ~Duties();
     void add(std::string name, Maker const& make);
 
-    bool withholds(Event const& event);
+    // The first `offered` duties are skipped, so no duty meets an event twice.
+    bool withholds(Event const& event, std::size_t offered);
     bool withholds(Effect const& effect);
     void see(Event const& event);
     void before(Effect const& effect);
@@ -82,6 +85,8 @@ private:
     std::map<std::int64_t, Awaited> awaited_;
     std::map<std::string, std::vector<Finding>> peer_findings_;  // By duty.
     std::vector<HeldStart> held_;
+    PassOn pass_on_;
+    WithheldEvents withheld_{loop_};
     std::vector<std::unique_ptr<Post>> posts_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "clusterd/core/model/decision.hpp"
 #include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/duties/duty.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/loop/loop.hpp"
 #include "clusterd/core/model/status.hpp"
@@ -19,7 +20,7 @@
 
 namespace clusterd {
 
-class Standby {
+class Standby final : public Inspections {
 public:
     struct Callbacks {
         std::function<ConfigPtr()> config;         // that counts
@@ -34,14 +35,14 @@ public:
     // A takeover has to write to `directories`.
     Standby(Loop& loop, Scheduler& scheduler, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
 
-    MachineChanges& changes() { return changes_; }
-    void look() { task_.run_within(Duration{0}); }  // also every 45 s, and after a change
+    MachineChanges& changes() override { return changes_; }
+    void look() override { task_.run_within(Duration{0}); }  // also every 45 s, and after a change
     void peer_up() { tell_own(); }      // it may have missed what was told
     void take_peer_report(std::string_view json);
     void test_vote_and_look();
-    void look_on_both();                // an operator asks
+    void look_on_both() override;         // an operator asks
     Readinesses inspected() const;      // with what follows from comparing the nodes
-    Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
+    Readinesses both() const override;  // with what follows from comparing the nodes, and from the decision
     std::vector<Finding> warnings(Readinesses const& inspected, bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:

@@ -103,7 +103,7 @@ private:
         SelfCheckRequest request{.node = own_name(),
                                  .peer = name_of(spec, other(context_.self)),
                                  .key_file = context_.paths.key_file,
-                                 .key_hash = to_hex(hash_config(key_file_text(context_.keys.ring()))),
+                                 .key_hash = to_hex(hash_config(context_.key_file_text())),
                                  .state_dir = context_.paths.state_dir,
                                  .run_dir = context_.paths.run_dir,
                                  .programs_stamp = programs_stamp_,

@@ -4,7 +4,6 @@
 #include "clusterd/duties/background_pause.hpp"
 #include "clusterd/duties/scheduler.hpp"
 #include "clusterd/features/standby/duty/duties.hpp"
-#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/attributes.hpp"
 #include "config/text/words.hpp"
@@ -26,7 +25,7 @@ public:
     SealVictimsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
     void follow() override {
-        if (!is_active_ || std::exchange(config_, context_.node.config()) == context_.node.config()) return;
+        if (!context_.is_system_service || std::exchange(config_, context_.node.config()) == context_.node.config()) return;
         groups_.clear();
         own_units_.clear();
         for (GroupSpec const& group : config_->spec.groups)
@@ -74,7 +73,6 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    bool const is_active_ = os::is_system_service();
     ConfigPtr config_;
     std::map<std::string, std::string> groups_;  // By sealed path.
     std::set<std::string> own_units_;            // The failure of a resource has its own finding.

@@ -7,7 +7,6 @@
 #include "clusterd/features/standby/duty/state/part_comparison.hpp"
 #include "clusterd/features/standby/model/common_causes.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/platform/os/own_service.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/wire/application_state.hpp"
 #include "config/attributes.hpp"
@@ -47,7 +46,7 @@ public:
     StateDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {}
 
     void follow() override {
-        if (!is_active_) return;
+        if (!context_.is_system_service) return;
         Texts groups = groups_on(context_.self);
         Texts const were_away = std::exchange(away_, groups_on(other(context_.self)));
         bool const is_reconfigured = std::exchange(configuration_, context_.node.config()->hash) != context_.node.config()->hash;
@@ -361,7 +360,6 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    bool const is_active_ = os::is_system_service();
     Hash configuration_{};
     Texts groups_, away_;            // Those of this node, and those of the peer.
     std::vector<SeenWrite> writes_;  // No survey has stored them yet.

@@ -302,8 +302,8 @@ private:
         auto const done = [this](Result<std::string> const& line) {
             finish(line ? parse_trial_document<TrialResult>(*line) : line.failure());
         };
-        job_ = context_.jobs.run("trial", trial_document_json(whole), std::chrono::minutes(9), done,
-                                 context_.standby.changes().watches());
+        job_ = context_.jobs.run_sharing(context_.standby.changes().watches(), "trial", trial_document_json(whole),
+                                         std::chrono::minutes(9), done);
     }
 
     void finish(Result<TrialResult> const& answer) {
