@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Checks that no #include of the product runs upward or sideways through the layers, that each job has one mechanism, that no
-two types have one name, and that the harness of the system tests imports no scenario."""
+new code searches a message, that no two types have one name, and that the harness of the system tests imports no scenario."""
 import ast
 import collections
 import pathlib
@@ -73,6 +73,26 @@ ONE_OF = {
     "reads a file server's settings": (r'"server_scope"|"serveralias"|bool samba_includes', (
         "server_settings.cpp", "configuration_walk.cpp", "configuration_walk.hpp")),
 }
+# A reworded message must not change a decision, so add a typed fact instead of searching one. These searches have a reason.
+MESSAGE_SEARCH = re.compile(r"\b(message|error\(\)|reason|obstacle|refusal|cause)\.(r?find|starts_with|ends_with|contains)\([^']")
+MESSAGE_SEARCHES = {
+    "another program wrote the text": {
+        "agents/postgres.cpp": 1, "postgres_login.cpp": 4, "api/server.cpp": 1, "http_store.cpp": 1, "machine/mariadb.cpp": 2,
+        "postgres/checkup.cpp": 1, "postgres/survey.cpp": 1, "print_words.cpp": 1},
+    "an older version, or a released format, says it only in words": {
+        "hosts/hosts.cpp": 1, "model/growth.cpp": 1, "package_supply.cpp": 1, "peer_check.cpp": 1, "legacy_wording.cpp": 3,
+        "older_findings.cpp": 1, "diagnosis_groups.cpp": 1},
+    "it looks for a secret, a path or a stored mark": {
+        "survey_vote.cpp": 1, "redact.cpp": 2, "apply_precautions.cpp": 1, "database_hand_back.cpp": 1},
+    "it changes only what is printed": {
+        "diagnosis/problems.cpp": 3, "group_volume.cpp": 1, "machine/plan.cpp": 1, "next_boot.cpp": 1, "job/starts/preflight.cpp": 1,
+        "standby_verb.cpp": 1},
+}
+
+
+def unexplained_searches(path, text):
+    allowed = sum(count for files in MESSAGE_SEARCHES.values() for name, count in files.items() if path.endswith(name))
+    return len(MESSAGE_SEARCH.findall(text)) - allowed
 
 
 def second_mechanisms(path, text):
@@ -144,6 +164,12 @@ class Layers(unittest.TestCase):
                    if path.is_file() and path.read_bytes().startswith(b"#!")]
         self.assertEqual([found for path in (*product_files(), *scripts)
                           for found in second_mechanisms(path, (ROOT / path).read_text())], [])
+
+    def test_no_new_code_searches_a_message(self):
+        counts = {path: unexplained_searches(path, (ROOT / path).read_text()) for path in product_files()}
+        self.assertEqual({path: count for path, count in counts.items() if count}, {})
+        self.assertEqual(unexplained_searches("new.cpp", 'if (changed.message.find("needs a repair") != npos)'), 1)
+        self.assertEqual(unexplained_searches("new.cpp", "if (message.ends_with('.'))"), 0)
 
     def test_no_subrange_is_used(self):
         """On Debian 12, the demo is compiled by clang 14, which cannot instantiate the subrange and the views of GCC's library."""
