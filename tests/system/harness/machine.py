@@ -141,7 +141,7 @@ class Machine(Commands):
                  "systemd-nspawn", "-q", "-D", self.root, f"--machine={self.machine}", f"--hostname={self.name}",
                  "--register=no", "--keep-unit", "--console=pipe", "--link-journal=no",
                  *(f"--network-veth-extra={port}:eth{index}" for index, port in enumerate(self.ports())),
-                 "--resolv-conf=off", "--timezone=off", "--capability=all",
+                 "--resolv-conf=off", "--timezone=off", "--capability=all", "--drop-capability=CAP_SYS_TIME",
                  "--system-call-filter=" + " ".join(self.system_calls),
                  *(f"--bind={there}:{here}" for here, there in self.devices.items()), *self.first_process()],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.enter_cgroups, start_new_session=True,
@@ -239,7 +239,9 @@ class Machine(Commands):
 
     def entrance(self):
         """The words before a command that is to run in it."""
-        return ["nsenter", "-t", str(self.init[0]), *self.namespaces, "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
+        # A container shares the clock of the machine that runs the tests, and nsenter would keep the right to set it.
+        return ["setpriv", "--bounding-set=-sys_time", "--inh-caps=-sys_time",
+                "nsenter", "-t", str(self.init[0]), *self.namespaces, "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
                 "PATH=/usr/sbin:/usr/bin:/sbin:/bin"]
 
     def terminal_command(self, arguments):

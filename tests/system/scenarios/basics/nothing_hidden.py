@@ -46,3 +46,13 @@ def test_a_power_cut_loses_the_page_cache(pair):
 @pytest.mark.pair(stage="booted")
 def test_containers_have_fanotify(pair):
     assert pair.alpha.sh(f"systemd-run --quiet --pipe --wait {HAS_FANOTIFY}") == "True\n"
+
+
+@pytest.mark.pair(stage="booted")
+def test_containers_cannot_set_the_clock(pair):
+    """It only reads the capabilities, of the container's own processes and of a command that the harness runs there."""
+    cap_sys_time, cap_sys_admin = 1 << 25, 1 << 21
+    for process in ("1", "self"):
+        bounding = int(pair.alpha.sh(f"grep CapBnd /proc/{process}/status").split()[1], 16)
+        assert bounding & cap_sys_admin
+        assert not bounding & cap_sys_time
