@@ -1,4 +1,4 @@
-"""A pair of the last release has a mirror, copies and a replicated database. It is upgraded while clients write to it."""
+"""A pair of the last release has a mirror, copies, a shared disk and a replicated database. It is upgraded while clients write."""
 import shutil
 
 import pytest
@@ -12,35 +12,38 @@ from scenarios.matrix.clients import Client
 from scenarios.matrix.judge import await_redundancy, await_service
 from scenarios.matrix.sites import Site
 
-DRAFTS = "[Service]\nType=exec\nExecStart=/bin/sleep infinity\nStateDirectory=drafts\n[Install]\nWantedBy=multi-user.target\n"
+GROUPS = ("notes", "drafts", "letters")
+IDLE_UNIT = "[Service]\nType=exec\nExecStart=/bin/sleep infinity\nStateDirectory={}\n[Install]\nWantedBy=multi-user.target\n"
 
 
 class ReleasedPair(Site):
     def build(self):
         alpha = self.pair.alpha
-        alpha.write("/etc/systemd/system/drafts.service", DRAFTS)
         install_notes(alpha)
-        alpha.sh("systemctl enable --now drafts; echo kept >/var/lib/drafts/word")
+        for name in GROUPS[1:]:
+            alpha.write(f"/etc/systemd/system/{name}.service", IDLE_UNIT.format(name))
+            alpha.sh(f"systemctl enable --now {name}; echo kept >/var/lib/{name}/word")
         self.pair.flush()
         self.pair.setup("--protect", "notes", "--storage", "mirror")
         alpha.clusterctl("protect drafts --address 10.0.0.101 --storage copy --no-test --yes")
+        alpha.clusterctl("protect", "letters", *self.pair.storage_for("letters"), "--address", "10.0.0.102", "--no-test", "--yes")
         xml = alpha.clusterctl("show config")
-        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "<postgres ", SERVICE, 'defaults="0.6"'))
+        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "scsi-shared0", "<postgres ", SERVICE, 'defaults="0.6"'))
         return [Client("files"), Client("rows")]
 
     def audit(self, owner):
-        for group in ("notes", "drafts"):
+        for group in GROUPS:
             self.pair.await_online(group, on=owner, limit=300)
         await_service(self, 180)
         for client in self.clients:
             written = {write.number for write in client.writes}
             assert written <= patiently(f"the {client.name}", client.read)
-        assert owner.sh("cat /var/lib/drafts/word") == "kept\n"
+        assert owner.sh("cat /var/lib/drafts/word /var/lib/letters/word") == "kept\nkept\n"
 
     def move_all_to(self, node):
         await_redundancy(self, 300)
         settle(node)
-        for group in ("notes", "drafts"):
+        for group in GROUPS:
             node.clusterctl("--timeout", "5min", "move", group, node.name)
         self.audit(node)
 
@@ -51,7 +54,7 @@ def install(node, package):
 
 
 @pytest.mark.load(1)
-@pytest.mark.pair(machines="uml", release="bare", storage="mirror", vote="disk", stage="off",
+@pytest.mark.pair(machines="uml", release="bare", storage="shared-disk", vote="disk", stage="off",
                   installed=("python3", "python3-psycopg2", "postgresql"))
 def test_upgrade_and_power_cut(older, pair):
     alpha, beta = pair.both
@@ -66,8 +69,14 @@ def test_upgrade_and_power_cut(older, pair):
         assert standby.sh("clusterd --version") != version
         standby.systemctl("restart", "clusterd", timeout=300)
         site.move_all_to(standby)
+    announce("The new defaults")
+    servers = "systemctl show --property=MainPID " + " ".join(GROUPS)
+    before = alpha.sh(servers)
+    assert "0.6 -> 0.7" in alpha.clusterctl("apply --new-defaults")
+    assert 'defaults="0.7"' in beta.clusterctl("show config")
     await_redundancy(site, 300)
     settle(alpha)
+    assert alpha.sh(servers) == before
     announce("A power cut")
     alpha.power_cut()
     site.audit(beta)
