@@ -96,6 +96,7 @@ Result<Done> change_boot_links(std::vector<std::string> const& names, bool enabl
     std::string report;
     Result<Done> result = Done{};
     for (std::string const& name : names) {
+        if (enables) unit_files::keep_link_to_unit_file(name);  // The peer has got it, and status compares the two.
         ProgramResult const asked = systemctl::run({"is-enabled", "--", name});
         // Other links are removed below in any case, also those of a unit that is masked or missing.
         bool const needs_systemctl = enables || ::access(("/etc/init.d" / std::filesystem::path(name).stem()).c_str(), F_OK) == 0;

@@ -65,10 +65,10 @@ def places_in(result):
 
 
 def await_lack(node, *names):
-    """Returns the command that the findings advise."""
+    """One finding names them all. Returns the command that it advises."""
     def found():
         findings = [each for each in state_findings(node) if any(name in each["message"] for name in names)]
-        return findings if len(findings) == len(names) else None
+        return findings if len(findings) == 1 and all(name in findings[0]["message"] for name in names) else None
     findings = wait_for(f"status to name {names}", found, limit=180, every=1)
     print(node.sh("clusterctl status || :"))
     return shlex.split(findings[0]["next"].split("'")[1])[1:]
@@ -95,6 +95,7 @@ def later_parts(app):
     beta.sh("cp -a /opt/ledger-1 /opt/ledger-2; ln -sfn ledger-2 /opt/ledger; mkdir /srv/scans; echo 1 >/srv/scans/first\n"
             "echo 'scans = /srv/scans' >>/etc/bookkeeping/settings.ini")
     command = await_lack(alpha, "libnginx-mod-http-echo", "/opt/ledger as a link to ledger-2", "/opt/ledger-2", "/srv/scans")
+    assert "ledger.service" not in state_findings(alpha)[0]["message"]  # The first owner has not lost its link to the unit.
     assert alpha.sh("readlink /opt/ledger").strip() == "ledger-1"
     assert "protected but not tested" in " ".join(beta.clusterctl(*command, "--yes", "--no-test").split())
     await_no_state_finding(alpha)
