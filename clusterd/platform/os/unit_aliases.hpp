@@ -17,7 +17,8 @@ inline void repeat_unit_link(std::filesystem::path const& link, std::filesystem:
 inline void keep_link_to_unit_file(std::string const& unit) {
     std::error_code error;
     std::filesystem::path const link = "/etc/systemd/system/" + unit, target = std::filesystem::read_symlink(link, error);
-    if (link.extension() == ".service" && target.is_absolute() && target.filename() == unit && target.parent_path().filename() != "system")
+    if (link.extension() == ".service" && target.is_absolute() && target.filename() == unit &&
+        target.parent_path().filename() != "system")
         repeat_unit_link(link, target);
 }
 
