@@ -125,10 +125,8 @@ void validate_filesystems(Spec& spec, Validation& file) {
     }
 }
 
-}  // namespace
-
-TypeInfo filesystem_type() {
-    std::vector<Attribute> attributes{
+std::vector<Attribute> filesystem_attributes() {
+    return {
         {.name = "device",
          .kind = AttributeKind::text,
          .description = "the block device, by a path that refers to the same device on both nodes; SERVER:/PATH for NFS; "
@@ -179,12 +177,17 @@ TypeInfo filesystem_type() {
          .since = Release::v0_6,
          .on_change = OnChange::adjust_driver},
     };
+}
+
+}  // namespace
+
+TypeInfo filesystem_type() {
     return {
         .name = "filesystem",
         .description =
             "a filesystem on a shared disk or a file server, or a bind mount, mounted only on the node that owns the group",
         .needs_root = true,
-        .attributes = std::move(attributes),
+        .attributes = filesystem_attributes(),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"
                    R"(protection="permit"/>)",
         .derived = {{"group-storage", OnChange::adjust_driver}},
