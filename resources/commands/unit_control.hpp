@@ -54,7 +54,7 @@ private:
     bool const is_warm_;
     UnitCondition const& condition_;
     ManualStop const& manual_;
-    alignas(4) std::atomic<UnitPolicy> policy_;
+    std::atomic<UnitPolicy> policy_;
     std::atomic<bool> are_outdated_ = false;
     std::atomic<Coverage> coverage_ = Coverage::none;
     std::mutex mutex_;

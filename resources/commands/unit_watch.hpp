@@ -11,8 +11,8 @@
 
 namespace clusterd {
 
-// What the configuration says about the unit.
-struct UnitPolicy {
+// What the configuration says about the unit. It is aligned so that an atomic one needs no library.
+struct alignas(4) UnitPolicy {
     bool holds = false;          // It has manual-stop="hold".
     bool obeys = false;          // It has UnitRules, so its own timeouts apply.
     bool keeps_restart = false;  // So does its Restart=.
