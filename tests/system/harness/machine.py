@@ -267,6 +267,9 @@ class Machine(Commands):
         lines = self.run(["grep", "-sH", "^0::", "/dev/null", *found], check=False).stdout.splitlines()
         return sorted(int(line.split("/")[2]) for line in lines if "/clusterd-trial-" not in line)
 
+    def is_frozen(self, pid):
+        return "frozen 1" in self.sh(f"cat /sys/fs/cgroup$(sed -n 's/^0:://p' /proc/{pid}/cgroup)/cgroup.events")
+
     def cgroup_of(self, pid):
         lines = self.run(["cat", f"/proc/{pid}/cgroup"]).stdout.splitlines()
         return next(line[3:] for line in lines if line.startswith("0::"))

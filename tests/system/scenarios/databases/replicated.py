@@ -42,10 +42,6 @@ def runs(node, pid):
     return node.run(["test", "-e", f"/proc/{pid}/exe"], check=False).returncode == 0
 
 
-def is_frozen(node, pid):
-    return "frozen 1" in node.sh(f"cat /sys/fs/cgroup$(sed -n 's/^0:://p' /proc/{pid}/cgroup)/cgroup.events")
-
-
 def settings_of(node, server):
     return set(node.run(["sh", "-c", SETTINGS[server]]).stdout.splitlines())
 
@@ -66,12 +62,12 @@ def lose_quorum(pair, servers):
     pids = {node: [pid_of(node, server) for server in servers] for node in pair.both}
     for node in pair.both:
         ip(*(f"link set {port} down" for port in node.ports()))
-    wait_for("the primaries to be frozen", lambda: all(is_frozen(pair.alpha, pid) for pid in pids[pair.alpha]))
+    wait_for("the primaries to be frozen", lambda: all(pair.alpha.is_frozen(pid) for pid in pids[pair.alpha]))
     wait_for("beta to have no quorum", lambda: not pair.beta.status()["leader"])
-    assert all(runs(pair.beta, pid) and not is_frozen(pair.beta, pid) for pid in pids[pair.beta])
+    assert all(runs(pair.beta, pid) and not pair.beta.is_frozen(pid) for pid in pids[pair.beta])
     for node in pair.both:
         ip(*(f"link set {port} up" for port in node.ports()))
-    wait_for("the primaries to continue", lambda: not any(is_frozen(pair.alpha, pid) for pid in pids[pair.alpha]))
+    wait_for("the primaries to continue", lambda: not any(pair.alpha.is_frozen(pid) for pid in pids[pair.alpha]))
     assert [pid_of(pair.alpha, server) for server in servers] == pids[pair.alpha]
 
 

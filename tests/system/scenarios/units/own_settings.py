@@ -89,11 +89,14 @@ def test_restarts(pair, release):
         pair.await_online("crasher", on=beta)
         alpha.sh("rm /root/fault")
     with pair.expecting("takeover", "permit-ended", "crash"):
-        before = shown(alpha, "later", "ExecMainStartTimestampMonotonic")
+        process = shown(alpha, "later", "MainPID")
         for pid in alpha.pids("cluster-agent", "clusterd-worker"):
             alpha.sh(f"kill -STOP {pid}")
         wait_for("the takeover", lambda: shown(beta, "later") == "active", 60)
-        assert shown(alpha, "later", "ExecMainStartTimestampMonotonic") in (before, "0") and shown(alpha, "later") != "active"
+        assert shown(alpha, "later", "MainPID") == process and alpha.is_frozen(process)
+        alpha.sh(f"kill -KILL {process}")
+        wait_for("systemd's restart to be refused", lambda: shown(alpha, "later", "ConditionResult") == "no")
+        assert shown(alpha, "later", "MainPID") == "0"
         alpha.power_cut(at_once=True)
 
 
