@@ -106,13 +106,14 @@ class BareRoot:
         index = self.pool / "Packages"
         text = index.read_text() if index.exists() else ""
         known = set(re.findall(r"^Filename: \./(.*)$", text, re.M))
-        for package in sorted(self.pool.glob("*.deb")):
-            if package.name not in known:
-                content = package.read_bytes()
-                text += (f"{run(['dpkg-deb', '--field', package]).stdout}Filename: ./{package.name}\nSize: {len(content)}\n"
-                         f"SHA256: {hashlib.sha256(content).hexdigest()}\n\n")
-        index.with_name("draft").write_text(text)
-        index.with_name("draft").rename(index)
+        new = [package for package in sorted(self.pool.glob("*.deb")) if package.name not in known]
+        for package in new:
+            content = package.read_bytes()
+            text += (f"{run(['dpkg-deb', '--field', package]).stdout}Filename: ./{package.name}\nSize: {len(content)}\n"
+                     f"SHA256: {hashlib.sha256(content).hexdigest()}\n\n")
+        if new:  # An apt that is running in another scenario fails if the index is replaced.
+            index.with_name("draft").write_text(text)
+            index.with_name("draft").rename(index)
 
 
 def download_settings():
