@@ -26,7 +26,14 @@ def on(name, *values, suffix=""):
     return pytest.param(name, *values, id=name + suffix, marks=pytest.mark.pair(**ALL_SITES[name].options))
 
 
-HALVES = [on("recommended", slice(half, None, 2), suffix=f"-{half + 1}") for half in range(2)]
+def with_room(name, *values, suffix=""):
+    """An emulated pair needs two cores. With fewer, a reload or a thaw takes longer than a cell allows."""
+    case = on(name, *values, suffix=suffix)
+    marks = [pytest.mark.load(2)] * (ALL_SITES[name].options.get("machines") == "uml")
+    return pytest.param(*case.values, id=case.id, marks=[*case.marks, *marks])
+
+
+HALVES = [with_room("recommended", slice(half, None, 2), suffix=f"-{half + 1}") for half in range(2)]
 SHARES = [*HALVES, on("classic", slice(None)), on("containers", slice(None))]
 
 
@@ -78,7 +85,7 @@ class Run:
                 return
 
 
-@pytest.mark.parametrize("name, share", [*SHARES, on("one-link", slice(None))])
+@pytest.mark.parametrize("name, share", [*SHARES, with_room("one-link", slice(None))])
 def test_regular(request, bin_dir, name, share):
     Run(request, bin_dir, continues=True).play(regular_cells(name)[share])
 
@@ -88,7 +95,7 @@ def test_others(request, bin_dir, name, share):
     Run(request, bin_dir, continues=True).play([cell for cell in all_cells(name) if cell not in regular_cells(name)][share])
 
 
-@pytest.mark.parametrize("name", map(on, SITES))
+@pytest.mark.parametrize("name", map(with_room, SITES))
 def test_overlapping(request, bin_dir, name):
     Run(request, bin_dir, continues=True).play([overlapping_cell(name, seed) for seed in range(10)])
 
