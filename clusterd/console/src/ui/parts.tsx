@@ -168,6 +168,7 @@ interface TextProps extends InputProps {
 
 export function TextField({ label, value, onChange, help, placeholder, required, secret, suggestions }: TextProps) {
   const id = useId();
+  const kind = secret ? { type: "password" as const } : { type: "text" as const, list: suggestions && `${id}-list` };
   return (
     <div class="field">
       <label for={id}>
@@ -175,14 +176,13 @@ export function TextField({ label, value, onChange, help, placeholder, required,
       </label>
       <input
         id={id}
-        type={secret ? "password" : "text"}
+        {...kind}
         value={value}
         required={required}
         placeholder={placeholder}
         autocapitalize="none"
         autocomplete={secret ? "new-password" : "off"}
         spellcheck={false}
-        list={suggestions && `${id}-list`}
         aria-describedby={`${id}-help`}
         onInput={(event) => onChange(event.currentTarget.value)}
       />
