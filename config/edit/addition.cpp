@@ -438,11 +438,11 @@ private:
         }
     }
 
-    static ElementText const& child_named(ElementText const& parent, std::string const& name, std::string const& tag) {
+    static ElementText const& child_named(ElementText const& parent, std::string_view name, std::string_view tag) {
         auto const child = std::ranges::find_if(
             parent.children, [&](ElementText const& each) { return each.tag == tag && trim(each.value("name")) == name; });
         if (child == parent.children.end())
-            throw std::runtime_error(name + " is not in the configuration's text. Use 'clusterctl edit'");
+            throw std::runtime_error(std::string(name) + " is not in the configuration's text. Use 'clusterctl edit'");
         return *child;
     }
 

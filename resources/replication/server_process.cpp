@@ -52,7 +52,8 @@ std::string ServerProcess::proven_unit() const {
 std::string ServerProcess::packaged_unit() const {
     if (!may_manage_units()) return {};
     std::string const proven = proven_unit();
-    std::vector<PackagedUnit> units = proven.empty() ? packaged_units(resource_) : std::vector<PackagedUnit>{{proven, true}};
+    std::vector<PackagedUnit> units{{proven, true}};
+    if (proven.empty()) units = packaged_units(resource_);
     std::erase_if(units, [](PackagedUnit const& unit) { return !unit.same_data; });
     if (units.empty()) return {};
     auto const systemd = SystemdManager::connect(boot_now() + std::chrono::seconds(2));
