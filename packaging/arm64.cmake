@@ -1,5 +1,5 @@
 # CMake toolchain file for cross-compiling to arm64 on Debian. "packaging/build-release --arch arm64" uses it in a root of
-# its own, in which "packaging/install-deps --arm64" has installed the compiler and the libraries.
+# its own, in which install-toolchain and install-deps have installed the compiler and the libraries.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

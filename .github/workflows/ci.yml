@@ -29,6 +29,9 @@ jobs:
           path: ~/clusterd-cache
           key: caches-${{ github.sha }}
           restore-keys: caches-
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .github/in-debian .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -111,7 +114,10 @@ jobs:
         with:
           fetch-depth: 0
       - run: sudo apt-get install -y debootstrap debian-archive-keyring
-      - run: sudo packaging/build-release --arch "$ARCH"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: sudo env "PATH=$PATH" packaging/build-release --arch "$ARCH"
         env:
           ARCH: ${{ matrix.arch }}
       - uses: actions/upload-artifact@v4

@@ -1,6 +1,6 @@
 # Builds the web console's page from SOURCE into OUTPUT with the programs NODE and NPM. console.cmake runs this script.
 # It works on a copy in WORK, so that nothing is written to the source tree. A failure stops the build only if REQUIRED is true.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Ends this script if the command fails. OUTPUT is then missing, so the next build tries again.
 macro(run_step description)

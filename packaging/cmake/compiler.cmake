@@ -1,5 +1,31 @@
 # Options of the compiler and the linker that apply to every target.
 
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_GNU 15)   # The cross compiler of packaging/install-toolchain is a release behind.
+endif()
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "clusterd needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but ${CMAKE_CXX_COMPILER} has version "
+                      "${CMAKE_CXX_COMPILER_VERSION}. Install a newer one, for example with packaging/install-toolchain, and "
+                      "delete ${PROJECT_BINARY_DIR}.")
+endif()
+
+# clang must use the C++ library of the g++ on the PATH. By itself, it finds only a GCC below /usr.
+set(gcc g++)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(gcc ${CMAKE_CXX_COMPILER})
+endif()
+execute_process(COMMAND ${gcc} -print-libgcc-file-name OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE
+                COMMAND_ERROR_IS_FATAL ANY)
+file(REAL_PATH ${libgcc} libgcc)
+cmake_path(GET libgcc PARENT_PATH gcc_directory)
+set(clang_library --gcc-install-dir=${gcc_directory})
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:${clang_library}>)
+  add_link_options($<$<LINK_LANGUAGE:CXX>:${clang_library}>)
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths count from the top of the tree, so a clean clone elsewhere compiles only what differs.

@@ -14,7 +14,6 @@ endif()
 # portable_program(TARGET) does nothing in a build with the system's libraries.
 function(portable_program target)
   if(portable)
-    target_link_libraries(${target} PRIVATE older-libstdcxx)
     # Outside a package this directory does not exist, and the programs use the system's own copies.
     target_link_options(${target} PRIVATE -Wl,--enable-new-dtags,-rpath,/usr/lib/clusterd)
   endif()
@@ -25,7 +24,6 @@ if(NOT portable)
 endif()
 
 set(CLUSTERD_PACKED_RELOCATIONS "")   # They need glibc 2.36.
-add_library(older-libstdcxx OBJECT ${CMAKE_CURRENT_LIST_DIR}/older_libstdcxx.cpp)
 
 # portable_libraries(KIND FILES PACKAGES) sets two variables to the columns of the table's rows of that kind.
 set(portable_table ${PROJECT_SOURCE_DIR}/packaging/portable-libraries.txt)

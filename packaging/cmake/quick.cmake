@@ -11,16 +11,16 @@ if(CLUSTERD_QUICK AND NOT CMAKE_CROSSCOMPILING)
     set(quick_link_options -fuse-ld=mold)
   endif()
 
-  set(clang clang++)
+  find_program(clang NAMES clang++-22 clang++ NO_CACHE)
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
     set(clang ${CMAKE_CXX_COMPILER})
   endif()
-  execute_process(COMMAND ${clang} -std=c++20 -M ${CMAKE_CURRENT_LIST_DIR}/precompiled.hpp
+  execute_process(COMMAND ${clang} ${clang_library} -std=c++23 -M ${CMAKE_CURRENT_LIST_DIR}/precompiled.hpp
                   RESULT_VARIABLE clang_status OUTPUT_QUIET ERROR_QUIET)
   if(CCACHE AND clang_status EQUAL 0 AND NOT CMAKE_CURRENT_LIST_DIR MATCHES " ")   # ccache splits its prefix at spaces.
     set(quick_launcher env CCACHE_COMPILER=${clang} CCACHE_PREFIX=${CMAKE_CURRENT_LIST_DIR}/with-precompiled-header
                        ${CMAKE_CXX_COMPILER_LAUNCHER})
-    set(quick_compile_options -Wno-unknown-warning-option)
+    set(quick_compile_options "$<$<COMPILE_LANGUAGE:CXX>:-Wno-unknown-warning-option;${clang_library}>")
   endif()
 endif()
 

@@ -3,7 +3,7 @@
 # optimised for speed.
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE AND NOT CLUSTERD_CORE_ONLY)
   set(size_options -Os)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # These warnings depend on what is inlined, and are often false for the standard library's code.
     foreach(warning maybe-uninitialized array-bounds stringop-overflow stringop-overread stringop-truncation restrict nonnull
                     free-nonheap-object use-after-free dangling-pointer format-truncation format-overflow)

@@ -27,8 +27,8 @@ MOCKS = {
     "apt-cache": 'cat "$CLUSTERD_DEPS_TEST_ROOT/dependencies"',
     "dnf": RECORD + 'exit "$MOCK_STATUS"',
     "dpkg": RECORD,
-    "node": 'echo "${MOCK_NODE:?}"',
-    "npm": "",
+    "g++": 'echo "g++ (Debian ${MOCK_GCC:=16.2.0}-4) $MOCK_GCC"',
+    "cmake": 'echo "cmake version ${MOCK_CMAKE:-4.4.0}"',
     "systemctl": RECORD,
 }
 
@@ -99,16 +99,16 @@ class InstallDeps(unittest.TestCase):
         build, demo, everything = (self.listed(DEBIAN_13, *option) for option in (["--build"], ["--demo"], []))
         self.assertLess(build, demo)
         self.assertLess(demo, everything)
-        self.assertLessEqual({"libgtest-dev", "libbenchmark-dev", "clang-tidy", "shellcheck", "git"}, everything - demo)
+        self.assertLessEqual({"libgtest-dev", "libbenchmark-dev", "clang-tidy-22", "shellcheck", "git"}, everything - demo)
         self.assertEqual(self.listed(DEBIAN_13, "--fuzz"), everything)
 
-    def test_node_is_installed_only_if_no_suitable_one_is_on_the_path(self):
-        both = {"nodejs", "npm"}
-        for version, expected in (("", both), ("v16.20.2", both), ("v18.19.0", set()), ("v22.1.0", set())):
-            with self.subTest(version):
-                self.run_on(DEBIAN_12, "--package", MOCK_NODE=version)
-                self.assertEqual(self.installation("apt-get") & both, expected)
-        self.assertNotIn("npm", self.listed(DEBIAN_12, "--build"))
+    def test_an_old_toolchain_is_named_where_it_would_compile(self):
+        message = self.run_on(DEBIAN_12, "--demo", status=1, MOCK_GCC="12.2.0").stderr
+        self.assertIn("needs g++ 16 or later, but the PATH has 12.2.0", message)
+        self.assertIn("packaging/install-toolchain", message)
+        self.assertIn("needs cmake 4.4 or later", self.run_on(DEBIAN_12, "--package", status=1, MOCK_CMAKE="4.3.4").stderr)
+        self.run_on(DEBIAN_12, "--demo", MOCK_GCC="17.1.0", MOCK_CMAKE="4.10.0")
+        self.run_on(DEBIAN_13, "--package", MOCK_GCC="14.2.0")
 
     def test_only_missing_packages_are_installed(self):
         (self.root / "installed").write_text("\n".join(self.listed(DEBIAN_13, "--build") - {"ccache"}))
@@ -145,13 +145,13 @@ class InstallDeps(unittest.TestCase):
 
     def test_a_failed_installation_lists_the_software_and_cleans_up(self):
         for os_release in (DEBIAN_13, ALMA_10):
-            self.assertIn("CMake 3.25 or later", self.run_on(os_release, status=1, MOCK_STATUS="100").stderr)
+            self.assertIn("CMake 4.4 or later", self.run_on(os_release, status=1, MOCK_STATUS="100").stderr)
             self.assertFalse(self.policy.exists())
 
     def test_cross_compiling_installs_the_libraries_for_arm64(self):
         self.run_on(DEBIAN_12, "--arm64")
         self.assertEqual(self.calls[:2], ["dpkg --add-architecture arm64", "apt-get update -q"])
-        self.assertLessEqual({"libboost1.81-dev:arm64", "g++-aarch64-linux-gnu", "cmake"}, self.installation("apt-get"))
+        self.assertLessEqual({"libboost1.81-dev:arm64", "binutils-aarch64-linux-gnu", "cmake"}, self.installation("apt-get"))
         self.assertIn("only on Debian", self.run_on(FEDORA, "--arm64", status=1).stderr)
 
     def test_wrong_usage_installs_nothing(self):

@@ -4,6 +4,7 @@ A unity build has no compile command for a single file, so compile_commands.json
 """
 import re
 import shlex
+from pathlib import Path
 
 from .tools import ROOT, output, run
 
@@ -33,7 +34,12 @@ def library_flags(cmake):
     return [re.sub("^-I", "-isystem", flag) for flag in flags]
 
 
+def gcc_library():
+    """Selects the C++ library of the g++ on the PATH. By itself, clang finds only a GCC below /usr."""
+    return f"--gcc-install-dir={Path(output('g++', '-print-libgcc-file-name').strip()).resolve().parent}"
+
+
 def compiler_flags(all_files):
     texts = [(ROOT / path).read_text(encoding="utf-8") for path in all_files if path.endswith(("CMakeLists.txt", ".cmake"))]
     cmake = re.sub(r"#.*", "", "\n".join(texts))
-    return ["-std=c++20", f"-I{ROOT}", *WARNINGS, *macro_flags(cmake), *library_flags(cmake)]
+    return ["-std=c++23", gcc_library(), f"-I{ROOT}", *WARNINGS, *macro_flags(cmake), *library_flags(cmake)]

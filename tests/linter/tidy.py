@@ -12,8 +12,7 @@ from .tools import ROOT
 
 DIAGNOSTIC = re.compile(r"^(?:(?P<file>\S.*?):\d+:\d+: )?(?P<level>warning|error): ", re.MULTILINE)
 INCLUDED = re.compile(r"^\.+ (.*)\n", re.MULTILINE)  # The compiler's -H prints one such line for each header that it reads.
-# A header is compiled as a source file, because clang-tidy 14 discards all flags when it is given -xc++-header.
-# These checks would then report what is normal in a header.
+# A header is compiled as a source file. These checks would then report what is normal in a header.
 NOT_FOR_HEADERS = ["clang-diagnostic-pragma-once-outside-header", "clang-diagnostic-unused-const-variable",
                    "clang-diagnostic-unused-function", "misc-unused-using-decls", "misc-unused-alias-decls"]
 SEARCH_PATH_VARIABLES = ("CPATH", "CPLUS_INCLUDE_PATH")
@@ -26,11 +25,10 @@ def normalize(path):
 
 
 def toolchain_identity():
-    """Describes clang-tidy and the C++ library that it selects, which changes when another GCC is installed."""
-    program = os.stat(tools.find("clang-tidy"))
-    verbose = tools.run("clang-tidy", "--config-file=.clang-tidy", "/dev/null", "--", "-xc++", "-v").stderr
-    return [tools.output("clang-tidy", "--version"), program.st_size, program.st_mtime,
-            re.findall("Selected GCC installation.*", verbose), [os.environ.get(name) for name in SEARCH_PATH_VARIABLES]]
+    """Describes clang-tidy and where it looks for headers. The flags name the C++ library."""
+    program = os.stat(tools.find(tools.CLANG_TIDY))
+    return [tools.output(tools.CLANG_TIDY, "--version"), program.st_size, program.st_mtime,
+            [os.environ.get(name) for name in SEARCH_PATH_VARIABLES]]
 
 
 def split(batch, findings):
@@ -82,7 +80,7 @@ class Tidy:
             return self.check_file(paths[0])
         with tempfile.TemporaryDirectory(prefix="clusterd-lint-") as folder:
             batch = batches.Batch(paths, Path(folder) / "batch.cpp")
-            result = tools.run("clang-tidy", *self.arguments(str(batch.file), tree.is_test(paths[0])))
+            result = tools.run(tools.CLANG_TIDY, *self.arguments(str(batch.file), tree.is_test(paths[0])))
         findings = [each for each in self.findings_in(result.stdout, str(batch.file)) if not batch.caused(each)]
         if result.returncode != 0:
             return [finding for part in split(batch, findings) for finding in self.check_batch(part)]
@@ -95,7 +93,7 @@ class Tidy:
         return in_headers + [finding for path in sorted(suspects) for finding in self.check_file(path)]
 
     def check_file(self, path):
-        result = tools.run("clang-tidy", *self.arguments(path, tree.is_test(path)))
+        result = tools.run(tools.CLANG_TIDY, *self.arguments(path, tree.is_test(path)))
         findings = self.findings_in(result.stdout)
         if result.returncode != 0:
             reason = "it does not compile on its own with clang" if findings else INCLUDED.sub("", result.stderr).strip()

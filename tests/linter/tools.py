@@ -7,7 +7,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # Versions of clang-format disagree in ways that no option controls. Debian 12 and Debian 13 both package this one.
 CLANG_FORMAT = "clang-format-19"
-OVERRIDES = {CLANG_FORMAT: "CLANG_FORMAT", "clang-tidy": "CLANG_TIDY"}
+CLANG_TIDY = "clang-tidy-22"
+OVERRIDES = {CLANG_FORMAT: "CLANG_FORMAT", CLANG_TIDY: "CLANG_TIDY"}
 
 
 class LintError(Exception):

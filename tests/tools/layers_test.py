@@ -171,11 +171,6 @@ class Layers(unittest.TestCase):
         self.assertEqual(unexplained_searches("new.cpp", 'if (changed.message.find("needs a repair") != npos)'), 1)
         self.assertEqual(unexplained_searches("new.cpp", "if (message.ends_with('.'))"), 0)
 
-    def test_no_subrange_is_used(self):
-        """On Debian 12, the demo is compiled by clang 14, which cannot instantiate the subrange and the views of GCC's library."""
-        sign = r"\bviews::|\branges::(subrange|(stable_)?partition|remove(_if)?|unique|rotate|equal_range|search(_n)?|find_end)\b"
-        self.assertEqual([path for path in product_files() if re.search(sign, (ROOT / path).read_text())], [])
-
     def test_a_second_mechanism_is_found(self):
         samples = ("os::run_child(a)", '{"systemctl", "start"}', 'unit["DropInPaths"]', 'path + "/cgroup.procs"', '"/proc/net/tcp"',
                    'jobs.run("data", line)', "inotify_init1(0)", "llistxattr(path)", '{"cp", "-a"}', "text.rfind('}')",

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
-CLANG_TIDY = os.environ.get("CLANG_TIDY") or "clang-tidy"
+CLANG_TIDY = os.environ.get("CLANG_TIDY") or "clang-tidy-22"
 OLD_HEADER = "clusterd/wire/bytes.hpp"  # Any header of the exempt list that has not moved will do.
 OLD_CODE = "#pragma once\ninline   int* old_pointer() { return 0; }\n"
 CLEAN_CPP = "int answer() {\n    return 42;\n}\n"

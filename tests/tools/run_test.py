@@ -42,7 +42,7 @@ class Run(unittest.TestCase):
         path.chmod(0o755)
 
     def run_script(self, *options, ci=""):
-        lines = ["cmake_minimum_required(VERSION 3.25)", "project(fake NONE)", "enable_testing()"]
+        lines = ["cmake_minimum_required(VERSION 4.4)", "project(fake NONE)", "enable_testing()"]
         lines += [f"add_custom_target({name})" for name in ("sim_run", "traces", "fuzz", "test-lists")]
         for name, command in self.tests.items():
             folder = name.split("/")[0]

@@ -117,7 +117,7 @@ char const* environment() { return getenv("HOME"); }
 unsigned chance() { return std::random_device()(); }
 void thread() { std::thread([] {}).detach(); }
 )";
-    std::string const built = output_of("c++ -std=c++20 -c -o '" + stem + ".o' '" + stem + ".cpp' && ar rc '" + stem + ".a' '" + stem + ".o'");
+    std::string const built = output_of("c++ -std=c++23 -c -o '" + stem + ".o' '" + stem + ".cpp' && ar rc '" + stem + ".a' '" + stem + ".o'");
     ASSERT_EQ(built, "");
     std::string const bad = joined(impure_symbols(stem + ".a")) + "\n";
     for (char const* call : {"clock_gettime", "steady_clock::now", "basic_ofstream", "socket", "getenv", "random_device", "std::thread::"})
