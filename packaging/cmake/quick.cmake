@@ -20,7 +20,8 @@ if(CLUSTERD_QUICK AND NOT CMAKE_CROSSCOMPILING)
   if(CCACHE AND clang_status EQUAL 0 AND NOT CMAKE_CURRENT_LIST_DIR MATCHES " ")   # ccache splits its prefix at spaces.
     set(quick_launcher env CCACHE_COMPILER=${clang} CCACHE_PREFIX=${CMAKE_CURRENT_LIST_DIR}/with-precompiled-header
                        ${CMAKE_CXX_COMPILER_LAUNCHER})
-    set(quick_compile_options "$<$<COMPILE_LANGUAGE:CXX>:-Wno-unknown-warning-option;${clang_library}>")
+    set(quick_compile_options -Wno-unknown-warning-option ${clang_library})
+    list(TRANSFORM quick_compile_options REPLACE ".+" "$<$<COMPILE_LANGUAGE:CXX>:\\0>")
   endif()
 endif()
 
