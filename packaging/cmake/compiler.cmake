@@ -26,6 +26,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   add_link_options($<$<LINK_LANGUAGE:CXX>:${clang_library}>)
 endif()
 
+# A GCC that was configured for a glibc before 2.30, as conda-forge's is, would time these waits by the wall clock. Setting that
+# clock back would then prolong them. The pure rooms never wait.
+if(NOT CLUSTERD_CORE_ONLY)
+  foreach(wait COND_CLOCKWAIT MUTEX_CLOCKLOCK RWLOCK_CLOCKLOCK)
+    add_compile_options(-D_GLIBCXX_USE_PTHREAD_${wait}=1)
+  endforeach()
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths count from the top of the tree, so a clean clone elsewhere compiles only what differs.
