@@ -44,6 +44,16 @@ def make_different(root):
     run(["ln", "-sf", "/usr/share/zoneinfo/Asia/Tokyo", f"{root}/etc/localtime"])
 
 
+def use_system_libraries(root):
+    """A toolchain in /opt may replace libraries for all programs, but a unit such as Redis's may run only code in /usr/lib."""
+    files = [inside(root, str(path.relative_to(root))) for path in root.glob("etc/ld.so.conf.d/*.conf")]
+    foreign = [path for path in files if path.is_file() and any(word.startswith("/opt/") for word in path.read_text().split())]
+    for path in foreign:
+        path.unlink()
+    if foreign:
+        run(["ldconfig", "-X", "-r", root], timeout=120)
+
+
 class HostRoot:
     """This machine's files, with all its servers installed, and none enabled. `path` can name another installed system."""
     pool = None
@@ -62,6 +72,7 @@ class HostRoot:
             for link in filter(os.path.islink, root.glob(pattern)):
                 inside(root, str(link.relative_to(root))).unlink()
         shutil.rmtree(inside(root, "var/log/journal"), ignore_errors=True)
+        use_system_libraries(root)
         # The machines reach no mirror, so apt must not know of newer packages.
         inside(root, "etc/apt/apt.conf.d/99no-sources").write_text(
             'Dir::Etc { sourcelist "/dev/null"; sourceparts "/dev/null"; };\n')
