@@ -163,7 +163,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-remote clusterd/programs/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
     # Beast, coroutines and TLS are slow to compile, and these programs mostly forward requests.
-    # GCC takes Asio's allocator of coroutine frames for a mismatch, when it inlines only the release.
+    # GCC wrongly reports a mismatch between Asio's operator new and operator delete for coroutine frames.
     target_compile_options(console PRIVATE -O1 -Wno-mismatched-new-delete)
     target_compile_options(clusterd-remote PRIVATE -O1)
   endif()
