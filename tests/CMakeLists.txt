@@ -48,8 +48,9 @@ function(unit_tests room_name)
 endfunction()
 
 # These tests play long simulations, which take minutes without optimisation. They belong to the suite protocol.
-string(JOIN : simulated_core *RandomFaults* Applying.* Flapping.* Forced.* Hindered.* IllStorage.* Moves.* OnlyVote.* On/Takeover.* PausedMachine.*
-       Outages.* ReplicationOfAPair.* Rests.* ServerFaults.* StopMark.* *.LookingWhereSomethingChanged*)
+string(JOIN : simulated_core *RandomFaults* Applying.* ClientReach.* CopyWork.* Flapping.* Forced.* Freezing.* HalfWorkingPeer.* Hindered.*
+       IllStorage.* LastNode.* Moves.* OnlyVote.* On/Takeover.* Outages.* PausedMachine.* ReplicationOfAPair.* Rests.* ServerFaults.*
+       SlowReplica.* StopMark.* *.LookingWhereSomethingChanged*)
 set(simulated_simulation Shipped/*)
 set(simulated_config Robustness.*)
 set(simulated_operations UpdateFaults.*)
