@@ -104,7 +104,8 @@ def test_fault_of_both_nodes(pair):
         for node in (pair.beta, pair.alpha):
             node.sh("mount --bind -o ro /var/log/apache2 /var/log/apache2")
         pair.alpha.sh("systemctl kill --signal SEGV apache2")
-        wait_for("the lasting problem", lambda: "problem" in pair.alpha.sh("cat alerts"), 90, 1)
+        wait_for("the return", lambda: pair.alpha.group("apache2")["failovers_in_window"] >= 2, 90, 1)
+        wait_for("the lasting problem", lambda: "problem fault-follows" in pair.alpha.sh("cat alerts"), 90, 1)
         pair.alpha.clusterctl("status", code=None)
         alerts = [line for node in pair.both for line in node.sh("touch alerts; cat alerts").splitlines()]
         announce(", ".join(alerts))
