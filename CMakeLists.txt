@@ -1,6 +1,6 @@
 # One target per room (docs/internals/map.md says what each room is for). A room is a folder; its sources are all *.cpp in it.
 cmake_minimum_required(VERSION 4.4)
-project(clusterd VERSION 0.7.0 LANGUAGES CXX C)
+project(clusterd VERSION 0.8.0 LANGUAGES CXX C)
 
 set(CMAKE_C_STANDARD 23)
 set(CMAKE_CXX_STANDARD 23)
