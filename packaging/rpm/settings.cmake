@@ -9,7 +9,7 @@ set(CPACK_INSTALL_CMAKE_PROJECTS "")
 foreach(component Unspecified source rpm bundled)
   list(APPEND CPACK_INSTALL_CMAKE_PROJECTS ${build_tree} clusterd ${component} /)
 endforeach()
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/finish.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/finish.cmake ${CMAKE_CURRENT_LIST_DIR}/../cmake/check_package.cmake)
 
 set(CPACK_RPM_FILE_NAME RPM-DEFAULT)
 set(CPACK_RPM_PACKAGE_RELEASE_DIST ON)
