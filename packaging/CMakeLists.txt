@@ -14,8 +14,9 @@ install(CODE [[
   file(CREATE_LINK ../clusterd-seal.service "${wants}/clusterd-seal.service" SYMBOLIC)
 ]])
 install(PROGRAMS clusterd-generator DESTINATION lib/systemd/system-generators)
-install(FILES clusterd-cron@.service DESTINATION lib/systemd/system)
-install(PROGRAMS cron-shell DESTINATION libexec/clusterd)
+install(FILES clusterd-cron@.service clusterd-frozen-stop@.service clusterd-frozen-reload@.service clusterd-watch.service
+        DESTINATION lib/systemd/system)
+install(PROGRAMS cron-shell frozen-unit watch-guard DESTINATION libexec/clusterd)
 file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager mail-agent)
 install(PROGRAMS ${scripts} DESTINATION libexec/clusterd)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

@@ -126,7 +126,8 @@ public:
         if (!group.empty())
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
-        bool const stopped_meanwhile = std::exchange(armed_until_, long_ago) > boot_now() && is_stopped_by_hand(**bus, *before);
+        bool const was_armed = std::exchange(armed_until_, long_ago) > boot_now();
+        bool const stopped_meanwhile = (condition_.take_stop_while_frozen() || was_armed) && is_stopped_by_hand(**bus, *before);
         if ((held || stopped_meanwhile) && !before->runs()) return watch_held(**bus, *before);
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
         auto const began = std::chrono::system_clock::now();

@@ -2,6 +2,7 @@
 #include "resources/commands/unit_condition.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/frozen_unit_files.hpp"
 #include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
@@ -198,6 +199,10 @@ void UnitCondition::forbid_start() const {
 
 bool UnitCondition::start_allowed() const {
     return access((markers_ / unit_files::started_marker).c_str(), F_OK) == 0;
+}
+
+bool UnitCondition::take_stop_while_frozen() const {
+    return unlink((unit_files::stops_while_frozen_directory(run_dir_) / resource_).c_str()) == 0;
 }
 
 bool UnitCondition::in_maintenance() const {

@@ -19,6 +19,7 @@ std::vector<GroupSpec const*> freezable_groups(Spec const& spec) {
         auto const held = static_cast<std::size_t>(std::ranges::count_if(group.resources, is_held));
         if (held == 0 || resources + held > most_frozen_resources) continue;
         if (!std::ranges::all_of(group.resources, may_freeze) || has_shared_disk(group)) continue;
+        if (!group.hooks.empty()) continue;  // Only its hooks can end what they have begun, and a frozen group runs nothing.
         resources += held;
         groups.push_back(&group);
     }

@@ -5,6 +5,8 @@
 #include "clusterd/platform/os/lazy_library.hpp"
 
 #include <libmount.h>
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <memory>
 #include <stdexcept>
@@ -74,6 +76,11 @@ Result<std::vector<MountEntry>> read_mount_table() {
 
 Result<std::vector<MountEntry>> read_mount_table_of(pid_t pid) {
     return read_mountinfo_file("/proc/" + std::to_string(pid) + "/mountinfo");
+}
+
+bool is_network_filesystem(std::string_view type) {
+    constexpr std::array types{"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.sshfs", "gfs2", "ocfs2"};
+    return std::ranges::contains(types, type);
 }
 
 void load_mount_library() {

@@ -23,6 +23,9 @@ struct MountEntry {
     std::string root = {};           // The directory of the filesystem that is mounted. It is "/" except in bind mounts.
 };
 
+// Other machines can use such a filesystem at the same time.
+bool is_network_filesystem(std::string_view type);
+
 // A long-lived process calls this as soon as it knows that it will need the table. Months later, the installed libmount may need
 // a newer libc than the process has. After a failure, the next read of the table tries again.
 void load_mount_library();

@@ -329,6 +329,13 @@ int SystemdManager::main_process(std::string const& unit) {
     return static_cast<int>(pid);
 }
 
+bool SystemdManager::has_watchdog(std::string const& unit) {
+    auto const path = path_of(unit);
+    std::uint64_t interval = 0;
+    if (path) sd_bus_get_property_trivial(bus_, service, path->c_str(), service_interface, "WatchdogUSec", nullptr, 't', &interval);
+    return interval != 0 && interval != UINT64_MAX;
+}
+
 std::uint64_t SystemdManager::last_start(std::string const& unit) {
     auto const path = path_of(unit);
     std::uint64_t time = 0;

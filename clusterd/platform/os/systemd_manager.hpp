@@ -67,6 +67,7 @@ public:
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     UnitAccount account(std::string const& unit);
     bool has_own_root(std::string const& unit);  // A service has RootDirectory= or RootImage=, or a mount that hides_shell_or_markers().
+    bool has_watchdog(std::string const& unit);  // A service has WatchdogSec=.
     bool has_time_limit(std::string const& unit, bool of_start);
     bool default_is_below(std::string const& timeout, Duration least);  // Such as "TimeoutStart".
     std::vector<std::string> files_of(std::string const& unit);         // With its drop-ins.

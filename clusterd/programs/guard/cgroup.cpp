@@ -1,7 +1,8 @@
 // cgroup v2 by plain files; see cgroup.hpp.
 #include "clusterd/programs/guard/cgroup.hpp"
 
-#include <dirent.h>
+#include "clusterd/programs/guard/cgroup_walk.hpp"
+
 #include <sys/stat.h>
 #include <cerrno>
 #include <csignal>
@@ -10,8 +11,6 @@
 namespace clusterd::guard {
 
 namespace {
-
-constexpr int max_depth = 8;  // of groups that a resource makes below its own
 
 // The mount of cgroup2 and the part of the hierarchy that it shows (its root), from mountinfo.
 bool find_mount(Path& mount, Path& root) {
@@ -41,34 +40,6 @@ bool own_group(Path& group) {
     if (char* end = std::strchr(line, '\n')) *end = 0;
     group.set(line);
     return true;
-}
-
-Path join(char const* directory, char const* name) {
-    Path path;
-    path.add("%s/%s", directory, name);
-    return path;
-}
-
-// Calls visit(path of a child group) for each.
-template <class Visit>
-void for_each_child(char const* path, Visit visit) {
-    DIR* dir = opendir(path);
-    if (!dir) return;
-    while (dirent* entry = readdir(dir)) {
-        if (entry->d_type != DT_DIR || entry->d_name[0] == '.') continue;
-        Path const child = join(path, entry->d_name);
-        if (!child.cut) visit(child.s);
-    }
-    closedir(dir);
-}
-
-template <class Visit>
-void for_each_process(char const* path, Visit visit) {
-    FILE* file = std::fopen(join(path, "cgroup.procs").s, "re");
-    if (!file) return;
-    int pid = 0;
-    while (std::fscanf(file, "%d", &pid) == 1) visit(pid);
-    std::fclose(file);
 }
 
 void kill_one_by_one(char const* path, int depth) {  // kernels before 5.14 have no cgroup.kill

@@ -54,12 +54,12 @@ int kill_descendants() {
         [](Running const& process, void* context) {
             bool const ends_mounts = ends_a_mount(process.pid) || ends_a_mount(process.parent);  // and who looks for users on its behalf
             bool const ends_objects = ends_an_object(process.pid) || ends_an_object(process.parent);
-            if (ends_mounts || ends_objects || may_wait_for_a_device(process.pid) || monitors_a_container(process.pid)) return;
+            if (ends_mounts || ends_objects || may_wait_for_a_device(process.pid) || must_stay_for_a_container(process.pid)) return;
             signal_exactly(process, SIGKILL);
             ++*static_cast<int*>(context);
         },
         &n, is_spared_child);
-    return n;
+    return n + end_cron_jobs();
 }
 
 // A host that was killed amid adding one may add it yet: the kernel ends a process between two of its calls.
@@ -193,7 +193,7 @@ void begin_stop(char const* reason) {
     g.stop.reason.set(reason);
     g.shared->emergency_stops.fetch_add(1);
     g.shared->emergency_begun_ns.store(now);
-    freeze_listed(now);
+    bool const has_frozen = freeze_listed(now);
     char const* const doing = any_frozen() ? "freezing or killing" : "killing";
     kill_everything();
     end_mounts();
@@ -207,6 +207,7 @@ void begin_stop(char const* reason) {
     }
     drop_addresses();
     kill_descendants();
+    if (has_frozen) silence_frozen();
     look_at_stop(now);
 }
 

@@ -1,15 +1,20 @@
 #include "clusterd/programs/guard/freeze.hpp"
 
+#include "clusterd/platform/guard/frozen_list.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/objects.hpp"
+#include "clusterd/programs/guard/parking.hpp"
+#include "clusterd/programs/guard/silence.hpp"
+#include "clusterd/programs/guard/start_markers.hpp"
 
 #include <sys/stat.h>
 #include <algorithm>
 #include <array>
 #include <span>
+#include <utility>
 
 namespace clusterd::guard {
 namespace {
@@ -18,13 +23,21 @@ namespace {
 constexpr std::int64_t guards_freeze_limit = 610 * second;
 constexpr char freeze_file[] = "/cgroup.freeze";
 
+struct FrozenCgroup {
+    enum class Kind : std::uint8_t { plain, unit, parked_unit };  // See parking.hpp.
+
+    int control = 0;  // Its file cgroup.freeze, which is locked.
+    int silence = 0;  // See silence.hpp.
+    Kind kind = Kind::plain;
+};
+
 struct Freezable {
     Name resource;
-    // The locked files cgroup.freeze of its own cgroups, its unit and its container.
-    std::array<int, 6> controls{};
-    std::size_t controls_used = 0;
+    std::array<FrozenCgroup, 6> cgroups{};  // Its own, its unit's and its container's.
+    std::size_t cgroups_used = 0;
+    StartMarkers markers;
 
-    [[nodiscard]] std::span<int const> held() const { return {controls.data(), controls_used}; }
+    [[nodiscard]] std::span<FrozenCgroup> held() { return {cgroups.data(), cgroups_used}; }
 };
 
 std::array<Freezable, max_freezable> freezables;
@@ -44,30 +57,77 @@ void set_frozen_since(std::int64_t since) {
         g.shared->granted.fetch_and(~holds_frozen);
 }
 
-// A child that ends a mount may still have a copy of the descriptor, so the lock is released explicitly.
-void thaw_controls(Freezable& entry) {
-    for (int const control : entry.held()) {
-        (void)!pwrite(control, "0", 1, 0);
-        struct flock lock{};
-        lock.l_type = F_UNLCK;
-        fcntl(control, F_OFD_SETLK, &lock);
-        close(control);
-    }
-    entry.controls_used = 0;
+// It is empty if the cgroup has been removed.
+Path path_of(FrozenCgroup const& cgroup) {
+    Text<32> link;
+    link.add("/proc/self/fd/%d", cgroup.control);
+    Path path;
+    auto const size = static_cast<std::size_t>(std::max<ssize_t>(readlink(link.s, path.s, sizeof path.s - 1), 0));
+    char* const name = size >= sizeof freeze_file ? path.s + size - (sizeof freeze_file - 1) : nullptr;
+    if (char state = 0; name == nullptr || std::strcmp(name, freeze_file) != 0 || pread(cgroup.control, &state, 1, 0) != 1) return {};
+    *name = 0;
+    return path;
 }
 
+// A child that ends a mount may still have a copy of the descriptor, so the lock is released explicitly.
+void thaw_controls(Freezable& entry) {
+    for (FrozenCgroup const& cgroup : entry.held()) {
+        end_silence(cgroup.silence);
+        (void)!pwrite(cgroup.control, "0", 1, 0);
+        struct flock lock{};
+        lock.l_type = F_UNLCK;
+        fcntl(cgroup.control, F_OFD_SETLK, &lock);
+        close(cgroup.control);
+    }
+    entry.cgroups_used = 0;
+}
+
+// The silence ends first, so that other machines learn of the closed connections.
 void kill_and_release(Freezable& entry) {
-    for (int const control : entry.held()) {
-        Text<32> link;
-        link.add("/proc/self/fd/%d", control);
-        Path path;
-        auto const size = static_cast<std::size_t>(std::max<ssize_t>(readlink(link.s, path.s, sizeof path.s - 1), 0));
-        char* const name = size >= sizeof freeze_file ? path.s + size - (sizeof freeze_file - 1) : nullptr;
-        if (name == nullptr || std::strcmp(name, freeze_file) != 0) continue;  // The cgroup has been removed.
-        *name = 0;
-        kill_cgroup(path.s);
+    for (FrozenCgroup& cgroup : entry.held()) {
+        end_silence(std::exchange(cgroup.silence, -1));
+        if (Path const path = path_of(cgroup); !path.empty()) kill_cgroup(path.s);
     }
     thaw_controls(entry);
+}
+
+// Moving processes takes some milliseconds, so it waits for the rest of the emergency stop. False if another program has thawed it.
+bool keep_frozen(FrozenCgroup& cgroup, bool may_park) {
+    using enum FrozenCgroup::Kind;
+    Path const path = path_of(cgroup);
+    char state = 0;
+    if (path.empty() || pread(cgroup.control, &state, 1, 0) != 1) return true;
+    if (cgroup.kind != parked_unit && state != '1') return false;
+    if (cgroup.kind == unit && may_park && park_processes(path.s)) cgroup.kind = parked_unit;
+    if (cgroup.kind != parked_unit) return true;
+    if (state != '0') (void)!pwrite(cgroup.control, "0", 1, 0);
+    return keep_parked(path.s);
+}
+
+// The processes stay frozen. An attempt to park them may have moved only some.
+void unpark(FrozenCgroup& cgroup) {
+    Path const path = path_of(cgroup);
+    if (cgroup.kind == FrozenCgroup::Kind::plain || path.empty()) return;
+    (void)!pwrite(cgroup.control, "1", 1, 0);
+    cgroup.kind = FrozenCgroup::Kind::unit;
+    unpark_processes(path.s);
+}
+
+// The lock keeps the job that copies a directory from ending its own short pause
+// (features/data/machine/copies/sending/freezer.cpp). Like a killed process, a frozen one runs no further instruction of its own,
+// so nothing waits for one that is in the kernel.
+void freeze_cgroup(char const* resource, char const* path, FrozenCgroup::Kind kind) {
+    if (!cgroup_populated(path)) return;
+    auto const all = listed_freezables();
+    auto const entry = std::ranges::find_if(all, [resource](Freezable const& each) { return each.resource == resource; });
+    Path file;
+    file.add("%s%s", path, freeze_file);
+    if (is_frozen_cgroup(path)) return;
+    int const control = entry == all.end() || entry->cgroups_used == entry->cgroups.size() ? -1 : open(file.s, O_RDWR | O_CLOEXEC);
+    struct flock lock{};
+    lock.l_type = F_WRLCK;
+    if (control >= 0) entry->cgroups[entry->cgroups_used++] = {.control = control, .silence = -1, .kind = kind};
+    if (control < 0 || fcntl(control, F_OFD_SETLK, &lock) != 0 || pwrite(control, "1", 1, 0) != 1) has_missed_a_cgroup = true;
 }
 
 template <class Keeps>
@@ -123,7 +183,12 @@ void do_may_freeze(Unpacker& request) {
 
 void do_thaw() {
     if (!any_frozen() || g.stop.active || !permit_holds(boot_now())) return;
-    for (Freezable& entry : listed_freezables()) thaw_controls(entry);
+    for (Freezable& entry : listed_freezables()) std::ranges::for_each(entry.held(), unpark);
+    if (!permit_holds(boot_now())) return;
+    for (Freezable& entry : listed_freezables()) {
+        if (Path unit; unit_of(entry.resource.s, unit)) restore_start_markers(entry.resource.s, unit.s, entry.markers);
+        thaw_controls(entry);
+    }
     set_frozen_since(0);
 }
 
@@ -133,48 +198,52 @@ void give_up_freeze(char const* reason) {
     if (was_frozen) stop_dropped(reason);
 }
 
-// The lock keeps the job that copies a directory from ending its own short pause
-// (features/data/machine/copies/sending/freezer.cpp). Like a killed process, a frozen one runs no further instruction of its own,
-// so nothing waits for one that is in the kernel.
 void freeze_cgroup_of(char const* resource, char const* path) {
-    if (!cgroup_populated(path)) return;
-    auto const all = listed_freezables();
-    auto const entry = std::ranges::find_if(all, [resource](Freezable const& each) { return each.resource == resource; });
-    Path file;
-    file.add("%s%s", path, freeze_file);
-    if (is_frozen_cgroup(path)) return;
-    int const control =
-        entry == all.end() || entry->controls_used == entry->controls.size() ? -1 : open(file.s, O_RDWR | O_CLOEXEC);
-    struct flock lock{};
-    lock.l_type = F_WRLCK;
-    if (control >= 0) entry->controls[entry->controls_used++] = control;
-    if (control < 0 || fcntl(control, F_OFD_SETLK, &lock) != 0 || pwrite(control, "1", 1, 0) != 1) has_missed_a_cgroup = true;
+    freeze_cgroup(resource, path, FrozenCgroup::Kind::plain);
 }
 
-void freeze_listed(std::int64_t now) {
+bool freeze_listed(std::int64_t now) {
     if (g.finishing) drop_freezables_unless(keeps_none);
-    if (freezables_used == 0 || any_frozen()) return;
+    if (freezables_used == 0 || any_frozen()) return false;
     set_frozen_since(now);
     has_missed_a_cgroup = false;
-    for (Freezable const& entry : listed_freezables()) {
+    for (Freezable& entry : listed_freezables()) {
         char const* const resource = entry.resource.s;
         freeze_cgroup_of(resource, cgroup_path(g.cgroup, "res", resource).s);
         if (is_armed(resource)) freeze_cgroup_of(resource, cgroup_path(g.cgroup, server_cgroup, resource).s);
-        if (Path unit; unit_of(resource, unit)) freeze_cgroup_of(resource, unit.s);
+        Path unit;
+        if (!unit_of(resource, unit)) continue;
+        freeze_cgroup(resource, unit.s, FrozenCgroup::Kind::unit);
+        entry.markers = read_start_markers(resource, unit.s);
     }
     freeze_guests();
-    if (!has_missed_a_cgroup) return;
+    if (!has_missed_a_cgroup) return true;
     drop_freezables_unless(keeps_none);
     log(Level::warning, "emergency stop: a cgroup cannot be frozen, so all resources are killed");
+    return false;
+}
+
+void silence_frozen() {
+    Path file;
+    file.add("%s/%s", g.options.run_dir.s, frozen_list_name);
+    int const list = open(file.s, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    for (Freezable& entry : listed_freezables())
+        for (FrozenCgroup& cgroup : entry.held()) {
+            Path const path = path_of(cgroup);
+            if (path.empty()) continue;
+            cgroup.silence = silence_cgroup(path.s);
+            dprintf(list, "%s %d %s\n", entry.resource.s, cgroup.silence >= 0 ? 1 : 0, path.s);
+        }
+    close(list);
 }
 
 void watch_frozen(std::int64_t now) {
     if (!any_frozen()) return;
     if (now - frozen_since > guards_freeze_limit) return give_up_freeze("resources have been frozen for more than ten minutes");
-    for (Freezable const& entry : listed_freezables())
-        for (int const control : entry.held())
-            if (char state = 0; pread(control, &state, 1, 0) == 1 && state != '1')
-                return give_up_freeze("another program has thawed a frozen resource");
+    bool const may_park = !g.stop.active || now - frozen_since > second;
+    for (Freezable& entry : listed_freezables())
+        for (FrozenCgroup& cgroup : entry.held())
+            if (!keep_frozen(cgroup, may_park)) return give_up_freeze("another program has thawed a frozen resource");
 }
 
 bool would_freeze_all() {
@@ -204,9 +273,9 @@ bool is_frozen_cgroup(char const* path) {
     file.add("%s%s", path, freeze_file);
     struct stat wanted{};
     if (!any_frozen() || stat(file.s, &wanted) != 0) return false;
-    for (Freezable const& entry : listed_freezables())
-        for (int const control : entry.held())
-            if (struct stat held{}; fstat(control, &held) == 0 && held.st_ino == wanted.st_ino) return true;
+    for (Freezable& entry : listed_freezables())
+        for (FrozenCgroup const& cgroup : entry.held())
+            if (struct stat held{}; fstat(cgroup.control, &held) == 0 && held.st_ino == wanted.st_ino) return true;
     return false;
 }
 

@@ -170,6 +170,7 @@ void do_own_cgroup(int slot, std::uint64_t id, Unpacker& u, bool own);
 bool unit_of(char const* resource, Path& path);  // the cgroup of the systemd unit that the resource is; false: it is none
 bool any_unit_runs();                            // in a cgroup that a resource owns
 void name_running_units(Line& names);
+int end_cron_jobs();  // Of all units (cron_jobs.hpp).
 void kill_units();
 void end_late_units(std::int64_t now);  // those that run without a permit
 

@@ -106,11 +106,23 @@ void handle_signal() {
     }
 }
 
+// clusterd-watch.service ends a guard that is silent for `limit` while the machine runs. A limit of 0 ends that watch.
+// False if that unit does not run.
+bool tell_watch_unit(std::int64_t limit) {
+    Path path;
+    path.add("%s/watch", g.options.run_dir.s);
+    int const pipe = open(path.s, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    if (pipe < 0) return false;
+    bool const is_told = dprintf(pipe, "%d %lld\n", getpid(), static_cast<long long>(limit / second)) > 0;
+    close(pipe);
+    return is_told;
+}
+
 // A stall that the permit allows must not make systemd end clusterd, nor one that frozen resources would outlast.
-void feed_systemd(std::int64_t now) {
+void feed_systemd(std::int64_t now, bool outlasts_stalls) {
     static bool was_long = false;
     notify("WATCHDOG=1");
-    std::int64_t const stall = would_freeze_all() ? longest_stall : g.permit_end - now;
+    std::int64_t const stall = outlasts_stalls ? longest_stall : g.permit_end - now;
     bool const is_long = stall > g.watchdog / 2;
     if (!is_long && !was_long) return;
     was_long = is_long;
@@ -125,8 +137,11 @@ void tell_watchdog(std::int64_t now) {
     bool const restarting = g.worker.pid == 0 || (!g.worker.ready && now - g.worker.started < new_worker_limit);
     static int missed = 0;  // The guard has run meanwhile, so it is the worker that hangs, and not the machine.
     missed = alive != g.alive_seen || restarting || g.finishing ? 0 : missed + 1;
-    if (missed == 0) feed_systemd(now);
-    if (missed >= 2 && would_freeze_all() && now >= g.permit_end) notify("WATCHDOG=trigger");
+    std::int64_t const permit_left = g.permit_end - now;
+    bool const freezes = would_freeze_all();
+    bool const is_watched = tell_watch_unit(!freezes ? 0 : permit_left > g.watchdog / 2 ? permit_left + g.watchdog / 2 : g.watchdog);
+    if (missed == 0) feed_systemd(now, freezes && is_watched);
+    if (missed >= 2 && freezes && now >= g.permit_end) notify("WATCHDOG=trigger");
     g.alive_seen = alive;
     g.watchdog_at = now + g.watchdog / 2;
 }

@@ -331,13 +331,17 @@ bool ends_an_object(pid_t pid) {
 }
 
 // Without systemd, podman puts the monitors of all containers into one cgroup.
-bool monitors_a_container(pid_t pid) {
+bool must_stay_for_a_container(pid_t pid) {
     std::array<char, 4096> cgroups{};
     for (OwnedObject const& object : objects) {
         if (object.resource.empty() || object.kind != ObjectKind::container) continue;
         Path text;
         text.add("/proc/%d/cgroup", pid);
         if (cgroups[0] == 0 && read_file(text.s, cgroups.data(), cgroups.size()) <= 0) return false;
+        if (is_frozen_object(object) && std::strstr(cgroups.data(), object.name.s) != nullptr) return true;
+        text = {};
+        text.add("/proc/%d/comm", pid);
+        if (Name name; read_file(text.s, name.s, sizeof name.s) > 0 && name == "aardvark-dns\n") return true;
         text = {};
         text.add("/libpod-conmon-%s.scope\n", object.name.s);
         if (std::strstr(cgroups.data(), text.s) != nullptr || std::strstr(cgroups.data(), "/libpod_parent/conmon\n") != nullptr)

@@ -49,8 +49,9 @@ ObjectCounts count_ending_objects();  // These are the objects that the last cal
 void name_remaining_objects(Line& names);
 void forget_ended_objects();
 bool ends_an_object(pid_t pid);
-// Whether the process is podman's monitor of a container in the table. The monitor must survive to record the container's exit.
-bool monitors_a_container(pid_t pid);
+// podman's processes descend from the guard. An emergency stop spares those of a frozen container, the monitor that records a
+// container's exit, and the name server of the containers' networks.
+bool must_stay_for_a_container(pid_t pid);
 void object_child_died(pid_t pid);
 bool is_object_mount_point(char const* point);
 // Kills the banned guests that run. It is called at every turn of the loop, which must come again by next_guest_search().

@@ -4,6 +4,7 @@
 
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/cron_jobs.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/nfs_stop.hpp"
@@ -145,6 +146,7 @@ bool end_processes(char const* cgroup_base) {
             swept.names.add(" (cgroup %s)", cgroup_base);
         }
         for (int i = 0; i < swept.n_units; ++i) {
+            swept.alive += end_cron_jobs_of(swept.units[i].s);
             if (!cgroup_populated(swept.units[i].s)) continue;
             swept.killed += cgroup_count(swept.units[i].s);
             kill_cgroup(swept.units[i].s);

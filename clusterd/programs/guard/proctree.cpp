@@ -81,12 +81,8 @@ void for_each_running(void (*visit)(Running const&, void*), void* context) {
         if (!is_dead(table[i])) visit(table[i], context);
 }
 
-void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context,
-                         bool (*skip)(Running const&)) {
-    int const n = scan();
-    ask_orphans_again(n);
-    std::memset(below, 0, sizeof below);
-    for (int i = 0; i < n; ++i) below[i] = table[i].parent == root && table[i].pid != except && !(skip && skip(table[i]));
+// Visits the processes that are marked in `below`, and their descendants.
+static void visit_marked(int n, pid_t except, void (*visit)(Running const&, void*), void* context) {
     for (bool more = true; more;) {  // parents mostly have lower numbers: one pass finds nearly all
         more = false;
         for (int i = 0; i < n; ++i) {
@@ -100,6 +96,20 @@ void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&,
     }
     for (int i = 0; i < n; ++i)
         if (below[i] && !is_dead(table[i])) visit(table[i], context);
+}
+
+void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context,
+                         bool (*skip)(Running const&)) {
+    int const n = scan();
+    ask_orphans_again(n);
+    for (int i = 0; i < n; ++i) below[i] = table[i].parent == root && table[i].pid != except && !(skip && skip(table[i]));
+    visit_marked(n, except, visit, context);
+}
+
+void for_each_in_families(bool (*is_head)(Running const&, void*), void (*visit)(Running const&, void*), void* context) {
+    int const n = scan();
+    for (int i = 0; i < n; ++i) below[i] = table[i].pid != getpid() && is_head(table[i], context);
+    visit_marked(n, getpid(), visit, context);
 }
 
 Has has_variable(pid_t pid, char const* variable) {

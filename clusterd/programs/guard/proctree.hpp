@@ -23,6 +23,8 @@ inline bool is_dead(Running const& process) {
 // A child of `root` for which `skip` returns true is left out in the same way.
 void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context,
                          bool (*skip)(Running const&) = nullptr);
+// Calls visit for every living process for which `is_head` returns true, and for every process below one of those.
+void for_each_in_families(bool (*is_head)(Running const&, void*), void (*visit)(Running const&, void*), void* context);
 void for_each_running(void (*visit)(Running const&, void*), void* context);
 
 // "NAME=value" stands among the first variables of its environment (ours are always put first). Unknown: it is amid an exec, or dying.

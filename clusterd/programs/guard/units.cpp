@@ -2,6 +2,7 @@
 // the unit is started, for it is systemd that puts something into it. One that is found running may be named without a permit, too: what
 // runs in a named cgroup while there is none is ended, at every turn of the loop.
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/cron_jobs.hpp"
 #include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 
@@ -93,6 +94,13 @@ void kill_units() {
         }
     }
     for_each_running_unit([](OwnedCgroup const&, char const* path) { kill_cgroup(path); });
+}
+
+int end_cron_jobs() {
+    int found = 0;
+    for (OwnedCgroup const& owned : g.cgroups)
+        if (Path path; !owned.resource.empty() && unit_of(owned.resource.s, path)) found += end_cron_jobs_of(path.s);
+    return found;
 }
 
 // Started at boot or by hand; or systemd was asked to start it before the permit ended, and does it now.

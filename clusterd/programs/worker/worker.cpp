@@ -6,6 +6,7 @@
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/finishing/finishing_duty.hpp"
+#include "clusterd/programs/worker/permit/freeze_duty.hpp"
 #include "clusterd/programs/worker/permit/gates_duty.hpp"
 #include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
@@ -411,6 +412,7 @@ void Worker::create_duties() {
     for (DutyEntry const& entry : all_duties())
         duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });
+    duties_.add("freeze", [&](DutyPost&) { return make_freeze_duty(context, *enforcement_); });
     duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }
 

@@ -34,6 +34,8 @@ mutant("freezes-every-type", "A resource is frozen although its late writes coul
        (FREEZABLE, "«each.traits.may_freeze»", "true"))
 mutant("freezes-on-a-shared-disk", "A group with a shared disk is frozen.",
        (FREEZABLE, "«has_shared_disk(group)»", "false"))
+mutant("freezes-with-hooks", "A group is frozen although its hooks run meanwhile.",
+       (FREEZABLE, "«!group.hooks.empty()»", "false"))
 mutant("freezes-in-maintenance", "A group in maintenance is frozen, although nothing would add its address again.",
        (FROZEN, "«placed->maintenance_until != 0»", "false"))
 mutant("thaws-after-a-takeover", "A group is thawed although the peer has owned it since.",

@@ -69,6 +69,7 @@ TEST(Freezing, WhatMayNotBeFrozenIsKilled) {
         [](Spec& spec) { spec.defaults = Defaults::v0_6; },
         [](Spec& spec) { spec.groups[0].resources[1].traits.may_freeze = false; },
         [](Spec& spec) { spec.groups[0].resources[1].traits.on_shared_disk = true; },
+        [](Spec& spec) { spec.groups[0].hooks.emplace_back(); },
         [](Spec& spec) { spec.tiebreaker.kind = TiebreakerSpec::Kind::gateway; },
         [](Spec& spec) {
             ResourceSpec& disk = spec.groups.emplace_back(riding_group("office")).resources[1];

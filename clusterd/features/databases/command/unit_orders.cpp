@@ -4,6 +4,7 @@
 #include "clusterd/features/databases/command/commands.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/frozen_unit_files.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -65,6 +66,8 @@ public:
         auto const systemd = SystemdManager::connect(boot_now() + patience_with_cluster);
         if (!systemd) throw Stop{exit_failed, systemd.error()};
         if (unit_files::entries_of_directory(markers).empty() || (*systemd)->machine_is_stopping()) return;
+        // The unit's watcher cancels the job (packaging/frozen-unit).
+        if (std::filesystem::exists(unit_files::frozen_units_directory("/run/clusterd") / unit_)) return;
         auto const state = (*systemd)->state(unit_);
         bool const restarts = state && state->job_type == "restart";
         if (!restarts && is_ordered_by_server_package()) return;

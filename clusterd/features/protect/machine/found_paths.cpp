@@ -60,9 +60,7 @@ bool root_may_write(std::string const& path, PathFacts const& found, bool has_fi
 bool is_on_network_filesystem(std::string const& path) {
     static auto const mounts = os::read_mount_table();
     return mounts && std::ranges::any_of(*mounts, [&path](os::MountEntry const& mount) {
-               return mount.mount_point != "/" && lies_within(path, mount.mount_point) &&
-                      matches_any({"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.sshfs", "gfs2", "ocfs2"},
-                                  mount.type);
+               return mount.mount_point != "/" && lies_within(path, mount.mount_point) && os::is_network_filesystem(mount.type);
            });
 }
 

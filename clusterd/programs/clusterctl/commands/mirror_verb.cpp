@@ -3,6 +3,8 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/storage_loss.hpp"
@@ -34,6 +36,11 @@ int outdate(Options const& options, std::string const& mirror, std::string to, b
     return give(options, command);
 }
 
+bool machine_is_stopping() {
+    auto const systemd = SystemdManager::connect(boot_now() + std::chrono::seconds(2));
+    return systemd && (*systemd)->machine_is_stopping();
+}
+
 // DRBD's handler fence-peer: what is written waits for it. As long as this node may run nothing, so may the disk; after that, a
 // minute for the cluster to say yes.
 int fence_peer(Options options) {
@@ -60,6 +67,7 @@ int fence_peer(Options options) {
         } catch (Stop const& stop) {
             std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
             if (!has_access && stop.code == exit_refused) return no_word;  // As under SELinux. The daemon does without the handler.
+            if (machine_is_stopping()) return no_word;  // The daemon will not come back, and DRBD's own stop waits for the handler.
         }
     }
     return no_word;

@@ -154,7 +154,6 @@ void Enforcement::set_freezable(std::vector<std::string> const& resources) {
 
 void Enforcement::thaw() {
     guard_.thaw();
-    frozen_watchdogs_.end();
 }
 
 // Another thread waits for the guard's response, so that heartbeats continue meanwhile.
@@ -188,7 +187,6 @@ void Enforcement::stop_ended(StopSource source, bool proven, std::string const& 
     stop_ = Stop::none;
     close_everything();
     bool const frozen = shared_ != nullptr && (shared_->granted.load() & guard::holds_frozen) != 0;
-    frozen ? frozen_watchdogs_.begin() : frozen_watchdogs_.end();
     if (!frozen && !freezable_.empty()) set_freezable({});  // The core forgets its list too.
     callbacks_.stopped(event::EmergencyStopped{proven, message, frozen});
 }

@@ -13,7 +13,6 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/shared.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
-#include "clusterd/programs/worker/permit/frozen_watchdogs.hpp"
 #include "clusterd/programs/worker/permit/sealed_ports.hpp"
 #include "clusterd/programs/worker/permit/watchdog.hpp"
 
@@ -107,7 +106,6 @@ private:
     Stop stop_ = Stop::none;
     StopResult last_stop_;
     std::vector<std::string> freezable_;
-    FrozenWatchdogs frozen_watchdogs_{loop_};
     Watchdog watchdog_;
     std::unique_ptr<IoThread> emergency_thread_;
     PortGate port_gate_;

@@ -1,10 +1,9 @@
 // Keeps systemd from ending a frozen service for a missed WatchdogSec=, by sending the keep-alive messages in its place.
 #pragma once
 
-#include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/loop/loop.hpp"
 
 #include <sys/types.h>
-#include <memory>
 #include <vector>
 
 namespace clusterd {
@@ -13,19 +12,12 @@ class FrozenWatchdogs {
 public:
     explicit FrozenWatchdogs(Loop& loop) : loop_(loop) {}
 
-    void begin();
-    void end() {
-        timer_.reset();
-        ++round_;
-    }
-
-private:
+    // `services` are the main processes of the units. The messages go on until the next call.
     void feed(std::vector<pid_t> const& services);
 
+private:
     Loop& loop_;
-    std::unique_ptr<IoThread> thread_;  // Reading a process's environment may wait for a disk.
     Loop::HandlePtr timer_;
-    unsigned round_ = 0;
 };
 
 }  // namespace clusterd

@@ -16,17 +16,19 @@ REGULAR = {
         hung-disk/standby hung-disk/owner failing-disk/standby full-disk/standby killed/owner restarted/standby reloaded/both
         open-key-reload/owner drbd-disconnect/owner switch-reboot/both stall/both vote-away-while-off/standby""",
     "one-link": """cable/owner switch-reboot/both flapping-switch/both short-cable/owner deaf/owner mute/owner link/both
-        large-packets/both""",
+        large-packets/both reboot-frozen/owner""",
     "classic": """power-cut/owner power-cut/both reboot/standby freeze/owner one-cable/owner cable/owner drop/owner link/both
         sync-port/standby large-packets/both hung-disk/vote failing-disk/vote failing-disk/owner hung-disk/standby killed/owner
         full-disk/owner""",
     "containers": """power-cut/owner power-cut/standby reboot/both freeze/standby cable/owner drop/vote mute/standby
         sync-port-reload/owner database-port/standby large-packets/both slow-disk/standby hung-disk/standby full-disk/owner
         killed/standby reloaded/owner switch-reboot/both flapping-switch/both stall/both vote-away-while-off/standby""",
+    "workers": "switch-reboot/both cable/owner cut-off/owner stall/both",
 }
 QUORUM_DISK_FAULTS = ("slow-disk", "hung-disk", "failing-disk")
 # These act on both nodes, so they do not overlap with another fault.
-SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect", *(name for name in FAULTS if "-in-" in name or FAULTS[name].is_harmless))
+SOLITARY_FAULTS = ("renamed-peer", "drbd-disconnect", "reboot-frozen",
+                   *(name for name in FAULTS if "-in-" in name or FAULTS[name].is_harmless))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,6 +65,10 @@ class Cell:
             return all(node == "owner" for _, node in losses)
         has_peer = ("machine", "standby") not in losses and all(what != "link" for what, _ in losses)
         return has_peer or ("vote", "owner") not in losses
+
+    def isolates_owner(self):
+        """The standby takes over from an owner that is still running."""
+        return self.blows in [((name, "owner"),) for name in ("cable", "drop", "cut-off")]
 
     def spares_owner(self):
         """Check 3 holds for these. If only the link is at fault, the node that has the groups must win."""

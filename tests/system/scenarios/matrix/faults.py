@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 import tools
 from harness.network import THIRD, ip, switch_drops
+from harness.output import say
 from harness.protect_steps import findings
 from scenarios.matrix.sites import GROUP, MIRROR_FILE, SITES, VOLUME
 from tools import LabError, wait_for
@@ -65,6 +66,12 @@ def direct_link(_site, machine):
 
 def between_nodes(site, machine, match=""):
     return switch_drops(f'iifname "{machine.name}*" oifname "{site.pair.other(machine).name}*" {match}')
+
+
+def cut_off(site, machine):
+    """It reaches everything but its peer and the witness."""
+    others = f"{{ {site.pair.other(machine).port}, {site.vote.port} }}"
+    return switch_drops(f"iifname {machine.port} oifname {others}", f"iifname {others} oifname {machine.port}")
 
 
 def large_packets(site, machine):
@@ -160,6 +167,19 @@ def flapping_switch(site, machine):
 
 
 @contextlib.contextmanager
+def reboot_while_frozen(site, machine):
+    with cable(site, machine):
+        wait_for("the freeze", lambda: findings(machine, "groups-frozen"), 60, 0.5)
+        time.sleep(site.permit_s)  # DRBD calls its handler when it has lost the peer.
+        began = time.time()
+        machine.power_off()
+        say(f"The shutdown has taken {time.time() - began:.0f} s.")
+        if time.time() - began > 45 * tools.slowness:
+            raise LabError(f"the shutdown has taken {time.time() - began:.0f} s")
+    yield
+
+
+@contextlib.contextmanager
 def vote_away_while_off(site, standby):
     standby.power_off()
     wait_for("the owner to have the only vote", lambda: findings(site.pair.other(standby), "only-vote"), 60, 0.5)
@@ -192,12 +212,13 @@ def variant(function, **arguments):
 
 SHORT, CABLED = 1 / 3, ("recommended",)
 MIRRORED = (*CABLED, "one-link")
-WITH_WITNESS = (*MIRRORED, "containers")
+WITH_WITNESS = (*MIRRORED, "containers", "workers")
 one_cable, direct_cable = variant(cable, which=slice(1)), variant(cable, which=slice(1, 2))
 # A link that half works is struck for longer than a copy's max-loss.
 FAULTS = {
     "power-cut": Fault(power_cut, permits=2),
     "reboot": Fault(reboot, permits=1),
+    "reboot-frozen": Fault(reboot_while_frozen, ("owner",), permits=1, pairs=WITH_WITNESS),
     "short-freeze": Fault(freeze, permits=SHORT),
     "freeze": Fault(freeze),
     "short-cable": Fault(cable, permits=SHORT),
@@ -216,6 +237,7 @@ FAULTS = {
     "direct-cable-in-growth": Fault(variant(in_growth, fault=direct_cable), ("standby",), "copy", permits=2, pairs=CABLED),
     "short-drop": Fault(drop, permits=SHORT),
     "drop": Fault(drop),
+    "cut-off": Fault(cut_off, ("owner",), pairs=("containers", "workers")),
     "deaf": Fault(variant(drop, sent=()), (*EITHER, "vote")),
     "mute": Fault(variant(drop, received=()), (*EITHER, "vote")),
     "link": Fault(between_nodes, NODES, "link"),
@@ -224,7 +246,7 @@ FAULTS = {
     "sync-port-reload": Fault(reload_behind_firewall, EITHER, "link", seconds=40),
     "witness-port": Fault(closed("tcp", 7781), (*EITHER, "vote"), "vote", pairs=WITH_WITNESS),
     "mirror-port": Fault(closed("tcp", 7789), EITHER, "copy", pairs=MIRRORED),
-    "database-port": Fault(closed("tcp", 5432), EITHER, "copy", pairs=("containers",)),
+    "database-port": Fault(closed("tcp", 5432), EITHER, "copy", pairs=("containers", "workers")),
     "large-packets": Fault(large_packets, ALL, "link", seconds=40),
     "slow-disk": Fault(variant(disk, mode="slow 1000"), seconds=45, recovery_s=120),
     "hung-disk": Fault(variant(disk, mode="hang"), seconds=40, recovery_s=120),

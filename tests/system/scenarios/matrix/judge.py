@@ -1,4 +1,4 @@
-"""Plays one cell on a living pair, and applies the five checks."""
+"""Plays one cell on a living pair, and applies the checks."""
 import concurrent.futures
 import contextlib
 import statistics
@@ -7,12 +7,13 @@ import time
 import tools
 from harness.output import say
 from harness.protect_steps import patiently
+from scenarios.matrix import work
 from scenarios.matrix.faults import FAULTS
 from scenarios.matrix.headlines import HeadlineWatch
 from scenarios.matrix.sites import GROUP
 from tools import LabError, wait_for
 
-HEALING_S, DETECTION_OF_SLOWNESS_S = 120, 30
+HEALING_S, DETECTION_OF_SLOWNESS_S, WATCH_OF_WORK_S = 120, 30, 120
 NOTICEABLE_PAUSE_S = 3
 SLOW_WRITE_S = 1  # A write that waits for the slow disk takes at least this long.
 INTERRUPTIONS = ("restarted", "restarts-used-up", "failover", "healthier-node", "takeover")
@@ -46,10 +47,16 @@ class Play:
         self.moved = None  # Only the second axis counts the moves.
 
     def run(self):
+        if self.site.lock_server:
+            work.await_work(self.owner)
+            self.began = time.time()
         headlines = HeadlineWatch(self.site)
         headlines.start()
         with contextlib.ExitStack() as faults, self.check(2):
             self.endure(faults)
+            if self.site.lock_server and self.cell.isolates_owner():
+                with self.check(6):
+                    self.expect_work_on_one_node()
         ended = time.time()
         with self.check(4):
             if off := [machine for machine in self.pair.machines.values() if not machine.on()]:
@@ -67,6 +74,9 @@ class Play:
         if all(name in FAULTS and FAULTS[name].is_harmless for name, _ in self.cell.blows):
             with self.check(3):
                 self.expect_ridden_through(ended)
+            if self.site.lock_server:
+                with self.check(6):
+                    work.expect_same_workers(self.owner, self.began, ended)
         elif self.cell.spares_owner():
             with self.check(3):
                 self.expect_undisturbed(ended)
@@ -124,6 +134,15 @@ class Play:
         for client in self.site.clients:
             if len({write.server for write in client.writes[-len(client.since(self.began)) - 1:]}) > 1:
                 raise LabError(f"the server of the {client.name} was restarted")
+
+    def expect_work_on_one_node(self):
+        successor, served = self.pair.other(self.owner), time.time()
+        wait_for("the end of the former owner's session", lambda: self.site.lock_server.sessions == [successor.address],
+                 3 * work.KEEP_ALIVE_S, 0.5)
+        time.sleep(max(0, served + WATCH_OF_WORK_S - time.time()))
+        work.await_work(successor)
+        starts = (second for kind in work.LASTING + work.JOBS for second, _ in work.seconds_of_work(successor, kind))
+        work.expect_no_work(self.owner, min(second for second in starts if second > self.began))
 
     def expect_ridden_through(self, ended):
         self.expect_same_servers()

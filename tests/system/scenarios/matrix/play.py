@@ -85,7 +85,7 @@ class Run:
                 return
 
 
-@pytest.mark.parametrize("name, share", [*SHARES, with_room("one-link", slice(None))])
+@pytest.mark.parametrize("name, share", [*SHARES, with_room("one-link", slice(None)), on("workers", slice(None))])
 def test_regular(request, bin_dir, name, share):
     Run(request, bin_dir, continues=True).play(regular_cells(name)[share])
 

@@ -6,6 +6,7 @@ from harness.direct_cable import DirectCable, direct_address
 from harness.network import SERVICE
 from harness.protect_steps import patiently
 from harness.votes import QUORUM
+from scenarios.matrix import work
 from scenarios.matrix.clients import Client, ShareClient, install_application, request
 from tools import LabError
 
@@ -16,7 +17,7 @@ ACCOUNT = "User=notes\nStateDirectory=notes"
 
 class Site:
     """`vote` is the witness's machine, or None for a quorum disk. Each machine has one disk for its system and its data."""
-    permit_s, vote, direct_cable = 6, None, None
+    permit_s, vote, direct_cable, lock_server = 6, None, None, None
 
     def __init__(self, pair):
         self.pair, self.unguarded = pair, []  # The periods in which a kernel that lacks the address gate has resumed.
@@ -39,7 +40,7 @@ class Site:
     def protect(self, options=""):
         """The permit is the one that setup chooses on virtual machines."""
         alpha = self.pair.alpha
-        alpha.sh("useradd --system notes; systemctl enable --now notes")
+        alpha.sh("id notes || useradd --system notes; systemctl enable --now notes")
         patiently("the application", lambda: request("files/0", alpha.address))
         self.pair.flush()
         return alpha.clusterctl(f"setup --peer {self.pair.beta.address} --address {SERVICE} --witness {self.vote.address} "
@@ -126,6 +127,22 @@ class Containers(Site):
         return [Client("files", may_lose_s=30), Client("rows")]
 
 
+class Workers(Containers):
+    """Its group also has work of its own, which the sixth check watches."""
+    options = Containers.options | {"installed": (*Containers.options["installed"], *work.PACKAGES)}
+
+    def protect(self, options=""):
+        alpha = self.pair.alpha
+        self.lock_server = self.pair.enter_context(work.LockServer())
+        work.install_workers(self.pair)
+        alpha.sh("useradd --system notes; systemctl daemon-reload; systemctl enable --now notes-sender notes-job.timer")
+        screen = super().protect(f"{options} --protect notes-sender")
+        xml = alpha.run(["clusterctl", "show", "config"]).stdout
+        alpha.write("/root/workers.xml", xml.replace("</group>", work.CONTAINERS + "</group>"))
+        alpha.clusterctl("apply /root/workers.xml --yes")
+        return screen
+
+
 class Classic(Site):
     """The pair of the manual's page, with the matrix's program. A node's disk faults strike its path to the shared disk."""
     options, permit_s = {}, 3
@@ -172,4 +189,4 @@ class Classic(Site):
                 raise LabError(f"{first} has written to the disk that {holder} had reserved")
 
 
-SITES = {"recommended": WithDirectCable, "one-link": Recommended, "classic": Classic, "containers": Containers}
+SITES = {"recommended": WithDirectCable, "one-link": Recommended, "classic": Classic, "containers": Containers, "workers": Workers}

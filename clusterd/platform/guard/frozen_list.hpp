@@ -1,0 +1,9 @@
+// The file in the run directory in which the guard lists the cgroups of its last freeze, before it reports the emergency stop.
+// Each line has the resource, 1 if the cgroup's sockets are silenced and 0 otherwise, and the cgroup's directory.
+#pragma once
+
+namespace clusterd::guard {
+
+inline constexpr char frozen_list_name[] = "frozen";
+
+}  // namespace clusterd::guard
