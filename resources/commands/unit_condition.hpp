@@ -46,7 +46,8 @@ public:
     void forbid_start() const;
     bool start_allowed() const;  // by allow_start(), which may have been called in an earlier agent host
     bool in_maintenance() const;
-    bool take_stop_while_frozen() const;  // True once, if an administrator has stopped the unit during a freeze that ended in a kill.
+    bool take_stop_while_frozen()
+        const;  // True once, if an administrator has stopped the unit during a freeze that ended in a kill.
     std::filesystem::path const& markers() const { return markers_; }
 
 private:

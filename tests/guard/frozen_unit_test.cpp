@@ -60,7 +60,8 @@ public:
     // Returns the job's child, which has an empty environment.
     pid_t start_cron_job(std::string const& of_group) {
         std::string const variable = "CLUSTERD_CRON=" + of_group;
-        std::string const shell = std::to_string(start({"env", "-i", variable.c_str(), "/bin/sh", "-c", "env -i /bin/sleep 1000; :"}));
+        std::string const shell =
+            std::to_string(start({"env", "-i", variable.c_str(), "/bin/sh", "-c", "env -i /bin/sleep 1000; :"}));
         pid_t child = 0;
         EXPECT_TRUE(until([&] {
             std::ifstream("/proc/" + shell + "/task/" + shell + "/children") >> child;

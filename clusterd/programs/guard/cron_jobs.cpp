@@ -29,7 +29,8 @@ bool is_in_unit(pid_t pid, char const* unit) {
     Text<32> file;
     file.add("/proc/%d/cgroup", pid);
     std::array<char, 4096> cgroups{};
-    char const* const unified = read_file(file.s, cgroups.data(), cgroups.size()) > 0 ? std::strstr(cgroups.data(), "0::/") : nullptr;
+    char const* const unified =
+        read_file(file.s, cgroups.data(), cgroups.size()) > 0 ? std::strstr(cgroups.data(), "0::/") : nullptr;
     return unified != nullptr && std::strstr(unified, std::strrchr(unit, '/')) != nullptr;
 }
 

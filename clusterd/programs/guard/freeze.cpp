@@ -64,7 +64,8 @@ Path path_of(FrozenCgroup const& cgroup) {
     Path path;
     auto const size = static_cast<std::size_t>(std::max<ssize_t>(readlink(link.s, path.s, sizeof path.s - 1), 0));
     char* const name = size >= sizeof freeze_file ? path.s + size - (sizeof freeze_file - 1) : nullptr;
-    if (char state = 0; name == nullptr || std::strcmp(name, freeze_file) != 0 || pread(cgroup.control, &state, 1, 0) != 1) return {};
+    if (char state = 0; name == nullptr || std::strcmp(name, freeze_file) != 0 || pread(cgroup.control, &state, 1, 0) != 1)
+        return {};
     *name = 0;
     return path;
 }

@@ -87,15 +87,18 @@ std::vector<FrozenUnit> units_of_frozen(Spec const& spec, std::vector<std::strin
                                         std::vector<ListedCgroup> const& cgroups) {
     std::vector<FrozenUnit> units;
     for (GroupSpec const& group : spec.groups)
-        for (ResourceSpec const& resource : group.resources)
-            if (resource.attributes.contains("unit") && std::ranges::contains(resources, resource.name))
-                units.push_back({.name = resource.attributes.at("unit"),
-                                 .resource = resource.name,
-                                 .may_be_stopped = can_be_held(resource) && !resource.traits.replicated});
+        for (ResourceSpec const& resource : group.resources) {
+            if (!std::ranges::contains(resources, resource.name)) continue;
+            if (resource.traits.replicated) units.push_back({.name = "", .resource = resource.name, .may_be_stopped = false});
+            if (resource.attributes.contains("unit"))
+                units.push_back(
+                    {.name = resource.attributes.at("unit"), .resource = resource.name, .may_be_stopped = can_be_held(resource)});
+        }
     for (ListedCgroup const& cgroup : cgroups)
         if (std::string const name = std::filesystem::path(cgroup.directory).filename();
             name.ends_with(".service") && !std::ranges::contains(units, name, &FrozenUnit::name))
-            units.push_back({.name = name, .resource = cgroup.resource, .may_be_stopped = !name.starts_with(os::server_unit_prefix)});
+            units.push_back(
+                {.name = name, .resource = cgroup.resource, .may_be_stopped = !name.starts_with(os::server_unit_prefix)});
     return units;
 }
 
@@ -129,7 +132,8 @@ public:
 
     void complete(Status& status) const override {
         for (auto const& [resource, why] : killed_)
-            status.warn(Cause::groups_frozen, fmt::format("The resource {} was frozen and then killed, because {}.", resource, why));
+            status.warn(Cause::groups_frozen,
+                        fmt::format("The resource {} was frozen and then killed, because {}.", resource, why));
     }
 
 private:
@@ -177,8 +181,8 @@ private:
             Found found;
             auto const systemd = SystemdManager::connect(boot_now() + frozen_units_timeout);
             if (!systemd) return found;
-            found.units = FrozenUnits::with_wrappers(**systemd, own_units);
-            for (FrozenUnit const& unit : own_units)
+            found.units = FrozenUnits::completed(**systemd, own_units);
+            for (FrozenUnit const& unit : found.units)
                 if (pid_t const main = (*systemd)->has_watchdog(unit.name) ? (*systemd)->main_process(unit.name) : 0; main > 0)
                     found.with_watchdog.push_back(main);
             return found;

@@ -11,7 +11,7 @@
 namespace clusterd {
 
 struct FrozenUnit {
-    std::string name;
+    std::string name;  // It is empty for a database's packaged unit, which the configuration does not name.
     std::string resource;
     bool may_be_stopped = false;  // Nothing would undo the stop.
 };
@@ -24,8 +24,9 @@ public:
     void record(std::vector<FrozenUnit> const& units) const;
     [[nodiscard]] std::vector<std::string> withdraw() const;  // Returns the units that were recorded.
 
-    // These block. A unit such as postfix@-.service takes its orders through a wrapper, which needs the watchers too.
-    static std::vector<FrozenUnit> with_wrappers(SystemdManager& systemd, std::vector<FrozenUnit> units);
+    // These block. The first finds the missing names, and adds each wrapper through which a unit such as postfix@-.service takes
+    // its orders.
+    static std::vector<FrozenUnit> completed(SystemdManager& systemd, std::vector<FrozenUnit> units);
     static void order_watchers(SystemdManager& systemd, std::string const& unit, bool start);
 
 private:

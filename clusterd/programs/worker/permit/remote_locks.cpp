@@ -20,7 +20,8 @@ std::string locked_network_mount(pid_t process, std::vector<os::MountEntry> cons
         if (locks == std::string::npos) continue;
         for (os::MountEntry const& mount : mounts)
             if (os::is_network_filesystem(mount.type) &&
-                description.find(fmt::format(" {:02x}:{:02x}:", major(mount.device), minor(mount.device)), locks) != std::string::npos)
+                description.find(fmt::format(" {:02x}:{:02x}:", major(mount.device), minor(mount.device)), locks) !=
+                    std::string::npos)
                 return mount.mount_point;
     }
     return {};
@@ -35,7 +36,9 @@ std::string connected_machine(pid_t process) {
     std::vector<net::SocketEntry> const sockets = net::sockets_seen_by(std::to_string(process));
     for (net::SocketEntry const& socket : sockets) {
         if (socket.state != TCP_ESTABLISHED || !targets.contains(fmt::format("socket:[{}]", socket.inode))) continue;
-        auto const has_accepted_it = [&](net::SocketEntry const& other) { return other.state == TCP_LISTEN && other.port == socket.port; };
+        auto const has_accepted_it = [&](net::SocketEntry const& other) {
+            return other.state == TCP_LISTEN && other.port == socket.port;
+        };
         auto const is_its_other_end = [&](net::SocketEntry const& other) {
             return other.port == socket.peer_port && other.address.bytes == socket.peer.bytes;
         };

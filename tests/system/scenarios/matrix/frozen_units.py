@@ -25,9 +25,13 @@ def frozen(site, owner):
     with one_cable(site, owner), one_cable(site, site.pair.other(owner)):
         wait_for("the freeze", lambda: findings(owner, "groups-frozen"))
         since = time.time()
-        wait_for("systemd to know of it", lambda: "clusterd has frozen it" in status_of(owner, SENDER) and not owner.sh(
-            "systemctl list-jobs --no-legend 'clusterd-frozen-*'"))
+        wait_for("systemd to know of it", lambda: "clusterd has frozen it" in status_of(owner, SENDER))
+        await_watchers(owner)
         yield since
+
+
+def await_watchers(node):
+    wait_for("the watchers", lambda: not node.sh("systemctl list-jobs --no-legend 'clusterd-frozen-*'"))
 
 
 def status_of(node, unit):
@@ -46,6 +50,7 @@ def restarts_and_reloads_fail(site, owner):
         for command in ("restart notes-sender", "reload notes-sender", "try-reload-or-restart notes", "restart notes-sender",
                         "restart notes-job.timer", "restart postgresql", "reload postgresql", "stop postgresql",
                         "restart postgresql@*-main", "stop postgresql@*-main"):
+            await_watchers(owner)
             assert owner.systemctl(*command.split(), check=False, timeout=25).returncode != 0, command
         assert owner.run(["sh", "-c", "echo line >/root/log; logrotate --force /root/rotation"], check=False).returncode != 0
         wait_for("the reason", lambda: "The reload of notes-sender.service is refused" in status_of(owner, SENDER))
