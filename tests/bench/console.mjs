@@ -1,6 +1,6 @@
 // The browser's part of tests/bench/console. The browser and the nodes share one clock.
 import { setTimeout as sleep } from "node:timers/promises";
-import { browser, finish, lab, statusOf, WAIT_MS } from "../browser/lab.mjs";
+import { browser, disconnect, lab, statusOf, WAIT_MS } from "../browser/lab.mjs";
 
 const changes = Number(process.argv[2]);
 const rows = [];
@@ -107,5 +107,5 @@ try {
     `\n| With ${groups.toLocaleString("en")} groups | |\n|---|---|\n${rows.map((row) => `| ${row.join(" | ")} |`).join("\n")}`,
   );
 } finally {
-  await finish();
+  await disconnect();
 }

@@ -1,8 +1,8 @@
 // Incidents that are handled without a shell. The shell only causes each incident, and checks the result.
 // tests/system/scenarios/console/bad_day.py starts it.
 import assert from "node:assert/strict";
-import { finish, lab, until } from "./lab.mjs";
-import { follow, inspect, logIn, openActions, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
+import { lab, until } from "./lab.mjs";
+import { finish, follow, inspect, logIn, openActions, openConsole, press, region, see, statusOfPost, step } from "./pages.mjs";
 
 const sh = (node, script) => lab("sh", node, script);
 const onBoth = (script) => Promise.all(["alpha", "beta"].map((node) => sh(node, script)));

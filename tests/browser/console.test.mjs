@@ -1,8 +1,9 @@
 // An administrator's day with the console. The tests run in order on one pair, and each one continues where the last one ended.
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { finish, lab, statusOf, until } from "./lab.mjs";
-import { follow, inspect, open, openActions, openConsole, press, region, see, step } from "./pages.mjs";
+import { lab, statusOf, until } from "./lab.mjs";
+import { livenessSteps } from "./liveness.mjs";
+import { finish, follow, inspect, open, openActions, openConsole, press, region, see, step } from "./pages.mjs";
 
 const MARKUP = `<img src=x onerror="document.title='broken'"><b>bold</b> & more`;
 const ZONE = "Asia/Kathmandu";
@@ -284,7 +285,8 @@ await step("a bad file shows its error on its line, and cannot be applied", asyn
 await step("a valid file that breaks a group is shown as a problem, and is rolled back", async () => {
   const active = await lab("ctl", "alpha", "show", "config");
   const broken = `<group name="jobs" failover-limit="0"><dummy name="queue" fail-start="always"><restart limit="0"/></dummy>
-    <dummy name="clock"/><dummy name="runner" depends="queue clock"/></group></cluster>`;
+    <dummy name="clock"/><dummy name="runner" depends="queue clock"/>
+    <file-share name="results" protocol="smb" path="/srv/results" depends="queue"/></group></cluster>`;
   await openFile(page, active.replace("</cluster>", broken));
   await see(await applyEdit("a mistake"), /^(Done|Failed)$/);
   await press(page, "Close");
@@ -292,6 +294,9 @@ await step("a valid file that breaks a group is shown as a problem, and is rolle
   await follow(page, "Overview");
   await region(page, "Summary").getByRole("link", { name: "Open jobs" }).first().click();
   await see(page.getByRole("group", { name: "Dependency graph" }), "failed");
+  // The group has a share and no print server, so the owner's reply has no list of queues.
+  await page.waitForResponse("**/requests/console/served/*");
+  await see(region(page, "Shares, queues and disks"), "SMB, /srv/results");
   await inspect(page, "group-broken");
   await press(page, "Roll back now");
   await see(page, "There is no group named jobs");
@@ -381,6 +386,8 @@ await step("a power cut of the other node is shown with its next step and its ti
   await see(page, "You have logged out");
   await page.context().close();
 });
+
+await livenessSteps();
 
 await step("a certificate logs in over TLS, and the fleet lists the worst pair first", async () => {
   const urls = [await lab("start_remote", "alpha", "beta"), await lab("start_remote", "beta", "alpha")];

@@ -42,7 +42,7 @@ export const browser = await load("playwright-core").chromium.launch({
   timeout: 2 * WAIT_MS,
 });
 
-export async function finish() {
+export async function disconnect() {
   await browser.close();
   channel.destroy();
 }

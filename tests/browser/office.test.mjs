@@ -1,7 +1,6 @@
 // The page of a file and print server, after a fault was cured. tests/system/scenarios/classic/office.py starts it.
 import assert from "node:assert/strict";
-import { finish } from "./lab.mjs";
-import { inspect, openActions, openConsole, region, see, step } from "./pages.mjs";
+import { finish, inspect, openActions, openConsole, region, see, step } from "./pages.mjs";
 
 const page = await openConsole();
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { browser, lab, load, WAIT_MS } from "./lab.mjs";
+import { browser, disconnect, lab, load, WAIT_MS } from "./lab.mjs";
+import { mismatches, recordedReplies, recordReplies } from "./replies.mjs";
 
 const DESKTOP = { width: 1280, height: 800 };
 const PHONE = { width: 375, height: 740 };
@@ -33,11 +34,27 @@ export function step(name, body) {
   });
 }
 
-export async function open(url, options = {}) {
+/** Every script ends with it. */
+export async function finish() {
+  await disconnect();
+  await test("every reply of the server fits the page's types", (context) => {
+    const replies = recordedReplies();
+    const types = new Set(replies.map(({ type }) => type));
+    context.diagnostic(`${replies.length} different replies, of ${[...types].sort().join(" ")}`);
+    assert.ok(types.has('StreamEvents["status"]') && types.has('PostReplies["login"]'), "the replies were not recorded");
+    assert.deepEqual(mismatches(replies), []);
+  });
+}
+
+/** With `sabotaged`, the test falsifies replies on purpose, so neither they nor the errors of the page's scripts count. */
+export async function open(url, { sabotaged, ...options } = {}) {
   const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", ...options });
   context.setDefaultTimeout(WAIT_MS);
+  if (!sabotaged) {
+    await recordReplies(context);
+    context.on("weberror", (event) => complaints.push(event.error().stack));
+  }
   const page = await context.newPage();
-  page.on("pageerror", (error) => complaints.push(error.stack));
   page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && complaints.push(message.text()));
   page.on("request", (request) => {
     if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https?:\/\/10\.(77\.0\.|0\.0\.1)[12]:)/.test(request.url())) {

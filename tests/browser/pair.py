@@ -80,6 +80,12 @@ class Pair:
     def start_daemon(self, node):
         self.lab[node].start()
 
+    def freeze_daemon(self, node):
+        self.lab[node].freeze()
+
+    def thaw_daemon(self, node):
+        self.lab[node].thaw()
+
     def cut_link(self, link):
         self.lab.cut(links=[link])
 

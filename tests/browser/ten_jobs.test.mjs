@@ -1,8 +1,8 @@
 // An administrator's ten usual jobs, without a shell or XML. The shell only sets each scene, and checks the result.
 // tests/system/scenarios/console/ten_jobs.py starts it.
 import assert from "node:assert/strict";
-import { finish, lab, until } from "./lab.mjs";
-import { follow, inspect, logIn, open, press, region, see, statusOfPost, step } from "./pages.mjs";
+import { lab, until } from "./lab.mjs";
+import { finish, follow, inspect, logIn, open, press, region, see, statusOfPost, step } from "./pages.mjs";
 
 const ALPHA = "10.0.0.11";
 const BETA = "10.0.0.12";

@@ -1,10 +1,10 @@
 // Chooses the screen.
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { login } from "./api/client";
 import type { Status } from "./api/cluster-types";
 import type { Session } from "./api/console-types";
 import { followCluster } from "./api/stream";
-import { ConfirmBanner, StaleBanner } from "./Banners";
+import { ConfirmBanner, PartlyStaleBanner, StaleBanner } from "./Banners";
 import { Header } from "./Header";
 import { ActionsScreen } from "./screens/actions/ActionsScreen";
 import { FilesScreen } from "./screens/files/FilesScreen";
@@ -17,9 +17,11 @@ import { OverviewScreen } from "./screens/overview/OverviewScreen";
 import { PasswordDialog } from "./screens/PasswordDialog";
 import { ProcedureBanners, ProcedureScreen } from "./screens/wizard/ProcedureScreen";
 import { WizardScreen } from "./screens/wizard/WizardScreen";
-import { connection, forgetCluster, status } from "./state/cluster";
+import { type Connection, connection, forgetCluster, status } from "./state/cluster";
 import { route } from "./state/route";
+import { staleParts } from "./state/stale-parts";
 import { useStore } from "./state/store";
+import { Boundaries, Boundary } from "./ui/Boundary";
 import { closeDialog, openDialog } from "./ui/Dialog";
 import { forPeople } from "./ui/format";
 import { Lazy } from "./ui/Lazy";
@@ -63,6 +65,20 @@ function Screen({ current, path: [screen, ...path] }: { current: Status | null; 
   }
 }
 
+function useTitle(current: Status | null, { state }: Connection): void {
+  const headline = current?.diagnosis ? forPeople(current.diagnosis.headline) : "clusterd";
+  const remark = useStore(staleParts).length > 0 ? "partly stale, " : "";
+  const summary = state === "live" ? remark + headline : state === "connecting" ? "console" : "stale data";
+  const title = current ? `${current.cluster}: ${summary}` : "clusterd";
+  // The tab must not keep a headline after a logout or an error.
+  useLayoutEffect(() => {
+    document.title = title;
+    return () => {
+      document.title = "clusterd";
+    };
+  }, [title]);
+}
+
 function Console({ session }: { session: Session }) {
   const current = useStore(status);
   const link = useStore(connection);
@@ -85,28 +101,29 @@ function Console({ session }: { session: Session }) {
       main.current?.focus({ preventScroll: true });
     }
   }, [screen]);
-  const summary = stale
-    ? "stale data"
-    : link.state === "connecting"
-      ? "console"
-      : current?.diagnosis && forPeople(current.diagnosis.headline);
-  const title = current ? `${current.cluster}: ${summary ?? "clusterd"}` : "clusterd";
-  useEffect(() => {
-    document.title = title;
-  }, [title]);
+  useTitle(current, link);
   return (
     <>
       <Header session={session} status={current} screen={path[0] ?? ""} />
       <main ref={main} tabIndex={-1}>
         <div class="banners">
-          {stale && <StaleBanner connection={link} session={session} status={current} />}
-          {current?.confirm_until && <ConfirmBanner revision={current.revision} deadline={current.confirm_until} />}
-          <ProcedureBanners />
+          <Boundaries>
+            {stale && <StaleBanner connection={link} session={session} status={current} />}
+            <PartlyStaleBanner />
+            {current?.confirm_until && <ConfirmBanner revision={current.revision} deadline={current.confirm_until} />}
+            <ProcedureBanners />
+          </Boundaries>
         </div>
-        <div class={stale ? "screen stale" : "screen"}>
-          <Screen current={current} path={path} />
+        <div class={link.state === "live" ? "screen" : "screen stale"}>
+          <Boundary key={screen} what="This screen">
+            <Screen current={current} path={path} />
+          </Boundary>
         </div>
-        {dialog}
+        {dialog && (
+          <Boundary what="The dialog" manual>
+            {dialog}
+          </Boundary>
+        )}
         <PasswordDialog user={session.user} />
       </main>
       <footer>

@@ -5,8 +5,9 @@ import type { Session } from "./api/console-types";
 import { type Connection, operations, serverTime, startOperation, useIsLive, useSession } from "./state/cluster";
 import { useSubmission } from "./state/loading";
 import { webAddress } from "./state/route";
+import { staleParts } from "./state/stale-parts";
 import { useStore } from "./state/store";
-import { duration } from "./ui/format";
+import { capitalised, duration } from "./ui/format";
 import { Notice, Prose, Time } from "./ui/parts";
 
 interface StaleProps {
@@ -47,6 +48,22 @@ export function StaleBanner({ connection, session, status }: StaleProps) {
       )}
     </Notice>
   );
+}
+
+export function PartlyStaleBanner() {
+  const reasons = new Set(useStore(staleParts).map(({ reason }) => reason));
+  return useIsLive() && reasons.size > 0 ? (
+    <Notice tone="warning" role="status">
+      <div>
+        <p class="strong">A part of this page is not current.</p>
+        {[...reasons].map((reason) => (
+          <p key={reason}>
+            <Prose text={capitalised(reason)} />
+          </p>
+        ))}
+      </div>
+    </Notice>
+  ) : null;
 }
 
 function Countdown({ deadline }: { deadline: string }) {

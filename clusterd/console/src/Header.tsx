@@ -1,10 +1,11 @@
 // The bar at the top of every screen.
 import { logOut } from "./api/client";
 import type { Status } from "./api/cluster-types";
-import type { Offer, Session } from "./api/console-types";
+import type { Session } from "./api/console-types";
 import { connection } from "./state/cluster";
 import { useJson } from "./state/loading";
 import { linkTo } from "./state/route";
+import { staleParts } from "./state/stale-parts";
 import { useStore } from "./state/store";
 import { Icon } from "./ui/Icon";
 import { Tabs } from "./ui/parts";
@@ -15,10 +16,14 @@ const SCREENS = ["Add", "Actions", "History", "Alerts", "Configuration", "Fleet"
 
 function Liveness({ node }: { node: string | undefined }) {
   const { state } = useStore(connection);
+  const isComplete = useStore(staleParts).length === 0;
   if (state === "connecting") {
     return <State tone="busy" label="Connecting" />;
   }
-  return state === "live" ? <State tone="good" label={`Live from ${node ?? ""}`} /> : <State tone="bad" label="Stale" />;
+  if (state !== "live") {
+    return <State tone="bad" label="Stale" />;
+  }
+  return isComplete ? <State tone="good" label={`Live from ${node ?? ""}`} /> : <State tone="warning" label="Partly stale" />;
 }
 
 export function Header({ session, status, screen }: { session: Session; status: Status | null; screen: string }) {
@@ -27,7 +32,7 @@ export function Header({ session, status, screen }: { session: Session; status: 
     href: linkTo(name.toLowerCase()),
     current: (screen === "procedure" ? "add" : screen) === name.toLowerCase(),
   }));
-  const hasManual = useJson<Offer>("login").data?.manual;
+  const hasManual = useJson("login").data?.manual;
   return (
     <header class="top">
       <span class="brand">

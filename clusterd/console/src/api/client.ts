@@ -3,9 +3,12 @@ import { forgetPassword, jobOf, passwordForChange } from "../state/password";
 import { Store } from "../state/store";
 import { capitalised } from "../ui/format";
 import type { Session } from "./console-types";
+import type { GetReplies, NodeReplies, PostReplies } from "./replies";
 
 const SECRET_KEY = "clusterd-session";
 const TIMEOUT_MS = 30_000;
+/** For requests that make the nodes work, which takes longer. */
+export const SLOW_TIMEOUT_MS = 10 * TIMEOUT_MS;
 
 export type Login = { state: "checking" } | { state: "out"; message: string } | { state: "in"; session: Session };
 export const login = new Store<Login>({ state: "checking" });
@@ -70,18 +73,21 @@ export async function request(path: string, body?: object, limit: number | Abort
   throw new FinalError("This step needs your password, so it was not done.");
 }
 
-export async function json<T>(path: string, body?: object): Promise<T> {
-  return (await (await request(path, body)).json()) as T;
+export async function get<Path extends keyof GetReplies>(path: Path): Promise<GetReplies[Path]> {
+  return (await (await request(path)).json()) as GetReplies[Path];
 }
 
-/** For requests that make the nodes work, which takes longer. */
-export async function slowJson<T>(path: string, body: object): Promise<T> {
-  return (await (await request(path, body, 10 * TIMEOUT_MS)).json()) as T;
+export async function post<Path extends keyof PostReplies>(path: Path, body: object, limitMs?: number): Promise<PostReplies[Path]> {
+  return (await (await request(path, body, limitMs)).json()) as PostReplies[Path];
 }
 
 /** Sends a request such as "files/log" to a node, by default the console's own. */
-export function askNode<T>(what: string, body: object = {}, node = ""): Promise<T> {
-  return slowJson<T>(`requests/${what}/${encodeURIComponent(node)}`, body);
+export async function askNode<What extends keyof NodeReplies>(
+  what: What,
+  body: object = {},
+  node = "",
+): Promise<NodeReplies[What]> {
+  return (await (await request(`requests/${what}/${encodeURIComponent(node)}`, body, SLOW_TIMEOUT_MS)).json()) as NodeReplies[What];
 }
 
 export async function plainText(path: string): Promise<string> {
@@ -89,14 +95,14 @@ export async function plainText(path: string): Promise<string> {
 }
 
 export async function logIn(credentials: object): Promise<void> {
-  const { session: secret, ...session } = await json<Session & { session: string }>("login", credentials);
+  const { session: secret, ...session } = await post("login", credentials);
   localStorage.setItem(SECRET_KEY, secret);
   login.set({ state: "in", session });
 }
 
 export async function logOut(): Promise<void> {
   // If the server is unreachable, forgetting the secret is all that the page can do.
-  await request("logout", {}).catch(() => null);
+  await post("logout", {}).catch(() => null);
   endSession("You have logged out.");
 }
 
@@ -115,7 +121,7 @@ export async function resumeSession(): Promise<void> {
   }
   try {
     const known = localStorage.getItem(SECRET_KEY) !== null;
-    login.set(known ? { state: "in", session: await json<Session>("session") } : { state: "out", message });
+    login.set(known ? { state: "in", session: await get("session") } : { state: "out", message });
   } catch (error) {
     login.set({ state: "out", message: message || errorText(error) });
   }

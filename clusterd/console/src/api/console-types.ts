@@ -201,3 +201,15 @@ export interface Pair {
   groups_online: number;
   problems: Finding[];
 }
+
+export interface NodeAnswer {
+  node: string;
+  error: string;
+  checked: string[];
+  problems: { resource: string; what: string; todo: string }[];
+}
+
+export interface Preview {
+  ok: boolean;
+  output: string;
+}

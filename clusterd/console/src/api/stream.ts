@@ -1,37 +1,47 @@
 // Reads the server's event stream into the stores, notices when the stream falls silent, and reconnects.
 import { createParser } from "eventsource-parser";
 import { addEvents, connection, offeredCommands, patchStatus, recordOperation, setServerTime, status } from "../state/cluster";
-import { endSession, json, login, request } from "./client";
-import type { ClusterEvent, Status } from "./cluster-types";
-import type { OfferedCommand, Operation } from "./console-types";
+import { markStale } from "../state/stale-parts";
+import { endSession, errorText, get, login, request } from "./client";
+import type { StreamEvents } from "./replies";
 
 // The server sends something at least every 500 ms. A node that loses power closes no connection, so silence is the only sign.
 const STALE_AFTER_MS = 1500;
+// The server sends a status about every second, and its pings continue while it waits for a daemon that hangs.
+const STATUS_OVERDUE_MS = 5000;
 const RECONNECT_AFTER_MS = 10_000;
 const RETRY_MS = 1000;
 const WATCH_EVERY_MS = 100;
 
+type StreamEvent = { [Kind in keyof StreamEvents]: { kind: Kind; data: StreamEvents[Kind] } }[keyof StreamEvents];
+
+/** When the newest status arrived, through any connection. */
+let statusTime = Date.now();
+
 async function loadHistory(): Promise<void> {
-  offeredCommands.set(await json<OfferedCommand[]>("commands"));
-  addEvents((await json<{ events: ClusterEvent[] }>("v1/events?limit=1000")).events);
-  (await json<{ operations: Operation[] }>("operations")).operations.forEach(recordOperation);
+  offeredCommands.set(await get("commands"));
+  addEvents((await get("v1/events?limit=1000")).events);
+  (await get("operations")).operations.forEach(recordOperation);
 }
 
-function markLost(since: number): void {
+function markLost(): void {
   if (connection.value.state !== "lost") {
-    connection.set({ state: "lost", since: "since" in connection.value ? connection.value.since : since });
+    connection.set({ state: "lost", since: statusTime });
   }
 }
 
 /** One connection to the stream. */
 class Stream {
   readonly #abort = new AbortController();
+  readonly #opened = Date.now();
   #lastHeard = Date.now();
   #silentTicks = 0;
   #hasStatus = false;
   #hasHistory = false;
+  #unmarkHistory = () => {};
 
   close(): void {
+    this.#unmarkHistory();
     this.#abort.abort();
   }
 
@@ -41,14 +51,14 @@ class Stream {
     try {
       const response = await request("stream", undefined, this.#abort.signal);
       const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-      const parser = createParser({ onEvent: ({ event, data }) => this.#handle(event, JSON.parse(data)) });
+      const parser = createParser({
+        onEvent: ({ event, data }) => this.#handle({ kind: event, data: JSON.parse(data) as unknown } as StreamEvent),
+      });
       for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader?.read()) {
         this.#lastHeard = Date.now();
         this.#silentTicks = 0;
         parser.feed(chunk.value);
-        if (this.#hasStatus && connection.value.state !== "live") {
-          connection.set({ state: "live" });
-        }
+        this.#judgeStatus();
       }
     } catch {
       // Every failure has the same remedy: the caller marks the data as stale and connects again.
@@ -58,44 +68,53 @@ class Stream {
     }
   }
 
+  #judgeStatus(): void {
+    const { state } = connection.value;
+    if (Date.now() - statusTime <= STATUS_OVERDUE_MS) {
+      if (this.#hasStatus && state !== "live") {
+        connection.set({ state: "live" });
+      }
+    } else if (state !== "no-daemon" && Date.now() - this.#opened > STATUS_OVERDUE_MS) {
+      connection.set({ state: "no-daemon", since: statusTime, error: "Check it with 'systemctl status clusterd'." });
+    }
+  }
+
   #watch(): void {
     // If the browser itself was busy, data may be waiting. The first ticks give the reader its turn.
     this.#silentTicks += 1;
     const silentMs = this.#silentTicks > 2 ? Date.now() - this.#lastHeard : 0;
     if (silentMs > RECONNECT_AFTER_MS) {
       this.close();
-    } else if (silentMs > STALE_AFTER_MS && connection.value.state !== "connecting") {
-      markLost(this.#lastHeard);
+    } else if (silentMs > STALE_AFTER_MS && status.value) {
+      markLost();
     }
   }
 
-  #handle(kind: string | undefined, data: unknown): void {
+  #handle({ kind, data }: StreamEvent): void {
     switch (kind) {
       case "status":
-        status.set(data as Status);
+        status.set(data);
+        statusTime = Date.now();
         this.#hasStatus = true;
         this.#loadHistoryOnce();
         break;
       case "status-patch":
-        patchStatus(data as Status);
+        patchStatus(data);
+        statusTime = Date.now();
         break;
       case "events":
-        addEvents((data as { events: ClusterEvent[] }).events);
+        addEvents(data.events);
         break;
       case "operation":
-        recordOperation(data as Operation);
+        recordOperation(data);
         break;
       case "daemon":
         this.#hasStatus = false;
         this.#hasHistory = false;
-        connection.set({
-          state: "no-daemon",
-          since: "since" in connection.value ? connection.value.since : Date.now(),
-          error: (data as { error: string }).error,
-        });
+        connection.set({ state: "no-daemon", since: statusTime, error: data.error });
         break;
       case "ping":
-        setServerTime((data as { time_ms: number }).time_ms);
+        setServerTime(data.time_ms);
         if (this.#hasStatus) {
           this.#loadHistoryOnce();
         }
@@ -111,9 +130,16 @@ class Stream {
   #loadHistoryOnce(): void {
     if (!this.#hasHistory) {
       this.#hasHistory = true;
-      loadHistory().catch(() => {
-        this.#hasHistory = false;
-      });
+      loadHistory().then(
+        () => this.#unmarkHistory(),
+        (error: unknown) => {
+          this.#hasHistory = false;
+          this.#unmarkHistory();
+          if (!this.#abort.signal.aborted) {
+            this.#unmarkHistory = markStale(`The earlier events and actions are missing: ${errorText(error)}`);
+          }
+        },
+      );
     }
   }
 }
@@ -126,7 +152,7 @@ function keepConnected(): () => void {
     stream = new Stream();
     void stream.run().then(() => {
       if (stream) {
-        markLost(Date.now());
+        markLost();
         retry = setTimeout(connect, RETRY_MS);
       }
     });

@@ -66,7 +66,7 @@ function Pairs({ pairs }: { pairs: Pair[] }) {
 }
 
 export function FleetScreen() {
-  const fleet = useJson<{ pairs: Pair[]; checked_ms: number }>("fleet", { everyMs: 5000 });
+  const fleet = useJson("fleet", { everyMs: 5000 });
   const configured = useSession()?.fleet;
   const troubled = fleet.data?.pairs.filter((pair) => pair.severity !== "ok").length;
   return (
@@ -80,7 +80,6 @@ export function FleetScreen() {
           </p>
         )}
       </div>
-      {fleet.data && fleet.error && <Notice tone="bad">This list is stale. {fleet.error}</Notice>}
       <WhenLoaded loaded={fleet}>{({ pairs }) => <Pairs pairs={pairs} />}</WhenLoaded>
       {!configured && (
         <Notice tone="info">

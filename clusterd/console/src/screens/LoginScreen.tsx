@@ -1,7 +1,6 @@
 // Offers the ways to log in that this server accepts.
 import { useEffect, useState } from "preact/hooks";
 import { logIn } from "../api/client";
-import type { Offer } from "../api/console-types";
 import { useJson, useSubmission } from "../state/loading";
 import { capitalised } from "../ui/format";
 import { Icon } from "../ui/Icon";
@@ -41,7 +40,7 @@ function PasswordForm({ busy, onSubmit }: { busy: boolean; onSubmit: (credential
 }
 
 export function LoginScreen({ message }: { message: string }) {
-  const offer = useJson<Offer>("login");
+  const offer = useJson("login");
   const cluster = offer.data?.cluster;
   useEffect(() => {
     document.title = `${cluster || "clusterd"}: log in`;

@@ -3,6 +3,7 @@ import type { ClusterNode, Finding, Lack, Readiness, Severity, Status } from "..
 import { events } from "../state/cluster";
 import { linkTo } from "../state/route";
 import { useStore } from "../state/store";
+import { Boundaries } from "../ui/Boundary";
 import { Card } from "../ui/parts";
 import { lookOf, State } from "../ui/State";
 import { NodeButton } from "./actions/buttons";
@@ -79,7 +80,7 @@ function Details({ status, node }: Props) {
   const waiting = standbyGroups(status, node);
   const groups = status.groups.filter((group) => group.owner === node.name);
   return (
-    <>
+    <Boundaries>
       <div class="spread">
         <div>
           <h1>
@@ -118,7 +119,7 @@ function Details({ status, node }: Props) {
       <Card title={`Events recorded by ${node.name}`}>
         <EventList events={own} first={8} />
       </Card>
-    </>
+    </Boundaries>
   );
 }
 

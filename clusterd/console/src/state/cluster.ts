@@ -1,5 +1,5 @@
 // What the page knows about the cluster. api/stream.ts keeps these stores current.
-import { json, login } from "../api/client";
+import { post, login } from "../api/client";
 import type { ClusterEvent, Status } from "../api/cluster-types";
 import type {
   Action,
@@ -69,7 +69,7 @@ export async function startOperation(
   action: Action | CommandAction | ConfigurationAction | ProcedureAction,
   reason: string,
 ): Promise<string> {
-  const operation = await json<Operation>("operations", { ...action, reason });
+  const operation = await post("operations", { ...action, reason });
   const next = action.action === "apply" ? "confirmation" : action.action === "procedure" ? `operations/${operation.id}` : null;
   passPasswordOn(jobOf("operations", action), next);
   recordOperation(operation);

@@ -1,13 +1,19 @@
 // Hooks that load data for a component.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { errorText, FinalError, json } from "../api/client";
+import { errorText, FinalError, get } from "../api/client";
+import type { GetReplies } from "../api/replies";
+import { useStaleMark } from "./stale-parts";
 
 const MIN_PAUSE_MS = 300;
 const RETRY_MS = 3000;
+const OVERDUE_MS = 10_000;
 
+/** Data beside an error is stale. */
 export interface Loaded<T> {
   data?: T;
   error?: string;
+  /** When the data arrived. */
+  time?: number;
 }
 
 interface Reloading {
@@ -19,6 +25,7 @@ interface Reloading {
 /**
  * Calls `load`, and calls it again when `key` changes. Data that belongs to another key is never returned, but old data stays
  * while the same key is reloaded. Only one request runs at a time, so a burst of events does not flood the server.
+ * If a reload fails or is overdue, the page is marked as partly stale.
  */
 export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyMs }: Reloading = {}): Loaded<T> {
   const [result, setResult] = useState<Loaded<T> & { key?: string }>({});
@@ -26,11 +33,16 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
   latest.current.load = load;
   useEffect(() => {
     const state = { active: true, busy: false, again: false, timer: 0 };
+    const markOverdue = () =>
+      setResult((old) =>
+        old.key === key && old.time && !old.error ? { ...old, error: "The server's response is overdue." } : old,
+      );
     const finish = (loaded: Loaded<T>, isFinal = false) => {
       state.busy = false;
       const pause = state.again ? MIN_PAUSE_MS : loaded.error ? RETRY_MS : everyMs;
       if (state.active) {
-        setResult((old) => ({ key, data: old.key === key ? old.data : undefined, ...loaded }));
+        clearTimeout(state.timer);
+        setResult((old) => ({ key, ...(old.key === key && { data: old.data, time: old.time }), ...loaded }));
         state.timer = pause && !isFinal ? setTimeout(reload, pause) : 0;
       }
     };
@@ -39,8 +51,9 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
       if (!state.busy) {
         state.busy = true;
         clearTimeout(state.timer);
+        state.timer = setTimeout(markOverdue, OVERDUE_MS);
         latest.current.load().then(
-          (data) => finish({ data }),
+          (data) => finish({ data, time: Date.now() }),
           (error: unknown) => finish({ error: errorText(error) }, error instanceof FinalError),
         );
       }
@@ -58,18 +71,20 @@ export function useLoaded<T>(key: string, load: () => Promise<T>, { when, everyM
       latest.current.reload();
     }
   }, [when]);
-  return result.key === key ? result : {};
+  const loaded = result.key === key ? result : {};
+  useStaleMark(loaded.data === undefined ? undefined : loaded.error);
+  return loaded;
 }
 
-export function useJson<T>(path: string, reloading?: Reloading): Loaded<T> {
-  return useLoaded(path, () => json<T>(path), reloading);
+export function useJson<Path extends keyof GetReplies>(path: Path, reloading?: Reloading): Loaded<GetReplies[Path]> {
+  return useLoaded(path, () => get(path), reloading);
 }
 
 /** Returns a function that loads the document once. A failed request is not remembered. */
-export function loadOnce<T>(path: string): () => Promise<T> {
-  let pending: Promise<T> | null = null;
+export function loadOnce<Path extends keyof GetReplies>(path: Path): () => Promise<GetReplies[Path]> {
+  let pending: Promise<GetReplies[Path]> | null = null;
   return () =>
-    (pending ??= json<T>(path).catch((error: unknown) => {
+    (pending ??= get(path).catch((error: unknown) => {
       pending = null;
       throw error;
     }));

@@ -2,6 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { Store } from "../state/store";
+import { Boundary } from "./Boundary";
 import { Icon } from "./Icon";
 import { ErrorNotice } from "./parts";
 
@@ -34,7 +35,7 @@ export function Dialog({ title, wide, onClose, children }: Props) {
           <Icon name="close" />
         </button>
       </div>
-      {children}
+      <Boundary manual>{children}</Boundary>
     </dialog>
   );
 }

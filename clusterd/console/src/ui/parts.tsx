@@ -1,9 +1,12 @@
 // Small parts that several screens use.
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useIsLive } from "../state/cluster";
 import type { Loaded } from "../state/loading";
+import { Boundary } from "./Boundary";
 import { clock, TIMESTAMP } from "./format";
 import { Icon, type Tone } from "./Icon";
+import { State } from "./State";
 import { inPlainWords } from "./words";
 
 interface Parent {
@@ -18,7 +21,7 @@ export function Card({ title, tools, children }: Parent & { title: string; tools
         <h2 id={id}>{title}</h2>
         {tools}
       </div>
-      {children}
+      <Boundary>{children}</Boundary>
     </section>
   );
 }
@@ -40,10 +43,31 @@ export function ErrorNotice({ error }: { error: string | undefined }) {
   ) : null;
 }
 
+/** Marks what follows it as stale, if the data could not be reloaded. Without a connection, the whole page is marked. */
+export function StaleNote({ loaded: { error, time } }: { loaded: Loaded<unknown> }) {
+  return useIsLive() && error && time ? (
+    <p class="stale-note small">
+      <State
+        tone="warning"
+        label={
+          <>
+            This is stale data from <Time value={time} />.
+          </>
+        }
+      />
+    </p>
+  ) : null;
+}
+
 /** Shows the data when it has arrived. Until then, it shows the error or says that the data is loading. */
 export function WhenLoaded<T>({ loaded, children }: { loaded: Loaded<T>; children: (data: T) => ComponentChildren }) {
   if (loaded.data !== undefined) {
-    return <>{children(loaded.data)}</>;
+    return (
+      <>
+        <StaleNote loaded={loaded} />
+        {children(loaded.data)}
+      </>
+    );
   }
   return loaded.error ? <ErrorNotice error={loaded.error} /> : <p class="muted loading">Loading…</p>;
 }

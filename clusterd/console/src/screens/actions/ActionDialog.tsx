@@ -1,7 +1,7 @@
 // Every action takes the same course: the forecast, the reason, the progress, and the measured result.
 import { useState } from "preact/hooks";
-import { json } from "../../api/client";
-import type { Action, Forecast } from "../../api/console-types";
+import { post } from "../../api/client";
+import type { Action } from "../../api/console-types";
 import { startOperation, useEventMark, useIsLive, useSession } from "../../state/cluster";
 import { useLoaded, useSubmission } from "../../state/loading";
 import { closeDialog, Dialog, DialogButtons } from "../../ui/Dialog";
@@ -40,7 +40,7 @@ function Options({ action, onChange }: { action: Action; onChange: (action: Acti
 function ActionForm({ initial, onStarted }: { initial: Action; onStarted: (id: string) => void }) {
   const [action, setAction] = useState(initial);
   const [reason, setReason] = useState("");
-  const forecast = useLoaded(JSON.stringify(action), () => json<Forecast>("forecast", action), { when: useEventMark() });
+  const forecast = useLoaded(JSON.stringify(action), () => post("forecast", action), { when: useEventMark() });
   const { busy, error, submit } = useSubmission();
   const mayOperate = useSession()?.role === "operate";
   const live = useIsLive();

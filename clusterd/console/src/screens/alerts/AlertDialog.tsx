@@ -1,6 +1,6 @@
 // The form for one receiver of alerts.
 import { useState } from "preact/hooks";
-import { json } from "../../api/client";
+import { post } from "../../api/client";
 import { Choice, TextField } from "../../ui/parts";
 import type { Configuration } from "../configuration/draft";
 import { FormDialog } from "../configuration/FormDialog";
@@ -70,7 +70,7 @@ export function AlertDialog({ base, index, kind, written }: Props) {
       wanted[secretFile] = "";
     } else if (secret) {
       // Secrets stay out of the configuration, which is kept in every revision.
-      wanted[secretFile] = (await json<{ path: string }>("secrets", { secret })).path;
+      wanted[secretFile] = (await post("secrets", { secret })).path;
       setValues(wanted);
       setSecret("");
     }

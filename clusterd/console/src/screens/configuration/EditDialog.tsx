@@ -1,7 +1,7 @@
 // The forms that change and remove a resource in the text of the editor.
 import { useMemo, useState } from "preact/hooks";
-import { json } from "../../api/client";
-import type { Descriptors, Offer } from "../../api/console-types";
+import { post } from "../../api/client";
+import type { Descriptors } from "../../api/console-types";
 import { useJson, useLoaded, useSubmission } from "../../state/loading";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { Checkbox, ErrorNotice, Form, Notice, WhenLoaded } from "../../ui/parts";
@@ -29,7 +29,7 @@ function EditForm({
   const [values, setValues] = useState(written.values);
   const [checks, setChecks] = useState([...written.checks, {}]);
   const { busy, error, submit } = useSubmission();
-  const hasManual = useJson<Offer>("login").data?.manual;
+  const hasManual = useJson("login").data?.manual;
   const save = async () => {
     const changed = withChangedResource(text, name, { ...written, values, checks });
     await refuseNewErrors(text, changed);
@@ -88,9 +88,7 @@ export function EditDialog(props: Props) {
 
 export function RemoveDialog({ text, name, onChanged, onClose }: Props) {
   const [all, setAll] = useState(true);
-  const removal = useLoaded(String(all) + text, () =>
-    json<{ xml: string; notes: string[] }>("config/remove", { xml: text, name, with_dependents: all }),
-  );
+  const removal = useLoaded(String(all) + text, () => post("config/remove", { xml: text, name, with_dependents: all }));
   const { busy, error, submit } = useSubmission();
   const remove = async (xml: string) => {
     await refuseNewErrors(text, xml);

@@ -1,8 +1,7 @@
 // A form that changes the active configuration, followed by the review. The text in the editor is not involved.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { json } from "../../api/client";
-import type { CheckResult } from "../../api/console-types";
+import { post } from "../../api/client";
 import { useSubmission } from "../../state/loading";
 import { closeDialog, Dialog, DialogButtons } from "../../ui/Dialog";
 import { Form } from "../../ui/parts";
@@ -28,7 +27,7 @@ async function checkedChange(base: Configuration, { text, summary }: FormResult,
   if (text === base.xml) {
     throw new Error("Nothing was changed.");
   }
-  const { valid, problems, plan } = await json<CheckResult>("config/check", { xml: text });
+  const { valid, problems, plan } = await post("config/check", { xml: text });
   if (!valid) {
     const inLabels = (message: string) =>
       message

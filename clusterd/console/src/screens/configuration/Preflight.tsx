@@ -1,20 +1,14 @@
 // What both nodes say about the resources that a change would start.
-import { json } from "../../api/client";
+import { post } from "../../api/client";
+import type { NodeAnswer } from "../../api/console-types";
 import { type Loaded, useLoaded } from "../../state/loading";
 import { someNames } from "../../ui/format";
 import { Notice } from "../../ui/parts";
 
 const MAX_PROBLEMS = 10;
 
-interface NodeAnswer {
-  node: string;
-  error: string;
-  checked: string[];
-  problems: { resource: string; what: string; todo: string }[];
-}
-
 export function usePreflight(xml: string): Loaded<NodeAnswer[]> {
-  return useLoaded(xml, async () => (await json<{ preflight: { nodes: NodeAnswer[] } }>("config/plan", { xml })).preflight.nodes);
+  return useLoaded(xml, async () => (await post("config/plan", { xml })).preflight.nodes);
 }
 
 function AnswerView({ answer: { node, error, checked, problems } }: { answer: NodeAnswer }) {

@@ -74,7 +74,7 @@ function List({ all, active, chosen }: { all: Revision[]; active: number; chosen
 }
 
 export function Revisions({ active, chosen }: { active: number; chosen: string | undefined }) {
-  const loaded = useJson<{ revisions: Revision[] }>("v1/config/revisions", { when: active, everyMs: 5000 });
+  const loaded = useJson("v1/config/revisions", { when: active, everyMs: 5000 });
   return (
     <WhenLoaded loaded={loaded}>
       {({ revisions }) => <List all={revisions.toSorted((a, b) => b.revision - a.revision)} active={active} chosen={chosen} />}

@@ -7,7 +7,7 @@ import { State } from "../../ui/State";
 /** A node that cannot be asked is left out. */
 async function loadUnits(): Promise<{ node: string; units: string[] }[]> {
   const ask = ({ name }: { name: string }) =>
-    askNode<{ units: string[] }>("console/units", {}, name).then(
+    askNode("console/units", {}, name).then(
       ({ units }) => [{ node: name, units }],
       () => [],
     );

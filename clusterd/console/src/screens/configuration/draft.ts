@@ -1,6 +1,6 @@
 // The text in the editor. It is kept while the user visits other screens.
 import { useEffect, useState } from "preact/hooks";
-import { errorText, json, login, plainText } from "../../api/client";
+import { errorText, post, login, plainText } from "../../api/client";
 import type { CheckResult } from "../../api/console-types";
 import { operations } from "../../state/cluster";
 import { type Loaded, useLoaded } from "../../state/loading";
@@ -94,7 +94,7 @@ export function useCheck(text: string, revision: number): Loaded<CheckResult> {
       }
     };
     const check = () => {
-      json<CheckResult>("config/check", { xml: text }).then(
+      post("config/check", { xml: text }).then(
         (data) => finish({ data }),
         (error: unknown) => finish({ error: errorText(error) }),
       );
@@ -111,7 +111,7 @@ export function useCheck(text: string, revision: number): Loaded<CheckResult> {
 /** Throws the errors that the new text has and the old text does not have, so that the user can correct them in the form. */
 export async function refuseNewErrors(oldText: string, newText: string): Promise<void> {
   const errorsOf = async (xml: string) =>
-    (await json<CheckResult>("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
+    (await post("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
   const errors = await errorsOf(newText);
   if (errors.length && (await errorsOf(oldText)).length === 0) {
     throw new Error(

@@ -3,7 +3,7 @@ import type { Attribute, Descriptors } from "../../api/console-types";
 import { loadOnce } from "../../state/loading";
 import { element, type Values } from "./xml";
 
-export const loadDescriptors = loadOnce<Descriptors>("types");
+export const loadDescriptors = loadOnce("types");
 
 export interface NewResource {
   type: string;

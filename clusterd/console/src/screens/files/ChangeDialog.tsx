@@ -1,12 +1,12 @@
 // Copies or restores files. The request carries the preview's token, so that only the changes that were shown are made.
 import { useState } from "preact/hooks";
 import { askNode } from "../../api/client";
+import type { SetReport } from "../../api/duty-types";
 import { useLoaded, useSubmission } from "../../state/loading";
 import { closeDialog, Dialog, DialogButtons } from "../../ui/Dialog";
 import { count } from "../../ui/format";
 import { DiffLines } from "../../ui/DiffLines";
 import { Form, Notice, Prose, useFirst, WhenLoaded } from "../../ui/parts";
-import type { SetReport } from "./sets";
 
 const TONES = { unknown: "unknown", equal: "good", different: "warning", done: "good", failed: "bad" } as const;
 
@@ -43,7 +43,7 @@ interface Props {
 }
 
 export function ChangeDialog({ title, verb, order, node, onChanged }: Props) {
-  const send = (confirm?: string) => askNode<SetReport>(`files/${verb}`, { ...order, confirm }, node);
+  const send = (confirm?: string) => askNode(`files/${verb}`, { ...order, confirm }, node);
   const preview = useLoaded(title, () => send());
   const [result, setResult] = useState<SetReport>();
   const { busy, error, submit } = useSubmission();

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { askNode } from "../../api/client";
 import type { Status } from "../../api/cluster-types";
+import type { FileSet } from "../../api/duty-types";
 import { useEventMark, useHasRole, useSession } from "../../state/cluster";
 import { useLoaded } from "../../state/loading";
 import { linkTo } from "../../state/route";
@@ -9,7 +10,7 @@ import { openDialog } from "../../ui/Dialog";
 import { Card, ErrorNotice, NeedsAdministrator, Time, useFirst, WhenLoaded } from "../../ui/parts";
 import { Findings } from "../Findings";
 import { ChangeDialog, ReportView } from "./ChangeDialog";
-import { fileProblems, type FileSet, type SetReport, useFileSets } from "./sets";
+import { fileProblems, useFileSets } from "./sets";
 
 export function FilesCard({ sets }: { sets: FileSet[] }) {
   const [shown, more] = useFirst(sets, 20);
@@ -36,7 +37,7 @@ function Differences({ status, name }: { status: Status; name: string }) {
   const isManual = useSession()?.method === "password";
   const mark = useEventMark();
   const reloading = isManual ? { when: round } : { when: `${round} ${mark}`, everyMs: 15_000 };
-  const loaded = useLoaded(name, () => askNode<SetReport>("files/diff", { name }), reloading);
+  const loaded = useLoaded(name, () => askNode("files/diff", { name }), reloading);
   const compareAgain = () => setRound((last) => last + 1);
   const buttons = status.nodes.map(({ name: from }) => {
     const title = `Keep the files of ${from}`;
@@ -74,7 +75,7 @@ function Differences({ status, name }: { status: Status; name: string }) {
 }
 
 function Versions({ name, node }: { name: string; node: string }) {
-  const loaded = useLoaded(name, () => askNode<SetReport>("files/log", { name }, node), { when: useEventMark(), everyMs: 15_000 });
+  const loaded = useLoaded(name, () => askNode("files/log", { name }, node), { when: useEventMark(), everyMs: 15_000 });
   const [shown, more] = useFirst(loaded.data?.versions.toReversed() ?? [], 8, 50);
   const isRoot = useHasRole("apply");
   const restore = (label: string, version?: number) =>

@@ -1,8 +1,8 @@
 // Everything about one group.
 import type { Group, Status } from "../../api/cluster-types";
-import type { ConfiguredResource } from "../../api/console-types";
 import { useJson } from "../../state/loading";
 import { linkTo } from "../../state/route";
+import { Boundaries } from "../../ui/Boundary";
 import { count, forPeople } from "../../ui/format";
 import { Card, Notice, Prose, Time, WhenLoaded } from "../../ui/parts";
 import { lookOfGroup, State } from "../../ui/State";
@@ -70,9 +70,9 @@ function Notes({ group }: { group: Group }) {
 }
 
 function Details({ status, group }: { status: Status; group: Group }) {
-  const path = `groups/${encodeURIComponent(group.name)}`;
+  const path = `groups/${encodeURIComponent(group.name)}` as const;
   const when = `${status.revision} ${group.resources.map((resource) => resource.health).join()}`;
-  const configured = useJson<{ resources: ConfiguredResource[] }>(path, { when, everyMs: 2000 });
+  const configured = useJson(path, { when, everyMs: 2000 });
   const files = useFileSets(status).data?.filter((set) => set.group === group.name) ?? [];
   // If the group is down, the cause can be a problem of the whole cluster, such as lost quorum.
   const down = group.wanted === "online" && ["offline", "unknown"].includes(group.state);
@@ -80,7 +80,7 @@ function Details({ status, group }: { status: Status; group: Group }) {
     groupsOf(cause).includes(group.name) ? cause.severity !== "info" : cause.group === null && down && cause.severity === "error",
   );
   return (
-    <>
+    <Boundaries>
       <Heading status={status} group={group} />
       <Notes group={group} />
       <FailoverCard group={group} explained={findings.some(({ code }) => code === group.failover?.code)} />
@@ -99,13 +99,13 @@ function Details({ status, group }: { status: Status; group: Group }) {
       )}
       <DataCard group={group} outdated={status.old_copies ?? []} />
       <SettingsButtons status={status} group={group} />
-      <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
+      <Resources node={status.node} group={group} configured={configured} />
       <WhyCard group={group} />
       <div class="columns">
         <FilesCard sets={files} />
         <TrialsCard trials={group.trials ?? []} />
       </div>
-    </>
+    </Boundaries>
   );
 }
 

@@ -2,9 +2,10 @@
 import type { Group, Resource } from "../../api/cluster-types";
 import type { ConfiguredResource, HealthCheck } from "../../api/console-types";
 import { useHasRole } from "../../state/cluster";
+import type { Loaded } from "../../state/loading";
 import { linkTo } from "../../state/route";
 import { count, duration, someNames } from "../../ui/format";
-import { Card, Prose, Time, useFirst } from "../../ui/parts";
+import { Card, Prose, StaleNote, Time, useFirst } from "../../ui/parts";
 import { lookOf, lookOfResource, State } from "../../ui/State";
 import { ResourceButtons } from "../actions/buttons";
 import { LogButton } from "../steps/LogDialog";
@@ -105,17 +106,24 @@ function ResourceRow({ resource, configured, remoteOwner }: RowProps & { configu
   );
 }
 
-export function Resources({ node, group, configured }: { node: string; group: Group; configured: ConfiguredResource[] }) {
+interface Props {
+  node: string;
+  group: Group;
+  configured: Loaded<{ resources: ConfiguredResource[] }>;
+}
+
+export function Resources({ node, group, configured }: Props) {
   const [shown, more] = useFirst(group.resources, 50);
   return (
     <Card title="Resources">
+      <StaleNote loaded={configured} />
       <ul class="rows">
         {shown.map((resource) => (
           <ResourceRow
             key={resource.name}
             remoteOwner={group.owner === node ? null : group.owner}
             resource={resource}
-            configured={configured.find(({ name }) => name === resource.name)}
+            configured={configured.data?.resources.find(({ name }) => name === resource.name)}
           />
         ))}
       </ul>

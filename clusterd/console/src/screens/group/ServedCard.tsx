@@ -3,23 +3,11 @@ import type { ComponentChildren } from "preact";
 import { askNode } from "../../api/client";
 import type { Group, Resource } from "../../api/cluster-types";
 import type { ConfiguredResource } from "../../api/console-types";
+import type { Queue } from "../../api/duty-types";
 import { useLoaded } from "../../state/loading";
 import { bytes, count } from "../../ui/format";
-import { Card } from "../../ui/parts";
+import { Card, ErrorNotice, StaleNote } from "../../ui/parts";
 import { type Look, lookOfResource, State } from "../../ui/State";
-
-interface Queue {
-  name: string;
-  prints: boolean;
-  accepts: boolean;
-  reason: string;
-  jobs: number;
-}
-
-interface Served {
-  queues?: Queue[];
-  disks?: { resource: string; free_bytes: number; total_bytes: number }[];
-}
 
 interface Item {
   name: string;
@@ -52,11 +40,11 @@ function Items({ title, items }: { title: string; items: Item[] }) {
 }
 
 function Lists({ group, configured }: { group: Group; configured: ConfiguredResource[] }) {
-  const load = () =>
-    group.owner ? askNode<Served>("console/served", { resource: group.name }, group.owner) : Promise.resolve<Served>({});
+  const load = async () => (group.owner ? askNode("console/served", { resource: group.name }, group.owner) : null);
   const when = group.resources.map(({ state, message }) => state + message).join();
   const loaded = useLoaded(`${group.name} ${group.owner}`, load, { when, everyMs: 5000 });
-  const { queues = [], disks = [] } = (!loaded.error && loaded.data) || {};
+  const queues = loaded.data?.queues ?? [];
+  const disks = loaded.data?.disks ?? [];
   const attributesOf = ({ name }: Resource) => configured.find((each) => each.name === name)?.attributes ?? {};
   const items = (type: string, attribute: string, detail: (resource: Resource) => string) =>
     group.resources
@@ -68,14 +56,21 @@ function Lists({ group, configured }: { group: Group; configured: ConfiguredReso
   };
   const unseen = items("print-queue", "queue", () => "").filter(({ name }) => !queues.some((each) => each.name === name));
   return (
-    <div class="served">
-      <Items
-        title="Shares"
-        items={items("file-share", "share", (each) => `${attributesOf(each).protocol?.toUpperCase()}, ${attributesOf(each).path}`)}
-      />
-      <Items title="Print queues" items={[...queues.map(itemOfQueue), ...unseen]} />
-      <Items title="Disks" items={items("filesystem", "mount", room)} />
-    </div>
+    <>
+      {loaded.data ? <StaleNote loaded={loaded} /> : <ErrorNotice error={loaded.error} />}
+      <div class="served">
+        <Items
+          title="Shares"
+          items={items(
+            "file-share",
+            "share",
+            (each) => `${attributesOf(each).protocol?.toUpperCase()}, ${attributesOf(each).path}`,
+          )}
+        />
+        <Items title="Print queues" items={[...queues.map(itemOfQueue), ...unseen]} />
+        <Items title="Disks" items={items("filesystem", "mount", room)} />
+      </div>
+    </>
   );
 }
 

@@ -42,7 +42,7 @@ function Answer({ why: { chain, since, change, failover: move } }: { why: Why })
 
 export function WhyCard({ group }: { group: Group }) {
   const when = `${useEventMark()} ${group.state}`;
-  const why = useJson<Why>(`why?name=${encodeURIComponent(group.name)}`, { when, everyMs: 10_000 });
+  const why = useJson(`why?name=${encodeURIComponent(group.name)}`, { when, everyMs: 10_000 });
   return (
     <Card title="Why it is in this state" tools={<a href={linkTo("history", "events", group.name)}>All events of {group.name}</a>}>
       {why.data?.answer.map((line, index) => (

@@ -1,12 +1,11 @@
 // Events that open to show their evidence, their explanation and the next step.
 import { useState } from "preact/hooks";
 import type { ClusterEvent } from "../../api/cluster-types";
-import type { Glossary } from "../../api/console-types";
 import { loadOnce, useLoaded } from "../../state/loading";
 import { Prose, Time, useFirst, WhenLoaded } from "../../ui/parts";
 import { SEVERITY_TONES, State } from "../../ui/State";
 
-const loadGlossary = loadOnce<Glossary>("glossary");
+const loadGlossary = loadOnce("glossary");
 
 function Fact({ name, text }: { name: string; text: string | null | undefined }) {
   return text ? (

@@ -78,7 +78,7 @@ function Comparison({ all, selected }: { all: Failover[]; selected: Failover }) 
 
 export function Failovers({ id }: { id: string | undefined }) {
   // The client's downtime is added to a record a moment after the last event.
-  const loaded = useJson<{ failovers: Failover[] }>("v1/failovers", { when: useEventMark(), everyMs: 3000 });
+  const loaded = useJson("v1/failovers", { when: useEventMark(), everyMs: 3000 });
   const detail = useRef<HTMLDivElement>(null);
   useEffect(() => {
     detail.current?.scrollIntoView({ block: "nearest" });

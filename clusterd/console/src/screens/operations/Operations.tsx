@@ -1,18 +1,19 @@
 // The daemon's updates, drills and restarts, wherever they were started.
 import { askNode } from "../../api/client";
+import type { LongOperation } from "../../api/duty-types";
 import { useEventMark } from "../../state/cluster";
 import { type Loaded, useLoaded } from "../../state/loading";
 import { capitalised, clock, duration, forPeople } from "../../ui/format";
 import { Card, Output, Prose, Time, useFirst, WhenLoaded } from "../../ui/parts";
 import { lookOf, State } from "../../ui/State";
-import { type LongOperation, Steps } from "./Steps";
+import { Steps } from "./Steps";
 import { UpdateButton } from "./UpdateDialog";
 
 const isOpen = ({ state }: LongOperation) => state === "running" || state === "stopped";
 
 /** The newest comes first. */
 function useOperations(): Loaded<LongOperation[]> {
-  const load = async () => (await askNode<{ operations: LongOperation[] }>("operations/list")).operations.toReversed();
+  const load = async () => (await askNode("operations/list")).operations.toReversed();
   return useLoaded("operations", load, { when: useEventMark(), everyMs: 3000 });
 }
 

@@ -1,22 +1,7 @@
 // A long operation of the daemon (wire/operation.hpp), and its steps.
+import type { LongOperation } from "../../api/duty-types";
 import type { Tone } from "../../ui/Icon";
 import { State } from "../../ui/State";
-
-export interface LongOperation {
-  id: string;
-  kind: string;
-  order: { target: string; user: string; reason: string };
-  state: string;
-  started_ms: number;
-  steps: { text: string }[];
-  notes: string[];
-  step: number;
-  waiting: string;
-  progress: { time_ms: number; text: string }[];
-  message: string;
-  next: string;
-  moves: { group: string; from: string; to: string; client_ms: number }[];
-}
 
 const TONES = { "not begun": "off", "in progress": "busy", done: "good", stopped: "bad", ended: "info" } satisfies Record<
   string,

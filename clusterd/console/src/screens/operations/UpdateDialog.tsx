@@ -6,7 +6,7 @@ import { useLoaded, useSubmission } from "../../state/loading";
 import { linkTo } from "../../state/route";
 import { closeDialog, Dialog, DialogButtons, openDialog } from "../../ui/Dialog";
 import { Choice, Form, NeedsAdministrator, Prose, ReasonField, WhenLoaded } from "../../ui/parts";
-import { type LongOperation, Steps } from "./Steps";
+import { Steps } from "./Steps";
 
 const WORDING = {
   update: [
@@ -27,7 +27,7 @@ type Verb = keyof typeof WORDING;
 function UpdateDialog({ verb }: { verb: Verb }) {
   const [reboot, setReboot] = useState("auto");
   const [reason, setReason] = useState("");
-  const plan = useLoaded(reboot, async () => (verb === "update" ? askNode<LongOperation>("operations/plan", { reboot }) : null));
+  const plan = useLoaded(reboot, async () => (verb === "update" ? askNode("operations/plan", { reboot }) : null));
   const { busy, error, submit } = useSubmission();
   const session = useSession();
   const [label, effect] = WORDING[verb];

@@ -1,5 +1,4 @@
 // One line about the newest failover or move.
-import type { Failover } from "../../api/cluster-types";
 import { useEventMark } from "../../state/cluster";
 import { useJson } from "../../state/loading";
 import { linkTo } from "../../state/route";
@@ -9,7 +8,7 @@ import { State } from "../../ui/State";
 import { totalMs } from "../history/timelines";
 
 export function LastFailover() {
-  const last = useJson<{ failovers: Failover[] }>("v1/failovers", { when: useEventMark(), everyMs: 10_000 }).data?.failovers.at(-1);
+  const last = useJson("v1/failovers", { when: useEventMark(), everyMs: 10_000 }).data?.failovers.at(-1);
   return last ? (
     <Card title="Last failover or move" tools={<a href={linkTo("history", "failovers", last.id)}>Timeline</a>}>
       <div class="spread">

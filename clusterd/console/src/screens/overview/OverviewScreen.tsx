@@ -2,6 +2,7 @@
 import type { Status } from "../../api/cluster-types";
 import { useIsLive } from "../../state/cluster";
 import { linkTo } from "../../state/route";
+import { Boundaries } from "../../ui/Boundary";
 import { capitalised, count, forPeople } from "../../ui/format";
 import { Icon, type Tone } from "../../ui/Icon";
 import { SEVERITY_TONES } from "../../ui/State";
@@ -69,12 +70,12 @@ function Verdict({ status }: { status: Status }) {
 
 export function OverviewScreen({ status }: { status: Status }) {
   return (
-    <>
+    <Boundaries>
       <Verdict status={status} />
       {status.diagnosis?.findings.some(({ code }) => ["updating", "update-stopped"].includes(code)) && <CurrentUpdate />}
       <Diagram status={status} />
       <GroupLists status={status} />
       <LastFailover />
-    </>
+    </Boundaries>
   );
 }

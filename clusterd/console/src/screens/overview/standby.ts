@@ -6,7 +6,7 @@ import { type Look, lookOf } from "../../ui/State";
 
 export function useReadiness(status: Status): (node: ClusterNode) => Readiness | undefined {
   const mark = `${useEventMark()} ${status.diagnosis?.findings.length ?? 0}`;
-  const readiness = useJson<Record<"own" | "peer", Readiness | null>>("v1/readiness", { when: mark, everyMs: 3000 }).data;
+  const readiness = useJson("v1/readiness", { when: mark, everyMs: 3000 }).data;
   return (node: ClusterNode) => (node.name === status.node ? readiness?.own : readiness?.peer) ?? undefined;
 }
 

@@ -1,7 +1,7 @@
 // Runs one of the commands that the server offers. The warnings, the checks and the typed confirmation are clusterctl's own.
 import { useState } from "preact/hooks";
-import { slowJson } from "../../api/client";
-import type { OfferedCommand } from "../../api/console-types";
+import { post, SLOW_TIMEOUT_MS } from "../../api/client";
+import type { OfferedCommand, Preview } from "../../api/console-types";
 import { offeredCommands, startOperation, useHasRole, useIsLive } from "../../state/cluster";
 import { useLoaded, useSubmission } from "../../state/loading";
 import { useStore } from "../../state/store";
@@ -14,11 +14,6 @@ import { offerFor } from "./advice";
 interface Props {
   command: string;
   offer: OfferedCommand;
-}
-
-interface Preview {
-  ok: boolean;
-  output: string;
 }
 
 /** Joins the lines that were broken for a terminal in the middle of a sentence. */
@@ -88,7 +83,7 @@ function Confirmation({ command, offer, preview: { ok, output } }: Props & { pre
 }
 
 function CommandDialog({ command, offer }: Props) {
-  const loaded = useLoaded(command, () => slowJson<Preview>("forecast", { action: "command", target: command }));
+  const loaded = useLoaded(command, () => post("forecast?command", { action: "command", target: command }, SLOW_TIMEOUT_MS));
   return (
     <Dialog title={offer.label} wide={offer.preview !== "prompt"} onClose={closeDialog}>
       <p class="muted small">

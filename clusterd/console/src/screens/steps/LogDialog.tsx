@@ -17,7 +17,7 @@ interface Props {
 const JOURNAL_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\+00:?00/gm;
 
 function Excerpts({ resource, node }: { resource: string | undefined; node: string }) {
-  const loaded = useLoaded(node, () => askNode<{ logs: { source: string; text: string }[] }>("console/log", { resource }, node));
+  const loaded = useLoaded(node, () => askNode("console/log", { resource }, node));
   return (
     <WhenLoaded loaded={loaded}>
       {({ logs }) =>

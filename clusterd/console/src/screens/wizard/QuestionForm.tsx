@@ -1,6 +1,6 @@
 // Answers a question of a running procedure.
 import { useState } from "preact/hooks";
-import { json } from "../../api/client";
+import { post } from "../../api/client";
 import type { Operation, Question } from "../../api/console-types";
 import { useIsLive, useSession } from "../../state/cluster";
 import { useSubmission } from "../../state/loading";
@@ -19,7 +19,7 @@ export function useAnswering({ id, user, question }: Operation): Answering {
   return {
     disabled: !useIsLive() || busy || !isOwn || !question,
     error,
-    answer: (given) => submit(() => json(`operations/${id}`, { question: question?.number, answer: given })),
+    answer: (given) => submit(() => post(`operations/${id}`, { question: question?.number, answer: given })),
   };
 }
 

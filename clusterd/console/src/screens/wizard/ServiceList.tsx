@@ -63,7 +63,7 @@ function Lists({ node, onlyDatabases, all, ...choice }: Props & { all: RunningSe
 }
 
 export function ServiceList(props: Props) {
-  const loaded = useLoaded("services", () => askNode<{ services: RunningService[] }>("console/services"), { everyMs: 15_000 });
+  const loaded = useLoaded("services", () => askNode("console/services"), { everyMs: 15_000 });
   return (
     <fieldset class="options">
       <legend>
