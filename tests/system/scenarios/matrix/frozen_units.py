@@ -49,7 +49,7 @@ def restarts_and_reloads_fail(site, owner):
     with frozen(site, owner) as since:
         for command in ("restart notes-sender", "reload notes-sender", "try-reload-or-restart notes", "restart notes-sender",
                         "restart notes-job.timer", "restart postgresql", "reload postgresql", "stop postgresql",
-                        "restart postgresql@*-main", "stop postgresql@*-main"):
+                        "restart postgresql@*.service", "stop postgresql@*.service"):
             await_watchers(owner)
             assert owner.systemctl(*command.split(), check=False, timeout=25).returncode != 0, command
         assert owner.run(["sh", "-c", "echo line >/root/log; logrotate --force /root/rotation"], check=False).returncode != 0
