@@ -17,7 +17,8 @@ WORKER = f"""#!/bin/busybox sh
 began=$(/bin/busybox date +%s) left=${{2:-1000000}}
 while [ $((left -= 1)) -ge 0 ]; do echo "$(/bin/busybox date +%s) $began" >>{LOG}/$1; /bin/busybox sleep 1; done
 """
-# The unit has a session on another machine. The cron job hides its environment from its child, as sudo does.
+# The unit has a session on another machine. The cron job does nothing before it is protected, and hides its environment from
+# its child, as sudo does.
 FILES = {
     "/etc/systemd/system/notes-sender.service": f"""[Service]
 ExecStart=/bin/bash -c 'exec 3<>/dev/tcp/{CLIENT}/{LOCK_PORT}; exec /opt/notes/work unit'
@@ -31,7 +32,7 @@ WantedBy=multi-user.target
     "/etc/systemd/system/notes-job.service": "[Service]\nType=oneshot\nUser=notes\nExecStart=/opt/notes/work timer 4\n",
     "/etc/systemd/system/notes-job.timer":
         "[Timer]\nOnActiveSec=1\nOnCalendar=*:*:0/6\nAccuracySec=1ms\n[Install]\nWantedBy=timers.target\n",
-    "/etc/cron.d/notes": "* * * * * notes env -i /opt/notes/work cron 70; true\n",
+    "/etc/cron.d/notes": "* * * * * notes test $CLUSTERD_CRON && env -i /opt/notes/work cron 70; true\n",
 }
 CONTAINERS = "".join(f'<container name="in-{engine}" engine="{engine}" image="localhost/work:1" stop-timeout="1s" '
                      f'options="--network {network} --volume {LOG}:{LOG}" command="/work {engine}"/>'
