@@ -1,5 +1,6 @@
 """A planned move or a restart does not stop a working service that could not start again, and reports what really happened."""
 import json
+import pathlib
 
 import config
 from helper import Helper
@@ -125,6 +126,19 @@ def server_never_passes_its_check(run):
     write(run.beta, "unhealthy", "")
     expect_result(run, run.alpha, "move web", 1, "waiting until web-server passes", "did not stay up")
     run.settled("alpha")
+
+
+@scenario(fresh=True, **config.PATIENT)
+def move_claims_no_check_that_it_has_not_seen(run):
+    """The wait for a check that never passes ends early, because the group is put into maintenance."""
+    run.start_both()
+    write(run.beta, "unhealthy", "")
+    run.alpha.background(f"{run.lab.program('clusterctl')} move web", "move.log")
+    screen = pathlib.Path(run.alpha.directory, "move.log")
+    wait_for("the wait for the check", lambda: "waiting until web-server passes" in screen.read_text(), limit=60, every=0.1)
+    run.alpha.ctl("maintenance", "on", "web", check=True)
+    wait_for("the result", lambda: "after its start" in screen.read_text(), limit=60, every=0.1)
+    run.expect("its health was not confirmed" in screen.read_text(), f"the move printed: {screen.read_text()}")
 
 
 @finishing_scenario

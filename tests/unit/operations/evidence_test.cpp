@@ -17,7 +17,7 @@ protected:
         spec.groups[0].resources[0].health.resize(checks);
         return {view(0), "alpha", {"app"}};
     }
-    Proof::Verdict after(int seconds, Proof const& proof) {
+    Proof::Verdict after(int seconds, Proof& proof) {
         now.mono = now.mono + std::chrono::seconds(seconds);
         return proof.judge(view(0));
     }
@@ -62,22 +62,59 @@ TEST_F(Precautions, ADefiniteFailureStopsAnUpdateBeforeTheDrainUnlessItIsForced)
 }
 
 TEST_F(Precautions, ARestartBetweenTwoLooksFailsTheProof) {
-    Proof const proof = begin_proof(0);
+    Proof proof = begin_proof(0);
     EXPECT_FALSE(after(2, proof).is_final);
     ++app().since_wall_ms;
     EXPECT_TRUE(after(1, proof).failure);
 }
 
 TEST_F(Precautions, TheProofWaitsForTheHealthChecks) {
-    Proof const proof = begin_proof(1);
+    Proof proof = begin_proof(1);
     app().health = Health::degraded;
     EXPECT_FALSE(after(30, proof).is_final);
     app().health = Health::ok;
     EXPECT_TRUE(after(0, proof).is_final && !after(0, proof).failure);
 }
 
+TEST_F(Precautions, ADegradedServerThatWorksEndsTheProofButIsNotCalledHealthy) {
+    Proof proof = begin_proof(1);
+    app().health = Health::degraded;
+    EXPECT_FALSE(after(20, proof).is_final);
+    proof.accept_degraded("app", now.mono);
+    EXPECT_FALSE(after(0, proof).is_final);
+    Proof::Verdict const verdict = after(1, proof);
+    EXPECT_TRUE(verdict.is_final && !verdict.failure);
+    EXPECT_EQ(remark_on_slow_checks(verdict, std::chrono::seconds(20)), ". 20 s after its start, its health was not confirmed");
+    app().health = Health::ok;
+    EXPECT_THAT(remark_on_slow_checks(after(0, proof), std::chrono::seconds(20)), ::testing::HasSubstr("passed only 20 s"));
+}
+
+TEST_F(Precautions, AFailingCheckIsNeverAcceptedAndFailsTheProofIfItLasts) {
+    Proof proof = begin_proof(1);
+    proof.accept_degraded("app", now.mono);
+    app().health = Health::failed;
+    EXPECT_FALSE(after(20, proof).is_final);
+    EXPECT_FALSE(after(29, proof).failure);
+    app().health = Health::ok;
+    EXPECT_TRUE(after(0, proof).is_final);
+    app().health = Health::failed;
+    EXPECT_FALSE(after(5, proof).failure);
+    EXPECT_THAT(text_of(after(30, proof).failure), ::testing::HasSubstr("has been failing for 30 s"));
+}
+
+TEST_F(Precautions, NeitherAnUnknownResultNorAGroupThatLeftConfirmsTheChecks) {
+    Proof proof = begin_proof(1);
+    app().health = Health::unknown;
+    EXPECT_TRUE(after(20, proof).is_final);
+    EXPECT_EQ(after(0, proof).unconfirmed, 1U);
+    app().health = Health::degraded;
+    web().draining_to = NodeIndex::b;
+    EXPECT_TRUE(after(0, proof).is_final);
+    EXPECT_EQ(after(0, proof).unconfirmed, 1U);
+}
+
 TEST_F(Precautions, AFailoverFailsTheProofButAnotherMoveDoesNot) {
-    Proof const proof = begin_proof(0);
+    Proof proof = begin_proof(0);
     web().draining_to = NodeIndex::b;
     EXPECT_FALSE(after(1, proof).failure);
     ++web().failovers_in_window;

@@ -57,6 +57,18 @@ TEST_F(FailedStartLedger, ACheckThatNeverPassedMustPass) {
     EXPECT_FALSE(remembers());
 }
 
+TEST_F(FailedStartLedger, AStartIsUnprovenUntilItsCheckPassesEvenAfterItHasFailed) {
+    web().health.emplace_back();
+    start(ResourceState::online);
+    check(Health::failed);
+    count_failure();
+    EXPECT_TRUE(ledger.is_unproven("web"));
+    start(ResourceState::online);
+    check(Health::degraded);
+    ledger.review(now, spec);
+    EXPECT_FALSE(ledger.is_unproven("web"));
+}
+
 TEST_F(FailedStartLedger, ARepairWithoutAnotherStartCounts) {
     web().health.emplace_back();
     start(ResourceState::online);

@@ -199,9 +199,7 @@ private:
         bool const was_slow = checked.unhealthy_for >= notable_health_wait;
         if (checked.answers) checked.answers->amend(checked.success, was_slow ? checked.unhealthy_for : Duration{});
         std::string remarks = remarks_on_connections(view, checked.arrival.groups, checked.earlier_moves) + checked.stop_warnings;
-        if (was_slow)
-            remarks.insert(
-                0, fmt::format(". Its health checks passed only {} s after its start", to_ms(checked.unhealthy_for) / 1000));
+        if (was_slow) remarks.insert(0, remark_on_slow_checks(verdict, checked.unhealthy_for));
         if (!remarks.empty() && checked.success.message.ends_with('.')) checked.success.message.pop_back();
         checked.success.message += remarks;
         return checked.success;
@@ -213,14 +211,14 @@ private:
                          reasons::awaiting_usual_answer(checked.command.target, checked.arrival.node));
     }
 
-    // Version 0.3.0 cannot tell.
     void ask_whether_it_works(CheckedCommand& checked, std::string const& resource) {
         if (std::exchange(checked.is_asking, true)) return;
         auto const take = [this, id = checked.command.id, resource](Result<std::string> const& answer) {
             auto const found = open_.find(id);
             if (found == open_.end()) return;
             found->second.is_asking = false;
-            if (!answer || !parse_start_check<PassedStart>(*answer)) found->second.proof->accept_health(resource);
+            if (answer && !parse_start_check<PassedStart>(*answer))
+                found->second.proof->accept_degraded(resource, context_.loop.now().mono);
         };
         post_.ask(find_node(context_.node.spec(), checked.arrival.node).value_or(context_.self),
                   {"starts", "unproven", start_check_json(PassedStart{resource})}, std::chrono::seconds(10), take);

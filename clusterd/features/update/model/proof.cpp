@@ -15,6 +15,8 @@ namespace {
 constexpr Duration proof_with_checks = std::chrono::seconds(1), proof_without_checks = std::chrono::seconds(3);
 // A check that cannot be run may never give a result.
 constexpr Duration longest_wait_for_result = std::chrono::seconds(10);
+// The cluster may tolerate a failing check, or leave the resource running.
+constexpr Duration longest_failure = std::chrono::seconds(30);
 
 // The resource's own message has gone with the group, but the record of the move may have it.
 std::string cause_of_failover(View const& view, GroupStatus const& group, std::string const& node) {
@@ -54,8 +56,14 @@ Proof::Proof(View const& view, std::string node, std::set<std::string> const& re
         }
 }
 
-Proof::Verdict Proof::judge(View const& view) const {
+void Proof::accept_degraded(std::string const& resource, Instant now) {
+    Instant& since = started_.at(resource).works_since;
+    since = std::min(since, now);
+}
+
+Proof::Verdict Proof::judge(View const& view) {
     Verdict verdict;
+    for (auto const& [name, started] : started_) verdict.unconfirmed += started.has_checks ? 1 : 0;
     for (GroupStatus const& group : view.status.groups) {
         if (failovers_.contains(group.name) && group.wanted_online && group.maintenance_until == 0)
             judge_group(view, group, verdict);
@@ -64,7 +72,7 @@ Proof::Verdict Proof::judge(View const& view) const {
     return verdict;
 }
 
-void Proof::judge_group(View const& view, GroupStatus const& group, Verdict& verdict) const {
+void Proof::judge_group(View const& view, GroupStatus const& group, Verdict& verdict) {
     bool const has_left = group.draining_to || group.owner != find_node(view.spec, node_);
     bool const is_lost = node_ == view.peer().name && peer_is_lost(view);
     if (is_lost || (has_left && group.failovers_in_window > failovers_.at(group.name)))
@@ -74,7 +82,7 @@ void Proof::judge_group(View const& view, GroupStatus const& group, Verdict& ver
     judge_resources(view, group, verdict);
 }
 
-void Proof::judge_resources(View const& view, GroupStatus const& group, Verdict& verdict) const {
+void Proof::judge_resources(View const& view, GroupStatus const& group, Verdict& verdict) {
     Duration const elapsed = view.now.mono - began_;
     for (ResourceStatus const& resource : group.resources) {
         auto const started = started_.find(resource.name);
@@ -88,13 +96,35 @@ void Proof::judge_resources(View const& view, GroupStatus const& group, Verdict&
                     reasons::service_did_not_stay_up(resource.name, node_, cause.empty() ? "it was stopped" : cause, group.name);
         } else if (!started->second.has_checks) {
             verdict.is_final = verdict.is_final && elapsed >= proof_without_checks;
-        } else if (report.health == Health::degraded || report.health == Health::failed) {
-            verdict.is_final = false;
-            verdict.unhealthy = resource.name;
-        } else if (elapsed < (report.health == Health::ok ? proof_with_checks : longest_wait_for_result)) {
-            verdict.is_final = false;
+        } else {
+            judge_health(view.now.mono, group, resource, verdict);
         }
     }
+}
+
+void Proof::judge_health(Instant now, GroupStatus const& group, ResourceStatus const& resource, Verdict& verdict) {
+    Started& started = started_.at(resource.name);
+    Health const health = resource.report.health;
+    started.fails_since = health == Health::failed ? std::min(started.fails_since, now) : forever;
+    if (health == Health::ok) --verdict.unconfirmed;
+    if (health == Health::failed && now - started.fails_since >= longest_failure) {
+        std::string const cause = fmt::format("its health check has been failing for {} s", to_ms(longest_failure) / 1000);
+        verdict.failure = reasons::service_did_not_stay_up(resource.name, node_, cause, group.name);
+    } else if (health == Health::degraded && started.works_since != forever) {
+        // The node's answer can arrive before the status that shows a failure.
+        verdict.is_final = verdict.is_final && now - started.works_since >= proof_with_checks;
+    } else if (health == Health::degraded || health == Health::failed) {
+        verdict.is_final = false;
+        verdict.unhealthy = resource.name;
+    } else if (now - began_ < (health == Health::ok ? proof_with_checks : longest_wait_for_result)) {
+        verdict.is_final = false;
+    }
+}
+
+std::string remark_on_slow_checks(Proof::Verdict const& verdict, Duration unhealthy_for) {
+    auto const seconds = to_ms(unhealthy_for) / 1000;
+    return verdict.unconfirmed == 0 ? fmt::format(". Its health checks passed only {} s after its start", seconds)
+                                    : fmt::format(". {} s after its start, its health was not confirmed", seconds);
 }
 
 std::string resets_in_words(std::int64_t connections) {

@@ -28,8 +28,8 @@ public:
 
     FailedStarts const& failed() const { return failed_; }
     bool take_change() { return std::exchange(changed_, false); }
-    // It was started, and has not yet passed all its health checks.
-    bool is_unproven(std::string const& resource) const { return attempts_.contains(resource); }
+    // It was started, and has not yet passed all its health checks. That remains so if the start fails.
+    bool is_unproven(std::string const& resource) const { return attempts_.contains(resource) || failure_of(resource) != nullptr; }
 
 private:
     struct Attempt {
