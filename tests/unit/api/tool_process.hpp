@@ -9,6 +9,7 @@
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <cerrno>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -66,13 +67,11 @@ public:
     Process& operator=(Process const&) = delete;
 
     void signal(int number) const { kill(pid_, number); }
-    // False: `text` wasn't on stdout within 30 s.
+    // False: the program closed its output without `text`. Only CTest's timeout ends the wait for a program that hangs.
     bool says(std::string_view text) {
-        auto const deadline = std::chrono::steady_clock::now() + 30s;
-        while (ran_.out.find(text) == std::string::npos) {
-            if (std::chrono::steady_clock::now() >= deadline || !collect()) return ran_.out.find(text) != std::string::npos;
+        while (!ran_.out.contains(text) && collect()) {
         }
-        return true;
+        return ran_.out.contains(text);
     }
     std::string const& so_far() const { return ran_.out; }
     Ran end() {
@@ -89,7 +88,7 @@ private:
     bool collect() {
         pollfd fds[2] = {{out_open_ ? out_ : -1, POLLIN, 0}, {err_open_ ? err_ : -1, POLLIN, 0}};
         if (!out_open_ && !err_open_) return false;
-        if (poll(fds, 2, 30'000) <= 0) return false;
+        if (poll(fds, 2, -1) < 0) return errno == EINTR;
         auto const take = [](pollfd const& p, std::string& to, bool& open) {
             if (p.revents == 0) return;
             char buffer[4096];

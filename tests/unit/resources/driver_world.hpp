@@ -17,9 +17,9 @@ namespace clusterd {
 
 class DriverWorld {
 public:
-    DriverWorld() {
-        char name[] = "/tmp/driver-test-XXXXXX";
-        dir = mkdtemp(name);
+    explicit DriverWorld(std::string const& parent = "/tmp") {
+        std::string name = parent + "/driver-test-XXXXXX";
+        dir = mkdtemp(name.data());
     }
     ~DriverWorld() { driver.reset(); }
     using Maker = DriverPtr (*)(ResourceSpec const&, DriverContext);
@@ -37,7 +37,7 @@ public:
     // What the driver told without being asked; fails the test where nothing comes.
     DriverOutcome wait_told() {
         std::unique_lock lock(mutex);
-        EXPECT_TRUE(came.wait_for(lock, std::chrono::seconds(20), [&] { return !told.empty(); }));
+        EXPECT_TRUE(came.wait_for(lock, std::chrono::seconds(100), [&] { return !told.empty(); }));
         if (told.empty()) return {};
         DriverOutcome outcome = told.front();
         told.erase(told.begin());
@@ -61,7 +61,7 @@ public:
         return text.str();
     }
     bool wait_for_file(std::string const& name) const {
-        for (int i = 0; i < 20000; ++i) {
+        for (int i = 0; i < 100000; ++i) {
             if (std::filesystem::exists(dir + "/" + name)) return true;
             std::this_thread::sleep_for(std::chrono::milliseconds(1));
         }

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 
 namespace clusterd {
@@ -25,7 +26,7 @@ public:
         ending_ = true;
         reaper_.join();
         std::lock_guard lock(mutex_);
-        for (auto const& [pid, process] : all_) ::kill(-pid, SIGKILL);
+        for (auto const& [pid, process] : all_) signal_group(pid, SIGKILL);
         for (auto const& [pid, process] : all_)
             if (process.running) waitpid(pid, nullptr, 0);
     }
@@ -50,6 +51,7 @@ public:
             waitpid(pid, nullptr, 0);
             return Error{text};
         }
+        groups_.insert(pid);
         all_[pid] = {request.resource, request.role, pid, true, 0};
         return pid;
     }
@@ -70,7 +72,7 @@ public:
             {
                 std::lock_guard lock(mutex_);
                 for (auto const& [pid, process] : all_)
-                    if (process.resource == resource) ::kill(-pid, SIGKILL);
+                    if (process.resource == resource) signal_group(pid, SIGKILL);
             }
             if (*count(resource) == 0) {
                 std::lock_guard lock(mutex_);
@@ -94,7 +96,7 @@ public:
         std::lock_guard lock(mutex_);
         int n = 0;
         for (auto const& [pid, process] : all_)
-            if (process.resource == resource && (process.running || ::kill(-pid, 0) == 0)) ++n;
+            if (process.resource == resource && (process.running || signal_group(pid, 0))) ++n;
         return n;
     }
     pid_t main_pid(std::string const& resource) {
@@ -105,6 +107,9 @@ public:
     }
 
 private:
+    // The number of a group that has ended may go to a process of a parallel test.
+    bool signal_group(pid_t pid, int number) const { return groups_.contains(pid) && ::kill(-pid, number) == 0; }
+
     [[noreturn]] static void run(SpawnRequest const& request, int error) {
         setsid();
         if (request.output_fd >= 0) {
@@ -137,6 +142,7 @@ private:
                     events.push_back(
                         {.kind = GuardEvent::Kind::exited, .process = process, .host = {}, .proven = true, .message = {}});
                 }
+                std::erase_if(groups_, [](pid_t pid) { return ::kill(-pid, 0) != 0; });
             }
             for (auto const& event : events) hub.dispatch(event);
             std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -145,6 +151,7 @@ private:
 
     std::mutex mutex_;
     std::map<pid_t, ProcessInfo> all_;
+    std::set<pid_t> groups_;  // Those that still have a member.
     std::atomic<bool> ending_{false};
     std::thread reaper_;
 };

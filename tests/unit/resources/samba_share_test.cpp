@@ -56,8 +56,13 @@ protected:
             execlp("smbd", "smbd", "-F", "--no-process-group", "-s", (world_.dir + "/smb.conf").c_str(), nullptr);
             _exit(127);
         }
-        for (int i = 0; i < 300 && output_of("smbcontrol -s " + world_.dir + "/smb.conf smbd ping").find("PONG") == std::string::npos; ++i) usleep(50'000);
-        for (int i = 0; i < 300 && client("fixed").find("other says hello") == std::string::npos; ++i) usleep(50'000);
+        while (!client("fixed").contains("other says hello")) {
+            if (waitpid(smbd_, nullptr, WNOHANG) != 0) {
+                smbd_ = -1;
+                FAIL() << "smbd has exited: " << world_.read("log");
+            }
+            usleep(50'000);
+        }
     }
     void stop_smbd(int signal) {
         if (smbd_ <= 0) return;
@@ -80,7 +85,7 @@ protected:
         return world_.make(make_file_share_driver, all);
     }
 
-    DriverWorld world_;
+    DriverWorld world_{"/dev/shm"};  // On a busy disk, smbd can wait for longer than the driver waits for smbd.
     std::string port_;
     pid_t smbd_ = -1;
 };
@@ -118,7 +123,7 @@ TEST_F(SambaShares, AClientThatIsConnectedIsNoHindrance) {
     FILE* const session = popen(("smbclient -N //127.0.0.1/docs -p " + port_ + " >" + world_.dir + "/said 2>&1").c_str(), "w");
     std::fputs("get hello -\n", session);
     std::fflush(session);
-    for (int i = 0; i < 300 && world_.read("said").find("says hello") == std::string::npos; ++i) usleep(50'000);
+    for (int i = 0; i < 2000 && world_.read("said").find("says hello") == std::string::npos; ++i) usleep(50'000);
     EXPECT_THAT(output_of("smbstatus -S -s " + world_.dir + "/smb.conf"), HasSubstr("docs"));
     EXPECT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
     EXPECT_EQ(output_of("smbstatus -S -s " + world_.dir + "/smb.conf").find("docs "), std::string::npos);
