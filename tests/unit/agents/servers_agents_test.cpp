@@ -40,7 +40,10 @@ public:
         kill(pid_, SIGKILL);
         waitpid(pid_, nullptr, 0);
     }
-    void freeze() const { kill(pid_, SIGSTOP); }
+    void freeze() const {
+        kill(pid_, SIGSTOP);
+        waitpid(pid_, nullptr, WUNTRACED);  // Its other threads answer until one has taken the signal.
+    }
     void thaw() const { kill(pid_, SIGCONT); }
 
 private:

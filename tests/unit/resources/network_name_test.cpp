@@ -171,6 +171,7 @@ TEST_F(NetworkNames, AServerThatIsDownHindersNoStop) {
     Driver& name = make({{"check-every", "100ms"}});
     ASSERT_TRUE(starts(name));
     kill(named_, SIGSTOP);
+    ASSERT_EQ(waitpid(named_, nullptr, WUNTRACED), named_);  // Its other threads answer until one has taken the signal.
     EXPECT_EQ(name.probe(in(2s)).state, ResourceState::online);  // as this node has left it
     DriverOutcome const stopped = name.stop(in(60s));
     kill(named_, SIGCONT);
