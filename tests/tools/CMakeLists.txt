@@ -1,8 +1,8 @@
 # Tests of the layer check, the manual, the source map, the packages' dependencies, the NFS settings,
-# the lab's process list and waits, the stores' checker, the promises, the release script, and tests/run.
+# the lab's process list and waits, the stores' checker, the promises, the release script, the scenarios' scripts, and tests/run.
 # The suite lint-long runs lint_test.py.
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-foreach(name layers manual map package_relations prepare_nfs processes promises publish_release run stores verdicts waiting)
+foreach(name ignored_checks layers manual map package_relations prepare_nfs processes promises publish_release run stores verdicts waiting)
   add_test(NAME tools/${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(tools/${name} PROPERTIES LABELS tools TIMEOUT 300)
 endforeach()

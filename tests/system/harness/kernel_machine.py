@@ -11,6 +11,7 @@ import time
 
 from harness.bare_root import TOOL
 from harness.emulators import Qemu, UserModeLinux, plug_in
+from harness.ignored_checks import refuse_ignored_checks
 from harness.incidents import events_in_journal
 from harness.machine import Machine
 from harness.network import ROUTER
@@ -167,10 +168,12 @@ class KernelMachine(Machine):
                 f'exec {shlex.join([*self._ssh(), *ssh_options])} "LANG=C.UTF-8 exec ${{*@Q}}"', self.name]
 
     def terminal_command(self, arguments):
+        refuse_ignored_checks(arguments)
         return [*self.entrance("-qtt"), *arguments]
 
     def run(self, arguments, **options):
         if self.is_new:
+            refuse_ignored_checks(arguments)
             return run(["unshare", "--net", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc", TOOL, "run",
                         "--bind", f"{self.system.pool}:{REPOSITORY}", self.root, *arguments], **options)
         try:

@@ -13,6 +13,7 @@ import threading
 import uuid
 
 from harness.commands import Commands
+from harness.ignored_checks import refuse_ignored_checks
 from harness.incidents import JOURNAL_QUERY, events_in_journal
 from harness.isolation import cgroup_mounts, remove_cgroups
 from harness.network import BRIDGE, ROUTER, ip
@@ -235,6 +236,7 @@ class Machine(Commands):
     def run(self, arguments, **options):
         if not self.on():
             raise LabError(f"{self.name} is off")
+        refuse_ignored_checks(arguments)
         return run([*self.entrance(), *arguments], **options)
 
     def entrance(self):
@@ -246,6 +248,7 @@ class Machine(Commands):
 
     def terminal_command(self, arguments):
         """The command line that runs a program in it, with the standard input as its terminal."""
+        refuse_ignored_checks(arguments)
         return [*self.entrance(), "setsid", "--ctty", "--wait", *arguments]
 
     def systemctl(self, *arguments, **options):

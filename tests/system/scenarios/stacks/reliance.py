@@ -57,7 +57,7 @@ def test_pulled_in_units(pair, release):
     await_all_well(pair)
 
     announce("The standby runs none of its parts, whoever starts the unit")
-    beta.sh("systemctl start shop; ! test -e /run/migrations; ! systemctl is-active queue")
+    beta.sh("systemctl start shop; test ! -e /run/migrations; ! systemctl is-active queue")
     move(pair, "shop", beta)
     assert beta.sh("wc -l </run/migrations").strip() == "1" and is_active(beta, "queue") and not is_active(alpha, "queue")
     assert is_active(alpha, "tunnel") and is_active(alpha, "monitor")
@@ -131,7 +131,7 @@ def test_alerts_of_the_standby(pair):
     assert "its own mail" not in str(alpha.status()["diagnosis"])
     assert "nothing delivers" in " ".join(beta.clusterctl("remove", "postfix", "--hand-back", "--yes").split())
     for node in pair.both:
-        node.sh("! test -e /usr/sbin/sendmail.distrib; test -z \"$(dpkg-divert --list /usr/sbin/sendmail)\"")
+        node.sh("test ! -e /usr/sbin/sendmail.distrib; test -z \"$(dpkg-divert --list /usr/sbin/sendmail)\"")
 
 
 @pytest.mark.pair(on_alpha=APACHE, available=("dokuwiki", "php-gd"))
@@ -171,7 +171,9 @@ def test_second_site(pair):
     assert beta.sh("systemctl show -P InvocationID apache2") == server
 
     announce("clusterd is removed from the standby")
-    alpha.sh("apt-get -qy purge clusterd; apt-get -qy --reinstall install apache2; ! ls /var/www/html; ! systemctl start apache2")
+    alpha.sh("apt-get -qy purge clusterd; apt-get -qy --reinstall install apache2")
+    alpha.sh("! ls /var/www/html")
+    alpha.sh("! systemctl start apache2")
 
 
 @pytest.mark.pair(stage="installed")
