@@ -17,7 +17,7 @@ install(PROGRAMS clusterd-generator DESTINATION lib/systemd/system-generators)
 install(FILES clusterd-cron@.service clusterd-frozen-stop@.service clusterd-frozen-reload@.service clusterd-watch.service
         DESTINATION lib/systemd/system)
 install(PROGRAMS cron-shell frozen-unit watch-guard DESTINATION libexec/clusterd)
-file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager mail-agent)
+file(GLOB scripts CONFIGURE_DEPENDS prepare/* package-manager mail-agent mail-forwarder)
 install(PROGRAMS ${scripts} DESTINATION libexec/clusterd)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 foreach(script IN LISTS scripts)

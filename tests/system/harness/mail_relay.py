@@ -18,6 +18,8 @@ class Received:
     source: str
     greeting: str
     text: str
+    sender: str
+    recipients: list
 
 
 class Session(SMTP):
@@ -47,7 +49,8 @@ class Relay(contextlib.AbstractContextManager):
     async def handle_DATA(self, _server, session, envelope):  # noqa: N802
         if not session.authenticated:
             return "530 Log in first"
-        self.mails.append(Received(session.peer[0], session.host_name, envelope.content.decode(errors="replace")))
+        self.mails.append(Received(session.peer[0], session.host_name, envelope.content.decode(errors="replace"),
+                                   envelope.mail_from, envelope.rcpt_tos))
         return "250 OK"
 
     def with_text(self, text):
