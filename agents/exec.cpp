@@ -18,6 +18,7 @@ public:
         : program_(guard, events, resource.name), outcome_of_(health.type == "command" ? command_outcome : plugin_outcome) {
         Attributes const attributes(health.attributes);
         environment_file_ = attributes.text("environment-file");
+        if (auto words = split_words(attributes.text("refusals"))) refusals_ = *words;
         if (auto words = split_words(attributes.text("command")); words && !words->empty()) argv_ = *words;
     }
 
@@ -29,9 +30,12 @@ public:
             if (!lines) return {Health::unknown, "the check can't be run: " + lines.error()};
             env = *lines;
         }
+        if (!refusals_.empty()) env.emplace_back("LC_ALL=C");
         auto const run = program_.run(argv_, std::move(env), deadline);
         if (run.end == ProgramResult::End::not_run) return {Health::unknown, fmt::format("{} can't be run: {}", argv_[0], run.error)};
         if (run.end == ProgramResult::End::too_late) return {Health::failed, fmt::format("{} did not finish in time and was killed", argv_[0])};
+        for (std::string const& refusal : refusals_)
+            if (run.output.contains(refusal)) return {Health::ok, fmt::format("the server answers, and refuses the check ({})", refusal)};
         CheckOutcome outcome = outcome_of_(run.wait_status, run.output);
         if (run.flooded) outcome.message += " (the command wrote more than 1 MiB; further output was discarded)";
         return outcome;
@@ -42,6 +46,7 @@ private:
     CheckOutcome (*outcome_of_)(int wait_status, std::string_view output);
     std::string environment_file_;
     std::vector<std::string> argv_;
+    std::vector<std::string> refusals_;  // Only a default check has them: what its program prints if the server denies it access.
 };
 
 }  // namespace

@@ -1,13 +1,16 @@
 #include "agents/patience.hpp"
 
+#include "agents/frozen_filesystem.hpp"
 #include "agents/moved_port.hpp"
 #include "agents/service_activity.hpp"
 #include "agents/start_activity.hpp"
 #include "agents/unit_in_transit.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
+#include "config/text/words.hpp"
 
 #include <fmt/format.h>
 
@@ -23,6 +26,11 @@ constexpr Duration activity_sample = std::chrono::seconds(2), own_answer_timeout
 constexpr Duration least_work = std::chrono::milliseconds(20);     // Within one sample.
 constexpr Duration time_to_accept = std::chrono::milliseconds(2);  // For the check's own connection.
 constexpr Duration timeout_tolerance = std::chrono::milliseconds(200);
+
+// A web server answers this request without asking the application behind it, and before any rule of access applies.
+constexpr char own_question[] = "OPTIONS * HTTP/1.0\r\n\r\n";
+// A server that expects the PROXY protocol needs such a line first, and Apache refuses "PROXY UNKNOWN". Others answer with 400.
+constexpr char proxy_greeting[] = "PROXY TCP4 127.0.0.1 127.0.0.1 1 1\r\n";
 
 struct WorkReading {
     std::vector<std::string> cgroups;
@@ -48,6 +56,12 @@ public:
         auto const url = check.type == "http" ? parse_url(given.text("url")) : Result<Url>(Error{""});
         if (url) port_ = url->port;
         if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
+        auto const sent = unescape(given.text("send"));
+        bool const asks_own_question = sent && *sent == own_question;
+        if (asks_own_question) web_server_ = endpoint(given.text("address"), port_);
+        takes_any_answer_ = asks_own_question
+                                ? given.text("expect") == "HTTP/1."
+                                : given.text("status") == "200-599" && (given.text("body") + given.text("header")).empty();
     }
 
     CheckOutcome check(Instant /*deadline*/) override {
@@ -64,6 +78,8 @@ private:
         Instant const deadline = began + (has_failed_ ? timeout_ : std::max(patience_, timeout_));
         CheckOutcome outcome = plain_->check(deadline);
         Duration const took = boot_now() - began;
+        if (outcome.dropped && takes_any_answer_ && answers(std::string(proxy_greeting) + own_question))
+            outcome = {Health::ok, "the server answers, although it closes the connection after the check's request"};
         bool const timed_out = outcome.result != Health::ok && boot_now() + timeout_tolerance >= deadline;
         if (timed_out || outcome.dropped) return has_failed_ ? outcome : judge_silence(began, timed_out, outcome.message);
         if (outcome.result == Health::ok && only_knocks_ && has_stuck_clients(began)) {
@@ -102,32 +118,35 @@ private:
         };
         if (!timed_out && !has_passed_) return {Health::failed, message};
         if (!timed_out && boot_now() - silent_since_ < patience_) return tolerated("overloaded: " + message);
+        // The server may itself wait for a writer, such as its database or the journal.
+        bool const awaits_thaw = waits_for_frozen_filesystem(machine::all_processes());
         PortActivity const before = port_ == 0 ? PortActivity() : activity_at_port(port_, patience_);
         WorkReading const first = read_work();
         bool const serves = before.has_sent || (timed_out && before.has_closed);
-        if (serves || (timed_out && answers_by_itself())) {
+        if (serves || (timed_out && answers(own_question))) {
             silent_since_ = forever;
             return tolerated(serves ? "slow: it answers clients, but has not answered the check"
                                     : "slow: the server answers, but what is behind it does not");
         }
         std::int64_t const seconds = to_ms(boot_now() - silent_since_) / 1000;
-        bool const works = is_working(before, first);
+        bool const works = is_working(before, first) || awaits_thaw;
         activity_ = works ? Activity::works : Activity::hangs;
         if (works && boot_now() - silent_since_ < patience_for_work * full_patience_)
-            return tolerated(fmt::format("busy: it is working, but has answered nobody for {} s", seconds));
+            return tolerated(fmt::format("{} has answered nobody for {} s",
+                                         awaits_thaw ? "waiting: a filesystem is frozen, and it" : "busy: it is working, but",
+                                         seconds));
         has_failed_ = true;
+        char const* const state = works ? "still busy" : "doing no work";
         return {Health::failed, fmt::format("it has answered nobody for {} s, and is {} ({})", seconds,
-                                            works ? "still busy" : "doing no work", message)};
+                                            awaits_thaw ? "still waiting for a frozen filesystem" : state, message)};
     }
 
-    // A web server answers this request without asking the application behind it.
-    bool answers_by_itself() const {
+    bool answers(std::string_view question) const {
         if (!web_server_ || !web_server_->broken.empty()) return false;
         Instant const deadline = boot_now() + own_answer_timeout;
         Connection server(*web_server_);
         std::string answer;
-        return server.open(deadline).result == Health::ok &&
-               server.say("OPTIONS * HTTP/1.0\r\n\r\n", deadline).result == Health::ok &&
+        return server.open(deadline).result == Health::ok && server.say(question, deadline).result == Health::ok &&
                server.hear(answer, deadline) == Connection::Heard::more;
     }
 
@@ -155,6 +174,7 @@ private:
     Activity activity_ = Activity::unknown;  // From the last silence that was judged.
     int port_ = 0;
     std::optional<Endpoint> web_server_;
+    bool takes_any_answer_ = false;  // A refusal of that web server then shows as much as a page.
     Instant silent_since_ = forever;
     bool only_knocks_ = false;  // The check passes without an answer of the server itself.
     std::set<std::uint64_t> waiting_;

@@ -1,7 +1,9 @@
 #include "agents/service_activity.hpp"
 
+#include "agents/frozen_filesystem.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/net/sockets.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/container_cgroups.hpp"
@@ -10,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <unistd.h>
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -85,12 +88,16 @@ Activity WorkMeter::sample() {
     constexpr int least_share_of_work = 100;  // A hundredth of the time.
     Instant const now = boot_now();
     if (sampled_at_ != forever && now < next_sample()) return activity_;
-    Duration const worked = time_at_work(cgroups_of_resource(resource_, guard_)), before = std::exchange(worked_, worked);
+    std::vector<std::string> const cgroups = cgroups_of_resource(resource_, guard_);
+    Duration const worked = time_at_work(cgroups), before = std::exchange(worked_, worked);
     Instant const since = std::exchange(sampled_at_, now);
     if (since == forever || worked == Duration{0}) return activity_ = Activity::unknown;
     // A new run has a new cgroup, which counts from zero.
     Duration const added = worked < before ? worked : worked - before;
-    return activity_ = added >= (now - since) / least_share_of_work ? Activity::works : Activity::idle;
+    bool const works = added >= (now - since) / least_share_of_work || std::ranges::any_of(cgroups, [](std::string const& cgroup) {
+                           return waits_for_frozen_filesystem(machine::processes_in_cgroup_directory(cgroup));
+                       });
+    return activity_ = works ? Activity::works : Activity::idle;
 }
 
 }  // namespace clusterd

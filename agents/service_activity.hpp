@@ -27,7 +27,7 @@ std::vector<std::string> cgroups_of_resource(std::string const& resource, GuardC
 // How long their processes have run, or have waited for a processor, a disk or memory.
 Duration time_at_work(std::vector<std::string> const& cgroups);
 
-// Tells whether a resource works, from two readings of time_at_work().
+// Tells whether a resource works, from two readings of time_at_work(). A wait for a frozen filesystem counts as work.
 class WorkMeter {
 public:
     static constexpr Duration period = std::chrono::seconds(4);

@@ -58,6 +58,8 @@ private:
         if (auto const out = server.say(write_smb_negotiate(random), deadline); out.result != Health::ok) return out;
         std::string heard;
         for (;;) {
+            if (is_smb_refusal(heard))
+                return {share_.empty() ? Health::ok : Health::unknown, to_.where + ": the server answers, and refuses this node's address"};
             if (auto const dialect = read_smb_negotiate(heard)) {
                 if (!*dialect) return {Health::failed, fmt::format("{}: {}", to_.where, dialect->error())};
                 return {Health::ok, fmt::format("{}: the server supports {}", to_.where, **dialect)};
@@ -65,10 +67,30 @@ private:
             switch (server.hear(heard, deadline)) {
                 case Connection::Heard::more: break;
                 case Connection::Heard::late: return {Health::failed, to_.where + ": connected, but no response in time"};
-                case Connection::Heard::closed: return {Health::failed, to_.where + ": the server closed the connection"};
-                case Connection::Heard::error: return {Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))};
+                case Connection::Heard::closed: return turned_away("the server closed the connection", deadline);
+                case Connection::Heard::error: return turned_away(std::strerror(server.error()), deadline);
             }
         }
+    }
+
+    // Samba closes the connection without a word if it may speak only SMB1, or has reached `max smbd processes`.
+    CheckOutcome turned_away(std::string const& how, Instant deadline) const {
+        Connection server(to_);
+        std::string heard;
+        if (server.open(deadline).result == Health::ok && server.say(write_smb1_negotiate(), deadline).result == Health::ok) server.hear(heard, deadline);
+        if (accepts_smb1(heard)) return {share_.empty() ? Health::ok : Health::unknown, to_.where + ": the server supports only SMB1"};
+        if (has_clients()) return {Health::degraded, fmt::format("{}: the server has clients, but accepts no further one ({})", to_.where, how)};
+        return {Health::failed, fmt::format("{}: {}", to_.where, how)};
+    }
+
+    // The kernel shows only the clients of a server on this machine.
+    bool has_clients() const {
+        bool const is_local = address_.empty() || address_.starts_with("127.") || address_ == "::1";
+        bool found = false;
+        net::for_each_socket({.states = 1U << TCP_ESTABLISHED, .port = port_}, [&](net::SocketEntry const& each) {
+            found = found || (each.port == port_ && each.inode != 0 && (is_local || format_address(each.address) == address_));
+        });
+        return found;
     }
 
     // smbclient only connects to the share. It gets the password as the name of a file, never on its command line.

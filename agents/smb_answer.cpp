@@ -7,7 +7,7 @@
 namespace clusterd {
 namespace {
 
-constexpr std::size_t header_size = 64, body_size = 36, longest_answer = 64u << 10;
+constexpr std::size_t header_size = 64, smb1_header_size = 32, body_size = 36, longest_answer = 64u << 10;
 constexpr std::uint16_t dialects[] = {0x0202, 0x0210, 0x0300, 0x0302, 0x0311};
 constexpr std::uint32_t from_server = 1, not_supported = 0xc00000bb;
 
@@ -98,6 +98,23 @@ std::optional<Result<std::string>> read_smb_negotiate(std::string_view bytes) {
     if (length < header_size + 64 || get(m, header_size, 2) != 65) return Result<std::string>(no_smb);
     std::string const dialect = in_words(get(m, header_size + 4, 2));
     return dialect.empty() ? Result<std::string>(no_smb) : Result<std::string>(dialect);
+}
+
+bool is_smb_refusal(std::string_view bytes) {
+    return bytes.starts_with(std::string_view("\x83\0\0\1", 4));
+}
+
+std::string write_smb1_negotiate() {
+    std::string m = "\xffSMBr";
+    m.resize(smb1_header_size + 1);  // The request has no parameter words.
+    put(m, 12, 2);
+    m.append("\2NT LM 0.12", 12);
+    return std::string{0, 0, 0, static_cast<char>(m.size())} + m;
+}
+
+bool accepts_smb1(std::string_view bytes) {
+    constexpr char words_of_acceptance = 17;
+    return bytes.size() > 4 + smb1_header_size && bytes.substr(4).starts_with("\xffSMBr") && bytes[4 + smb1_header_size] == words_of_acceptance;
 }
 
 std::string smb_status_in(std::string_view output) {

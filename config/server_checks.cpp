@@ -27,7 +27,8 @@ HealthSpec usual_server_check(ResourceSpec const& served, ResourceSpec const& se
     if (served.type == "print-queue") {
         check.type = "command";
         check.attributes = {
-            {"command", join_words({"/usr/bin/lpstat", "-h", served.attributes.at("cups-socket"), "-u", "clusterd"})}};
+            {"command", join_words({"/usr/bin/lpstat", "-h", served.attributes.at("cups-socket"), "-u", "clusterd"})},
+            {"refusals", "Forbidden Unauthorized"}};
     }
     check.attributes["patience"] = usual_patience;
     return check;

@@ -1,6 +1,7 @@
 // The agent smb: against a real Samba of the test's own, and against small servers that answer what no real one would.
 #include "agents/agent.hpp"
 #include "agents/smb_answer.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "tests/unit/agents/servers.hpp"
 
 #include <gtest/gtest.h>
@@ -63,13 +64,13 @@ TEST(SmbAnswer, AStatusIsFoundInWhatSmbclientSays) {
 // smbd in a folder of its own, on a port of its own.
 class Samba {
 public:
-    explicit Samba(std::string const& folder) : folder_(folder), port_(std::to_string(RefusingPort().port())) {
+    explicit Samba(std::string const& folder, std::string const& setting = "") : folder_(folder), port_(std::to_string(RefusingPort().port())) {
         for (char const* each : {"state", "cache", "lock", "private", "rpc", "docs", "secret"}) std::filesystem::create_directory(folder + "/" + each);
         chmod((folder + "/lock").c_str(), 0755);
         std::ofstream(folder + "/smb.conf") << "[global]\n  smb ports = " << port_ << "\n  interfaces = lo\n  bind interfaces only = yes\n  lock directory = " << folder
                                             << "/lock\n  state directory = " << folder << "/state\n  cache directory = " << folder << "/cache\n  pid directory = " << folder
                                             << "/lock\n  private dir = " << folder << "/private\n  ncalrpc dir = " << folder << "/rpc\n  log file = " << folder
-                                            << "/log\n  map to guest = Bad User\n  load printers = no\n[docs]\n  path = " << folder << "/docs\n  guest ok = yes\n[secret]\n  path = "
+                                            << "/log\n  map to guest = Bad User\n  load printers = no\n" << setting << "\n[docs]\n  path = " << folder << "/docs\n  guest ok = yes\n[secret]\n  path = "
                                             << folder << "/secret\n[gone]\n  path = " << folder << "/gone\n  guest ok = yes\n";
         pid_ = fork();
         if (pid_ == 0) {
@@ -143,6 +144,28 @@ TEST_F(Smb, ForReal) {
     chmod((folder_ + "/password").c_str(), 0644);
     seen = check({{"port", samba.port()}, {"share", "docs"}, {"user", "root"}, {"password-file", folder_ + "/password"}});
     EXPECT_EQ(seen.result, Health::unknown) << seen.message;
+}
+
+TEST_F(Smb, ASambaThatRefusesTheCheckIsAlive) {
+    if (std::system("command -v smbd >/dev/null") != 0 || geteuid() != 0) GTEST_SKIP() << "smbd and root are needed";
+    for (auto const& [setting, result, words] : {std::tuple{"hosts allow = 10.0.0.0/24\nhosts deny = ALL", Health::ok, "refuses this node's address"},
+                                                 {"server min protocol = NT1\nserver max protocol = NT1", Health::ok, "only SMB1"},
+                                                 {"max smbd processes = 4", Health::degraded, "accepts no further one"}}) {
+        Samba const samba(folder_, setting);
+        Endpoint const address = endpoint("127.0.0.1", std::stoi(samba.port()));
+        std::optional<Connection> clients[4];  // smbd's own helpers count as processes too
+        for (auto& client : clients)
+            for (int i = 0; i < 1200 && client.emplace(address).open(within(20'000)).result != Health::ok; ++i) usleep(100'000);
+        CheckOutcome const seen = check({{"port", samba.port()}});
+        EXPECT_EQ(seen.result, result) << seen.message;
+        EXPECT_NE(seen.message.find(words), std::string::npos) << seen.message;
+        EXPECT_EQ(check({{"port", samba.port()}, {"share", "docs"}}).result, result == Health::ok ? Health::unknown : result) << setting;
+    }
+}
+
+TEST_F(Smb, AServerThatClosesEveryConnectionFails) {
+    Server const closing([](int) {});
+    EXPECT_EQ(check({{"port", std::to_string(closing.port())}}).result, Health::failed);
 }
 
 TEST_F(Smb, WhoIsNoneOrSilent) {
