@@ -7,7 +7,8 @@ namespace {
 
 constexpr Ns service_second = 1000 * ms, service_step = 250 * ms;
 constexpr Ns time_to_notice_hang = 33 * service_second, time_to_notice_next_hang = 8 * service_second;
-constexpr Ns longest_accepted_outage = 90 * service_second;
+constexpr Ns longest_accepted_outage = 90 * service_second, whole_start = 179 * service_second;
+constexpr std::array<Ns, 3> shortest_tries{119 * service_second, 299 * service_second, 899 * service_second};
 
 }  // namespace
 
@@ -28,7 +29,14 @@ std::shared_ptr<Config> FaultyService::configuration() {
     return made;
 }
 
-FaultyService::FaultyService(ConfigPtr config, std::uint64_t seed) : cluster({std::move(config), seed}) {
+std::shared_ptr<Config> FaultyService::lone_configuration() {
+    auto made = configuration();
+    made->spec.groups[0].resources[1].type = "data";
+    return made;
+}
+
+FaultyService::FaultyService(ConfigPtr const& config, std::uint64_t seed)
+    : cluster({config, seed}), has_other_service_(config->spec.groups[0].resources[1].type != "data") {
     cluster.conditions.agents = {Agents::silent, Agents::silent};
     cluster.power_on(NodeIndex::a);
     cluster.power_on(NodeIndex::b);
@@ -40,6 +48,8 @@ void FaultyService::strike(NodeIndex node, ServiceFault fault) {
     using Kind = ServiceFault::Kind;
     Server& own = servers_[at(node)];
     own.fault = fault;
+    cut_starts_ = 0;
+    if (is_served()) moves_before_fault_ = moves_;
     auto const only_if = [&fault](Kind kind) {
         return fault.kind == kind ? std::set<std::string>{server} : std::set<std::string>();
     };
@@ -79,13 +89,36 @@ void FaultyService::advance(NodeIndex node) {
     if (own.phase == Phase::awaits_restart && cluster.now - own.since >= own.fault.restart_delay.value_or(0)) {
         cluster.intervene(node, server, Intervention::none);
         enter(node, Phase::starting);
-    } else if (own.phase == Phase::starting && kind != Kind::never_answers && (kind != Kind::recovers || is_due)) {
+    } else if (own.phase == Phase::starting && kind != Kind::never_answers && (kind < Kind::recovers || is_due)) {
         enter(node, Phase::serving);
     } else if (own.phase == Phase::serving && is_due) {
         if (kind == Kind::hangs) enter(node, Phase::hung);
         if (kind == Kind::crashes || kind == Kind::exits)
             end_run(node, kind == Kind::exits ? Intervention::exited : Intervention::crashed);
     }
+}
+
+// Only the cluster ends a start of these kinds before its timeout.
+void FaultyService::count_cut_start(NodeIndex node) {
+    Server& own = servers_[at(node)];
+    Running const& real = cluster.machine(node).running.at(server);
+    bool const is_starting = real.truth == Truth::starting || own.phase == Phase::starting;
+    if (own.start_began && (!is_starting || real.serial != own.start_action)) {
+        bool const is_early = cluster.now - *std::exchange(own.start_began, std::nullopt) < whole_start;
+        if (is_early && own.phase != Phase::serving && own.fault.kind >= ServiceFault::Kind::start_stalls) ++cut_starts_;
+    }
+    if (is_starting && !own.start_began) own.start_began = cluster.now;
+    own.start_action = real.serial;
+    if (cut_starts_ > 1) throw Violation("outage", "a second start of one fault was cut off");
+}
+
+void FaultyService::check_move(int moves) {
+    if (std::exchange(moves_, moves) == moves) return;
+    Ns const stay = cluster.now - std::exchange(moved_at_, cluster.now);
+    int const tries = moves - moves_before_fault_ - 2;
+    if (moves > 2 && has_other_service_) throw Violation("outage", "a group of which a service serves has moved a third time");
+    if (tries > 0 && stay < shortest_tries.at(static_cast<std::size_t>(std::min(tries, 3) - 1)))
+        throw Violation("outage", "the standby was tried again too soon");
 }
 
 // As a patient check does. It waits less long for a server that has hung before.
@@ -117,14 +150,14 @@ void FaultyService::run(Ns duration) {
         for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
             if (!cluster.machine(node).up()) continue;
             advance(node);
+            count_cut_start(node);
             if (cluster.now / service_step % 4 == 0) answer_check(node);
         }
         if (DecisionPtr const decision = cluster.machine(NodeIndex::a).node->decision()) {
             owner_ = decision->groups.at("web").owner;
-            moves_ = static_cast<int>(decision->groups.at("web").failovers.size());
+            check_move(static_cast<int>(decision->groups.at("web").failovers.size()));
         }
         if (!is_served()) outage_ += service_step;
-        if (moves_ > 2) throw Violation("outage", "one fault has caused a third move");
         if (expects_service && outage_ > longest_accepted_outage)
             throw Violation("outage", "the group has been down for 90 s beside a standby that could serve it");
     }

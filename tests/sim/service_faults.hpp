@@ -16,6 +16,7 @@ struct ServiceFault {
         start_stalls,
         never_answers,
         recovers,  // Each start works for `after` before the server answers.
+        waits,     // Likewise, but it is idle meanwhile.
     };
     Kind kind = Kind::none;
     Ns after = 0;
@@ -28,8 +29,10 @@ public:
 
     // The defaults of 0.6, with the limits that a file without any has.
     static std::shared_ptr<Config> configuration();
+    // The same, but the server is the group's only service.
+    static std::shared_ptr<Config> lone_configuration();
 
-    explicit FaultyService(ConfigPtr config = configuration(), std::uint64_t seed = 1);
+    explicit FaultyService(ConfigPtr const& config = configuration(), std::uint64_t seed = 1);
 
     void strike(NodeIndex node, ServiceFault fault);
     void run(Ns duration);
@@ -40,6 +43,7 @@ public:
 
     [[nodiscard]] NodeIndex owner() const { return owner_; }
     [[nodiscard]] int moves() const { return moves_; }
+    [[nodiscard]] int cut_starts() const { return cut_starts_; }  // Since the last strike.
     [[nodiscard]] Ns outage() const { return outage_; }
     [[nodiscard]] bool is_served() const;
     [[nodiscard]] ResourceReport shown(NodeIndex seen_by);
@@ -53,16 +57,22 @@ private:
         Phase phase = Phase::off;
         Ns since = 0;
         std::uint64_t action = 0;
+        std::optional<Ns> start_began = {};
+        std::uint64_t start_action = 0;
     };
 
     void advance(NodeIndex node);
+    void count_cut_start(NodeIndex node);
+    void check_move(int moves);
     void end_run(NodeIndex node, Intervention how);
     void answer_check(NodeIndex node);
     void enter(NodeIndex node, Phase phase);
 
     std::array<Server, 2> servers_;
     NodeIndex owner_ = NodeIndex::a;
-    int moves_ = 0;
+    bool has_other_service_;
+    int moves_ = 0, moves_before_fault_ = 0, cut_starts_ = 0;
+    Ns moved_at_ = 0;
     Ns outage_ = 0;
 };
 

@@ -3,6 +3,8 @@
 
 #include "clusterd/core/model/hold.hpp"
 
+#include <array>
+
 namespace clusterd {
 
 struct HoldState {
@@ -26,10 +28,15 @@ struct HoldState {
     bool start_is_due() const { return retry_is_due || (seen == Intervention::stopped && !unit_stays_stopped); }
 };
 
+// While no service of a group serves, these pauses come before its third, its fourth and each further move.
+inline constexpr std::array<Duration, 3> pauses_between_tries{std::chrono::minutes(2), std::chrono::minutes(5),
+                                                              std::chrono::minutes(15)};
+
 struct FollowedFault {
     std::int64_t failover_wall_ms = 0;  // When a failure of this resource brought the group here, or 0.
     bool began_here = false;            // An earlier failure of it had taken the group from this node.
     bool has_served = false;            // On this node, since the group has arrived.
+    int moves = 0;                      // The failovers that it has caused in a row.
     Instant in_place_until = long_ago;  // Each further failure extends it.
 
     bool lasts() const { return in_place_until != long_ago; }

@@ -49,22 +49,27 @@ private:
 
 // What the reconciler keeps about one resource's outages. See reconciler_outages.cpp.
 struct Outage {
-    OutageClock clock;
+    OutageClock clock = {};
     bool follows_failure = false;  // The resource has not been online since it failed.
     bool has_hung = false;         // Its next stop gets little time.
     bool makes_progress = false;   // Of a restart by systemd.
     bool names_lack_of_space = false;
     bool follows_upgrade = false;
     bool asks_for_failover = false;
-    Instant start_began = forever;    // Of a start that follows a failure.
-    Instant start_limit = forever;    // That start fails then, unless it works.
-    Instant broken_since = forever;   // The first failed restart after the resource has last served.
-    Instant served_until = long_ago;  // The end of the last run that has served.
+    bool has_cut_start = false;     // The limit has ended a start since the resource has last served.
+    bool follows_failover = false;  // The failure of any resource has brought the group to this node.
+    bool has_recovered = false;     // One run on this node has served, and has lasted for a minute.
+    Instant failed_at = long_ago;
+    Instant group_down_since = forever;  // Since then no service of the group has served. It is kept only after a failover.
+    Instant start_began = forever;       // Of the start that is in progress.
+    Instant start_limit = forever;       // A start that follows a failure fails then, unless it works.
+    Instant broken_since = forever;      // The first failed restart after the resource has last served.
+    Instant served_until = long_ago;     // The end of the last run that has served.
     Instant crash_asks_until = long_ago;
     Instant next_look = forever;
     Instant restart_announced_at = long_ago;
     Instant logged_at = long_ago;  // The last request for a failover that has caused an event.
-    std::string last_failure;
+    std::string last_failure = {};
     Stay stay = Stay::none;
     std::int64_t stays_until_wall_ms = 0;
 };

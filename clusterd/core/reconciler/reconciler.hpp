@@ -284,6 +284,10 @@ private:
     static bool follows_written_limit(Local const& local);
     Stay excuse_for_outage(Now now, Local const& local) const;
     void follow_outages(Now now, Group& group, Rights const& rights, Decision const* decision, Effects& out);
+    bool has_service_or_hold(Now now, Group const& group) const;
+    static bool spares_starts(Local const& local);
+    static Instant end_of_start(Local const& local);
+    static Instant failover_due(Now now, Local const& local);
     void follow_outage(Now now, Local& local, Effects& out) const;
     void ask_for_failover(Now now, Local& local, bool is_overdue, Effects& out) const;
     Severity severity_of_failure(Now now, Local& local, Severity usual) const;

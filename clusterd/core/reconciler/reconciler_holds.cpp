@@ -15,6 +15,17 @@ constexpr Duration restart_pace_during_hold = std::chrono::seconds(2);
 constexpr Duration shortest_useful_run = std::chrono::seconds(1);
 constexpr Duration shortest_serving_run = std::chrono::seconds(5);
 
+// A try lasts for its pause, and then until a start has had its whole timeout.
+int count_moves_in_a_row(std::vector<LedgerEntry> const& ledger, ResourceSpec const& resource) {
+    std::int64_t const longest_try_ms = to_ms(2 * pauses_between_tries.back() + resource.online_timeout);
+    int moves = 0;
+    for (auto entry = ledger.rbegin(); entry != ledger.rend() && entry->resource == resource.name; ++entry) {
+        if (entry != ledger.rbegin() && std::prev(entry)->wall_ms - entry->wall_ms > longest_try_ms) break;
+        ++moves;
+    }
+    return moves;
+}
+
 }  // namespace
 
 void Reconciler::follow_hold(Local& local, GroupDecision const& decided, bool is_mine, bool is_outdated) const {
@@ -47,11 +58,14 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
         bool const came_for_it = decided.owner == self_ && !decided.failovers.empty() && decided.failovers.back().from != self_ &&
                                  decided.failovers.back().resource == member->spec->name;
         member->fault.failover_wall_ms = came_for_it ? decided.failovers.back().wall_ms : 0;
+        bool const has_returned = member->fault.began_here && member->fault.lasts();  // The ledger forgets its old entries.
         member->fault.began_here = came_for_it && std::ranges::any_of(decided.failovers, [&](LedgerEntry const& each) {
                                        return each.from == self_ && each.resource == member->spec->name &&
                                               member->fault.failover_wall_ms - each.wall_ms <=
                                                   to_ms(member->spec->restart.period + member->spec->online_timeout);
                                    });
+        member->fault.moves = came_for_it ? count_moves_in_a_row(decided.failovers, *member->spec) : 0;
+        member->fault.began_here = member->fault.began_here || member->fault.moves > 2 || has_returned;
         member->fault.has_served = member->fault.has_served && came_for_it;
         if (decided.owner != self_ || now.mono >= member->fault.in_place_until) member->fault.in_place_until = long_ago;
     }

@@ -82,6 +82,7 @@ public:
 
     bool lasts(Instant now) const { return now < until_; }
     bool never_passed() const { return until_ != long_ago; }
+    Instant end() const { return until_; }
 
 private:
     static constexpr Duration shortest = std::chrono::seconds(10);

@@ -1,4 +1,5 @@
 // Outages add up, and only positive evidence keeps a group beside a resource that does not serve.
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/reconciler/outage_clock.hpp"
 #include "tests/sim/service_faults.hpp"
 #include "tests/unit/core/pair.hpp"
@@ -35,6 +36,26 @@ ServiceFault draw_fault(Random& random) {
     return fault;
 }
 
+void strike_both(FaultyService& pair, ServiceFault const& fault) {
+    for (NodeIndex const node : {b, a}) pair.strike(node, fault);
+}
+
+// It returns `limit` if the group stays for so long.
+Ns time_to_next_move(FaultyService& pair, Ns limit = 30 * minute) {
+    Ns waited = 0;
+    for (int const before = pair.moves(); waited < limit && pair.moves() == before; waited += s) pair.run(s);
+    return waited;
+}
+
+// Afterwards the group is back on its first node, and the server still fails on both.
+void fail_on_both_nodes(FaultyService& pair, ServiceFault const& fault = {.kind = Kind::cannot_start}) {
+    strike_both(pair, fault);
+    time_to_next_move(pair);
+    if (pair.moves() < 2) time_to_next_move(pair);
+    pair.run(5 * s);
+    ASSERT_TRUE(pair.moves() == 2 && pair.owner() == a);
+}
+
 TEST(OutageClock, NoMomentCountsTwiceOrBeyondTheWindow) {
     auto const second = [](int count) { return Instant{count * s}; };
     OutageClock clock;
@@ -61,7 +82,7 @@ TEST(Outages, AnyFaultOfTheOwnerEndsWithin90Seconds) {
     }
 }
 
-TEST(Outages, AnyFaultOfBothNodesCostsAtMostTwoMoves) {
+TEST(Outages, AnyFaultOfBothNodesCostsAtMostTwoMovesWhileAnotherServiceServes) {
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {
         SCOPED_TRACE(seed);
         Random random(seed);
@@ -82,6 +103,170 @@ TEST(Outages, AFaultOfBothNodesLastsThroughALongRestartDelay) {
     for (NodeIndex const node : {b, a}) pair.strike(node, {.kind = Kind::crashes, .restart_delay = 60 * minute});
     pair.run(40 * minute);
     EXPECT_EQ(pair.moves(), 2);
+}
+
+TEST(Outages, AnIdleStartIsCutOffOnceAndTheNextOneSucceeds) {
+    FaultyService pair;
+    strike_both(pair, {.kind = Kind::waits, .after = 2 * minute});
+    pair.run(2 * minute);
+    EXPECT_EQ(pair.shown(a).stay, Stay::short_outage);
+    pair.run(4 * minute);
+    EXPECT_TRUE(pair.is_served() && pair.owner() == b && pair.moves() == 1 && pair.cut_starts() == 1);
+    EXPECT_LT(pair.outage(), 190 * s);
+}
+
+TEST(Outages, TheNextStartGetsItsTimeoutAndNoMore) {
+    for (Kind const kind : {Kind::never_answers, Kind::start_stalls}) {
+        FaultyService pair;
+        strike_both(pair, {.kind = kind});
+        EXPECT_LT(time_to_next_move(pair), 65 * s);
+        EXPECT_LT(time_to_next_move(pair), 200 * s);
+        EXPECT_EQ(pair.cut_starts(), 1);
+    }
+}
+
+TEST(Outages, AStandbyThatIsAbleTooLateCutsOffNoSecondStart) {
+    FaultyService pair;
+    pair.strike(a, {.kind = Kind::start_stalls});
+    pair.run(30 * s);
+    pair.cluster.command(a, {.id = "1", .verb = Verb::pause, .target = "beta"});
+    pair.strike(a, {.kind = Kind::waits, .after = 2 * minute});
+    pair.run(minute);
+    pair.cluster.command(a, {.id = "2", .verb = Verb::resume, .target = "beta"});
+    pair.run(3 * minute);
+    EXPECT_TRUE(pair.is_served() && pair.moves() == 0 && pair.cut_starts() == 1);
+}
+
+TEST(Outages, ALaterFaultOfTheSecondNodeHasAStartToCutOffAgain) {
+    FaultyService pair;
+    pair.strike(a, {.kind = Kind::never_answers});
+    pair.run(20 * minute);
+    pair.strike(a, {});
+    pair.strike(b, {.kind = Kind::never_answers});
+    EXPECT_LT(time_to_next_move(pair), 65 * s);
+}
+
+TEST(Outages, AGroupWithoutServiceTriesTheStandbyAfter2And5AndEvery15Minutes) {
+    for (bool const has_written_limit : {false, true}) {
+        auto const config = FaultyService::lone_configuration();
+        config->spec.groups[0].resources[2].written.restart = has_written_limit;
+        FaultyService pair(config);
+        fail_on_both_nodes(pair);
+        for (Ns const pause : {2 * minute, 5 * minute, 15 * minute, 15 * minute}) {
+            pair.run(minute + 500 * ms);
+            EXPECT_TRUE(pair.shown(a).fault_follows);
+            EXPECT_LT(std::abs(minute + time_to_next_move(pair) - pause), 10 * s);
+        }
+    }
+}
+
+TEST(Outages, AGroupWithoutServiceFindsTheRepairedStandbyAfterAnyFault) {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        SCOPED_TRACE(seed);
+        Random random(seed);
+        FaultyService pair(FaultyService::lone_configuration(), seed);
+        constexpr std::array kinds{Kind::cannot_start, Kind::start_stalls, Kind::never_answers};
+        fail_on_both_nodes(pair, {.kind = kinds.at(seed % kinds.size())});
+        pair.run(random.between(0, 30 * minute));
+        pair.run(time_to_next_move(pair, 5 * s) + 30 * s);
+        pair.strike(other(pair.owner()), {});
+        EXPECT_LT(time_to_next_move(pair), 19 * minute);
+        pair.run(30 * s);
+        EXPECT_TRUE(pair.is_served());
+    }
+}
+
+TEST(Outages, AnOwnFaultAfterARepairedOneOfBothNodesMovesTheGroupAfterTwoMinutes) {
+    for (Ns const first_fault : {minute, 10 * minute}) {
+        FaultyService pair(FaultyService::lone_configuration());
+        fail_on_both_nodes(pair);
+        pair.run(first_fault);
+        strike_both(pair, {});
+        pair.run(3 * minute);
+        ASSERT_TRUE(pair.is_served() && pair.shown(a).fault_follows);
+        pair.strike(pair.owner(), {.kind = Kind::cannot_start});
+        EXPECT_LT(std::abs(time_to_next_move(pair) - 2 * minute), 5 * s);
+        pair.run(10 * s);
+        EXPECT_TRUE(pair.is_served());
+    }
+}
+
+TEST(Outages, ARestartBySystemdGetsItsWholeTimeoutBeforeTheNextTry) {
+    FaultyService pair(FaultyService::lone_configuration());
+    fail_on_both_nodes(pair);
+    pair.strike(a, {});
+    pair.run(30 * s);
+    pair.strike(a, {.kind = Kind::crashes, .restart_delay = 60 * minute});
+    EXPECT_LT(std::abs(time_to_next_move(pair) - 3 * minute), 5 * s);
+}
+
+TEST(Outages, RestartsBySystemdThatNeverServeDoNotKeepTheGroup) {
+    FaultyService pair(FaultyService::lone_configuration());
+    fail_on_both_nodes(pair);
+    pair.strike(a, {.kind = Kind::never_answers});
+    pair.run(30 * s);
+    for (int restart = 0; restart < 8 && pair.moves() == 2; ++restart) {
+        for (Intervention const seen : {Intervention::crashed, Intervention::restarting}) pair.report(seen);
+        pair.run(20 * s);
+    }
+    EXPECT_EQ(pair.moves(), 3);
+}
+
+TEST(Outages, AServerThatServesBetweenItsCrashesIsNotMovedAgain) {
+    FaultyService pair(FaultyService::lone_configuration());
+    fail_on_both_nodes(pair);
+    strike_both(pair, {.kind = Kind::crashes, .after = 3 * s, .restart_delay = 20 * s});
+    pair.run(20 * minute);
+    EXPECT_EQ(pair.moves(), 2);
+}
+
+TEST(Outages, AGroupWithAServiceStaysWhenItsFailoversAreForgotten) {
+    FaultyService pair(configured([](Spec& spec, ResourceSpec&) { spec.groups[0].failover_period = std::chrono::minutes(5); }));
+    fail_on_both_nodes(pair);
+    time_to_next_move(pair);
+    pair.run(10 * s);
+    ASSERT_EQ(pair.moves(), 0);
+    EXPECT_EQ(time_to_next_move(pair, 5 * minute), 5 * minute);
+    EXPECT_EQ(pair.owner(), a);
+}
+
+TEST(Outages, AHoldOrAPinKeepsAGroupWithoutService) {
+    for (bool const is_pinned : {false, true}) {
+        auto const config = FaultyService::lone_configuration();
+        auto& resources = config->spec.groups[0].resources;
+        resources[1].attributes = resources[2].attributes;
+        resources[1].affects_group = false;
+        FaultyService pair(config);
+        fail_on_both_nodes(pair);
+        auto const keep = [&](bool is_on) {
+            if (is_pinned) pair.cluster.command(a, {.id = is_on ? "1" : "2", .verb = Verb::hold, .target = "web", .on = is_on});
+            if (!is_pinned) pair.report(is_on ? Intervention::stopped : Intervention::none, "web-data");
+        };
+        keep(true);
+        EXPECT_EQ(time_to_next_move(pair, 20 * minute), 20 * minute);
+        keep(false);
+        EXPECT_LT(time_to_next_move(pair), 130 * s);
+    }
+}
+
+TEST(Outages, ATimerIsNoServiceButAServiceOfACompanionIs) {
+    auto const config = FaultyService::lone_configuration();
+    config->spec.groups.push_back(sample_config(timing_of("wan"), nullptr)->spec.groups[1]);
+    GroupSpec& companion = config->spec.groups[1];
+    companion.with = "web";
+    companion.preferred.reset();
+    link_companions(config->spec);
+    for (bool const is_timer : {false, true}) {
+        auto const variant = std::make_shared<Config>(*config);
+        for (ResourceSpec& each : variant->spec.groups[1].resources) {
+            each.health.clear();
+            if (is_timer) each.attributes["unit"] = "mail.timer";
+        }
+        FaultyService pair(variant);
+        fail_on_both_nodes(pair);
+        pair.run(4 * minute);
+        EXPECT_EQ(pair.moves(), is_timer ? 3 : 2);
+    }
 }
 
 TEST(Outages, OneHangIsRestartedInPlaceAfter15Seconds) {

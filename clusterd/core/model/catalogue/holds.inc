@@ -62,8 +62,9 @@ REASON(failure_on_full_filesystem, "cause",
        "Delete some data, or enlarge the filesystem.")
 
 REASON(fault_followed_group, "cause",
-       "{cause}. It has failed on both nodes, so it is restarted on this node from now on",
-       "The fault has followed the group. Another failover would not help, and would interrupt the whole group.",
+       "{cause}. It has failed on both nodes, so it is restarted on this node",
+       "The fault has followed the group, and a failover would interrupt its other services. While none of them serves, the other node "
+       "is tried again after 2, 5 and then every 15 minutes.",
        "Read the service's log. `clusterctl reset GROUP` allows failovers again.")
 
 REASON(restarted_by_systemd, "cause",

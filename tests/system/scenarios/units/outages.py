@@ -4,17 +4,27 @@ import time
 import pytest
 
 from harness.output import announce
-from harness.protect_steps import await_all_well, findings
+from harness.protect_steps import await_all_well, findings, settle
 from tools import wait_for
 
 from .catalogue import AGEING, with_servers
 from .changes import ADDRESS, protect_servers
+from .comparison import side_by_side
 from .servers import HTTP, SETS, Server
 
 APACHE = Server("apache2", "apache2", "/etc/apache2/apache2.conf", 80, HTTP, b" 200 ")
 BIND = next(each for each in SETS["bookworm-1"] if each.name == "named")
 FAILOVER = ("restarted", "restarts-used-up", "failover")
 LIBRARY = "/usr/lib/x86_64-linux-gnu/libaprutil-1.so.0"
+# Each start is logged. It fails while /root/NAME.fault exists, and waits idly for two minutes while /root/NAME.waits does.
+SERVER = """#!/bin/sh
+echo >>/root/$1.starts
+test ! -e /root/$1.fault || exit 1
+test ! -e /root/$1.waits || sleep 120
+systemd-notify --ready
+exec systemd-socket-activate --listen $2 --accept /bin/true
+"""
+UNITS = {"silent": ("simple", 8001), "unready": ("notify", 8002), "repaired": ("simple", 8003)}
 ALERT = '<alert command="sh -c \'echo $CLUSTERD_EVENT_KIND $CLUSTERD_EVENT_CODE >>/root/alerts\'"/>'
 
 
@@ -124,3 +134,67 @@ def test_stop_with_the_servers_own_tool(pair):
         assert "exited cleanly" in found["message"] and "systemctl stop named" in found["message"]
         pair.alpha.clusterctl("status", code=None)
         wait_for("the server", lambda: BIND.answers_at(ADDRESS))
+
+
+def add_servers(pair):
+    groups = ""
+    for name, (kind, port) in UNITS.items():
+        for node in pair.both:
+            node.write("/usr/local/bin/server", SERVER, 0o755)
+            node.write(f"/usr/lib/systemd/system/{name}.service",
+                       f"[Service]\nType={kind}\nNotifyAccess=all\nTimeoutStartSec=180\nExecStart=server {name} {port}\n")
+        groups += (f'<group name="{name}" preferred="alpha"><service name="{name}-server" unit="{name}.service">'
+                   f'<health type="tcp" address="127.0.0.1" port="{port}"/></service></group>')
+    xml = pair.alpha.sh("clusterctl show config").replace("</cluster>", groups + "</cluster>")
+    pair.alpha.clusterctl("apply - --yes", input=xml)
+    for name in UNITS:
+        await_server(pair.alpha, name)
+    settle(pair.alpha)
+
+
+def await_server(node, name, limit=180):
+    def serves():
+        resource = node.group(name)["resources"][0]
+        return node.group(name)["owner"] == node.name and resource["health"] == "ok" and "probation" not in resource
+    wait_for(f"{name} to serve on {node.name}", serves, limit, 2)
+
+
+def crash(node, name):
+    node.sh(f"systemctl kill --signal KILL {name}")
+    return time.monotonic()
+
+
+def idle_start_is_cut_off_once(pair, name):
+    for node in pair.both:
+        node.sh(f"touch /root/{name}.waits; : >/root/{name}.starts")
+    began = crash(pair.alpha, name)
+    await_server(pair.beta, name, 300)
+    announce(f"{name} has served after {time.monotonic() - began:.0f} s")
+    assert [node.sh(f"wc -l </root/{name}.starts") for node in pair.both] == ["1\n", "1\n"]
+
+
+def own_fault_after_a_repair(pair, name):
+    alpha, beta = pair.both
+    for node in pair.both:
+        node.sh(f"touch /root/{name}.fault")
+    crash(alpha, name)
+    wait_for("the return", lambda: [each for each in findings(alpha, "fault-follows") if name in each["message"]], 180, 1)
+    for node in pair.both:
+        node.sh(f"rm /root/{name}.fault")
+    await_server(alpha, name)
+    alpha.sh(f"touch /root/{name}.fault")
+    began = crash(alpha, name)
+    wait_for("the deadline", lambda: "the group is tried on beta" in str(findings(beta, "fault-follows")), 60, 1)
+    beta.clusterctl("status", code=None)
+    await_server(beta, name, 300)
+    announce(f"{name} has served after {time.monotonic() - began:.0f} s")
+    assert time.monotonic() - began > 115 and beta.group(name)["failovers_in_window"] == 3
+
+
+@pytest.mark.load(0.1)
+@pytest.mark.pair(release="bare", stage="paired")
+def test_bounds(pair):
+    add_servers(pair)
+    steps = {"silent": idle_start_is_cut_off_once, "unready": idle_start_is_cut_off_once, "repaired": own_fault_after_a_repair}
+    with pair.expecting(*FAILOVER):
+        side_by_side(lambda name: steps[name](pair, name), UNITS)
