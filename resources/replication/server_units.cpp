@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "config/profiles/layouts.hpp"
 #include "config/resource_types/server_instance.hpp"
+#include "resources/commands/manual_stop.hpp"
 #include "resources/replication/systemd_server.hpp"
 
 #include <fmt/format.h>
@@ -73,7 +74,7 @@ void ServerUnits::show(bool server_runs, bool at_once) {
     next_show_ = now + (is_new || at_once || standing_in_.empty() ? unit_stop_delay : unit_show_pace);
     auto const systemd = SystemdManager::connect(now + unit_show_timeout);
     if (!systemd || !install_conditions(**systemd) || standing_in_.empty()) return;
-    stand_in_.show(**systemd, standing_in_, server_runs);
+    if (!stand_in_.show(**systemd, standing_in_, server_runs)) next_show_ = now + unit_stop_delay;
     // The unit that stands for all clusters is disabled on a node that got the package from `protect`.
     if (!server_runs || !layouts::DebianCluster::of_unit(standing_in_) || condition_.is_held(standing_in_)) return;
     if (std::string const parent = layouts::DebianCluster::parent_unit; !unit_is_busy(**systemd, parent))
@@ -85,7 +86,7 @@ Result<bool> ServerUnits::install_on(SystemdManager& systemd, std::string const&
     bool const is_stand_in = stand_in_.is_installed(unit);
     if (holds_ && !services_.empty() && unit == *services_.begin() && (is_stand_in || !unit_is_busy(systemd, unit))) {
         standing_in_ = unit;
-        return stand_in_.install(unit);
+        return stand_in_.install(systemd, unit);
     }
     if (is_stand_in) stand_in_.withdraw(systemd, unit);
     if (unit == standing_in_) standing_in_.clear();
@@ -135,7 +136,7 @@ Result<Done> ServerUnits::install_conditions(SystemdManager& systemd) {
     reload_due_ = false;
     for (std::string const& unit : units_) {
         if (!unit.ends_with(".socket") || !unit_is_busy(systemd, unit)) continue;
-        if (auto stopped = systemd.stop(unit); !stopped) return stopped;
+        if (auto stopped = ManualStop(resource_.name, condition_).stop(systemd, unit); !stopped) return stopped;
     }
     return Done{};
 }
@@ -175,7 +176,8 @@ Result<Done> ServerUnits::stop(int server, Instant deadline) {
         done = add_unit(systemd, {.service = unit, .same_data = true});
     if (done) done = install_conditions(systemd);
     for (std::string const& unit : services_)
-        if (done && unit != standing_in_ && unit_is_busy(systemd, unit)) done = systemd.stop(unit);
+        if (done && unit != standing_in_ && unit_is_busy(systemd, unit))
+            done = ManualStop(resource_.name, condition_).stop(systemd, unit);
     return done;
 }
 

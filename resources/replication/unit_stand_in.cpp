@@ -1,5 +1,6 @@
 #include "resources/replication/unit_stand_in.hpp"
 
+#include "clusterd/platform/os/own_stops.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
@@ -54,14 +55,20 @@ ExecStop=-clusterctl __unit stop {resource} {unit}
 UnitStandIn::UnitStandIn(std::string resource, UnitCondition const& condition)
     : resource_(std::move(resource)),
       condition_(condition),
-      companion_("clusterd-hold-" + resource_ + ".service"),
+      companion_(companion_of_database(resource_)),
       markers_(condition.markers().string() + unit_files::server_unit_suffix) {}
 
 bool UnitStandIn::is_installed(std::string const& unit) const {
     return condition_.installed_text(unit).find("__unit start") != std::string::npos;
 }
 
-Result<bool> UnitStandIn::install(std::string const& unit) const {
+Result<bool> UnitStandIn::install(SystemdManager& systemd, std::string const& unit) const {
+    // A stop that has begun without the marker is the end of an earlier driver, and must not become an order.
+    if (unit_files::entries_of_directory(markers_).empty()) {
+        auto const companion = systemd.state(companion_);
+        if (!companion) return companion.failure();
+        if (companion->job_type == "stop") OwnStops(markers_.parent_path(), companion_).note(systemd);
+    }
     auto const path = unit_files::unit_directories().back() / companion_;
     std::string const text = fmt::format(stop_companion_text, fmt::arg("unit", unit), fmt::arg("resource", resource_));
     bool const is_new = unit_files::read_text(path) != text;
@@ -81,16 +88,18 @@ Result<bool> UnitStandIn::install_on_parent(std::string const& parent, std::stri
                             condition_.condition_line(), unit_files::server_unit_suffix, resource_, unit));
 }
 
-void UnitStandIn::show(SystemdManager& systemd, std::string const& unit, bool server_runs) const {
+bool UnitStandIn::show(SystemdManager& systemd, std::string const& unit, bool server_runs) const {
     auto const state = systemd.state(unit), companion = systemd.state(companion_);
-    if (!state || !companion || state->job || companion->job) return;
+    if (!state || !companion || state->job || companion->job) return false;
     if (companion->ended()) systemd.order_alone(companion_, true);
     if (server_runs && state->ended() && !condition_.is_held(unit)) systemd.order_alone(unit, true);
     if (!server_runs && state->runs()) systemd.order_alone(unit, false);
+    return true;
 }
 
-// Without the marker, the companion's stop orders nothing.
+// The companion's stop orders nothing. The next driver may have restored the marker by then, so there is a note too.
 void UnitStandIn::withdraw(SystemdManager& systemd, std::string const& unit) const {
+    OwnStops(markers_.parent_path(), companion_).note(systemd);
     std::error_code error;
     std::filesystem::remove_all(markers_, error);
     for (std::string const& each : {unit, companion_}) systemd.order_alone(each, false);

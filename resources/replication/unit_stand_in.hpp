@@ -16,12 +16,12 @@ public:
 
     bool is_installed(std::string const& unit) const;
     // These return true if a file has changed. The unit must not be running the real server.
-    Result<bool> install(std::string const& unit) const;
+    Result<bool> install(SystemdManager& systemd, std::string const& unit) const;
     // For a unit that only passes its jobs on, but must not return from a stop before the server has ended.
     Result<bool> install_on_parent(std::string const& parent, std::string const& unit) const;
 
-    // Makes the unit active or inactive. That orders nothing.
-    void show(SystemdManager& systemd, std::string const& unit, bool server_runs) const;
+    // Makes the unit active or inactive. That orders nothing. It returns false if it has to wait for a job.
+    bool show(SystemdManager& systemd, std::string const& unit, bool server_runs) const;
     // Makes the unit inactive, and removes the companion. The caller replaces the drop-in.
     void withdraw(SystemdManager& systemd, std::string const& unit) const;
 

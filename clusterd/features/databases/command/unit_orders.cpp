@@ -5,6 +5,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/frozen_unit_files.hpp"
+#include "clusterd/platform/os/own_stops.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
@@ -68,6 +69,7 @@ public:
         if (unit_files::entries_of_directory(markers).empty() || (*systemd)->machine_is_stopping()) return;
         // The unit's watcher cancels the job (packaging/frozen-unit).
         if (std::filesystem::exists(unit_files::frozen_units_directory("/run/clusterd") / unit_)) return;
+        if (OwnStops(markers.parent_path(), companion_of_database(resource_)).has_ended_last_run(**systemd)) return;
         auto const state = (*systemd)->state(unit_);
         bool const restarts = state && state->job_type == "restart";
         if (!restarts && is_ordered_by_server_package()) return;
