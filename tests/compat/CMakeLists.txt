@@ -20,6 +20,8 @@ foreach(archive ${archives})
     compat_test(stored_database_test.py ${archive})
   elseif(archive MATCHES "/(application|duties|mirror)\\.tar\\.xz$")
     compat_test(stored_${CMAKE_MATCH_1}_test.py ${archive})
+  elseif(archive MATCHES "/last-node\\.tar\\.xz$")
+    compat_test(stored_last_node_test.py ${archive})
   elseif(NOT archive MATCHES "/(cutover|machines)-[a-z]+\\.tar\\.xz$")  # Those need the suites cutover and protect-upgrade.
     compat_test(stored_state_test.py ${archive})
   endif()

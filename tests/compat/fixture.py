@@ -25,6 +25,18 @@ def start(node):
     node.start(wait=False, under=("env", f"LD_PRELOAD={node.lab.program('lab-wallclock.so')}", "LAB_WALLCLOCK=/run/lab/wallclock"))
 
 
+def outdate_peer(beta):
+    marked = beta.ctl("mirror", "fence-peer", env={"DRBD_RESOURCE": "clusterd-fixture"})
+    if marked.returncode != 4:  # For DRBD, 4 means that the peer is outdated.
+        raise LabError(f"mirror fence-peer exited with {marked.returncode}: {marked.stderr}")
+
+
+def check_format(beta, decision_format):
+    written = {path.read_bytes().partition(b"CDEC")[2][:1] for path in pathlib.Path(beta.directory, "state").glob("decision.*")}
+    if max(written) != bytes([decision_format]):
+        raise LabError(f"the fixture should have decision format {decision_format}, but has {written}")
+
+
 def pack(lab, archive):
     """Archives the lab's stored files without their owners and times."""
     base = pathlib.Path(lab.base)

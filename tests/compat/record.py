@@ -8,9 +8,10 @@ import application
 import databases
 import duties
 import fixture
+import last_node
 import mirrors
 from fixture import RECORDED_AT
-from harness import LabError, clusterctl, lab_config, main, new_lab, require, wait_for
+from harness import clusterctl, lab_config, main, new_lab, require, wait_for
 from votes import VOTES
 
 # Every group prefers alpha and ends up on beta, so a pair that has lost its decision looks different from one that has kept it.
@@ -84,15 +85,7 @@ def operate_survivor(beta, vote, decision_format):
         wait_until_online(beta, "on-trial", "beta")
     if decision_format == 4:
         apply(beta, vote, GROUPS + ADDED + MIRRORED, 3)
-        marked = beta.ctl("mirror", "fence-peer", env={"DRBD_RESOURCE": "clusterd-fixture"})
-        if marked.returncode != 4:  # For DRBD, 4 means that the peer is outdated.
-            raise LabError(f"mirror fence-peer exited with {marked.returncode}: {marked.stderr}")
-
-
-def check_format(beta, decision_format):
-    written = {path.read_bytes().partition(b"CDEC")[2][:1] for path in pathlib.Path(beta.directory, "state").glob("decision.*")}
-    if max(written) != bytes([decision_format]):
-        raise LabError(f"the fixture should have decision format {decision_format}, but has {written}")
+        fixture.outdate_peer(beta)
 
 
 def record(bin_dir, stem, decision_format, disk, clean_stop):
@@ -117,7 +110,7 @@ def record(bin_dir, stem, decision_format, disk, clean_stop):
             beta.terminate()
         else:
             beta.power_cut()
-        check_format(beta, decision_format)
+        fixture.check_format(beta, decision_format)
         alpha.boot()
         if vote.place:
             report["quorum"] = fixture.quorum(alpha, vote.place)
@@ -137,7 +130,7 @@ def record_all():
     fixtures = {"format1-gateway": (record, 1, "gateway", True), "format2-fence": (record, 2, "fence", False),
                 "format3-etcd": (record, 3, "etcd", False), "format4-own-witness": (record, 4, "own-witness", True),
                 "format6-transition": (record, 6, "file", False), "duties": (duties.record,), "mirror": (mirrors.record,),
-                "application": (application.record,),
+                "application": (application.record,), "last-node": (last_node.record,),
                 **{f"database-{server}": (databases.record, server) for server in databases.SERVERS}}
     for name in arguments.names or fixtures:
         recorder, *details = fixtures[name]

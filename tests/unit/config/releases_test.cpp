@@ -53,17 +53,16 @@ protected:
         }
     }
 
-    std::vector<SchemaNames> const schemas_{names_in_schema("tests/compat/794f5ee"),
-                                            names_in_schema("tests/compat/de73ad5"),
-                                            names_in_schema("tests/compat/c2d693d"),
-                                            names_in_schema("tests/compat/bee3ae2"),
-                                            names_in_schema("tests/compat/16d93c3"),
-                                            names_in_schema("tests/compat/e0fb0fd"),
-                                            names_in_schema("config")};
+    std::vector<SchemaNames> const schemas_{names_in_schema("tests/compat/794f5ee"), names_in_schema("tests/compat/de73ad5"),
+                                            names_in_schema("tests/compat/c2d693d"), names_in_schema("tests/compat/bee3ae2"),
+                                            names_in_schema("tests/compat/16d93c3"), names_in_schema("tests/compat/e0fb0fd"),
+                                            names_in_schema("tests/compat/b9652a2"), names_in_schema("config")};
 };
 
 TEST_F(Releases, EachElementAttributeAndChoiceIsAsOldAsTheFirstSchemaThatHasIt) {
-    ASSERT_EQ(schemas_.size(), static_cast<std::size_t>(this_release));
+    // `this_release` rises with the first addition to the schema after a release.
+    std::size_t const newest = schemas_.size() - (schemas_.back() == schemas_[schemas_.size() - 2] ? 1 : 0);
+    ASSERT_EQ(newest, static_cast<std::size_t>(this_release));
     for (ElementInfo const& info : elements()) compare_attributes(std::string(info.name), info.since, info.attributes);
     for (TypeInfo const& type : resource_types()) compare_attributes(std::string(type.name), type.since, type.attributes);
     for (TypeInfo const& check : agents()) {
