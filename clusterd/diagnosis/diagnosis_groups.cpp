@@ -173,8 +173,7 @@ private:
         std::string const& name = resource.name;
         std::string const why = report.message.empty() ? "" : ": " + report.message;
         if (report.fault_follows) {
-            add(Cause::fault_follows, name + " fails on both nodes",
-                ", so it is restarted where it is" + (why.empty() ? "." : why),
+            add(Cause::fault_follows, name + " fails on both nodes", ", so it is restarted where it is" + (why.empty() ? "." : why),
                 "The cause is probably in the application: read its log. To allow failovers again: " +
                     ctl_step("reset " + group_.name, First::cause_removed),
                 &resource);

@@ -59,7 +59,8 @@ def test_own_stops(pair):
     apply(pair, lambda xml: xml.replace("</cluster>", HELPER + "</cluster>"))
     pair.await_online("helper", on=alpha)
     server = pid_of(alpha, REDIS)
-    alpha.write("/etc/systemd/system/redis-server.service.d/part.conf", "[Unit]\nPartOf=helper.service\n")
+    for node in pair.both:
+        node.write("/etc/systemd/system/redis-server.service.d/part.conf", "[Unit]\nPartOf=helper.service\n")
     alpha.sh("systemctl daemon-reload; clusterctl offline helper")
     expect_no_hold(pair, [alpha], 1)
     assert pid_of(alpha, REDIS) == server
