@@ -54,6 +54,17 @@ protected:
         EXPECT_TRUE(until([&] { return fs::exists(point + "/dirty") && fs::file_size(point + "/dirty") == 21; }));
         return pid;
     }
+    // It keeps the mount busy with nothing but a socket.
+    void start_listener() {
+        pid_t const listener = fork();
+        if (listener == 0) {
+            bind_socket_or_exit(point + "/log");
+            for (;;) raise(SIGSTOP);
+        }
+        started.push_back(listener);
+        ASSERT_EQ(waitpid(listener, nullptr, WUNTRACED), listener);
+        ASSERT_TRUE(fs::is_socket(point + "/log"));
+    }
     bool mounted() const { return guard::is_mounted(number); }
     std::string recorded() const { return text_of(world.dir + "/run/owned/res-data"); }
 
@@ -67,15 +78,9 @@ protected:
 INSTANTIATE_TEST_SUITE_P(Of, Mounts, testing::Values("ext4", "xfs"), [](auto const& p) { return std::string(p.param); });
 
 TEST_P(Mounts, AnEmergencyStopEndsAProcessWithASocketThere) {
-    pid_t const listener = fork();
-    if (listener == 0) {
-        bind_socket_or_exit(point + "/log");
-        for (;;) raise(SIGSTOP);
-    }
-    started.push_back(listener);
-    ASSERT_EQ(waitpid(listener, nullptr, WUNTRACED), listener);
-    ASSERT_TRUE(fs::is_socket(point + "/log"));
-    ASSERT_TRUE(worker->guard->emergency_stop());
+    ASSERT_NO_FATAL_FAILURE(start_listener());
+    auto const stopped = worker->guard->emergency_stop();
+    ASSERT_TRUE(stopped) << stopped.error();
     EXPECT_FALSE(mounted());
 }
 
@@ -123,6 +128,15 @@ TEST_P(Mounts, IsShutDownAlsoWhereAnotherFilesystemHangs) {
     EXPECT_TRUE(until([&] { return !alive(writer); }));
     mount_it();
     EXPECT_TRUE(!fs::exists(point + "/dirty") || text_of(point + "/dirty") != "not yet on the device") << "what was dirty was written after all";
+}
+
+TEST_P(Mounts, AProcessWithASocketThereIsEndedWhileAnotherFilesystemHangs) {
+    HangingMount const elsewhere(world.dir + "/hangs");
+    if (!elsewhere.stands) GTEST_SKIP() << "this machine has no FUSE";
+    ASSERT_NO_FATAL_FAILURE(start_listener());
+    auto const stopped = worker->guard->emergency_stop();
+    ASSERT_TRUE(stopped) << stopped.error();
+    EXPECT_FALSE(mounted());
 }
 
 TEST_P(Mounts, EndsWithThePermitAlsoWhenWorkerAndHostStandStill) {

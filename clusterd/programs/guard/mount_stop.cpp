@@ -145,7 +145,10 @@ void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
         if (reap_if_dead(killer)) killer = 0;
     }
     shut_down_filesystem(point, device);
-    if (killer > 0) kill_who_seems_to_hold(point);
+    if (killer > 0) {  // The killer may hang on another filesystem. These two searches never do.
+        for_each_listener_on(device, [](int pid) { kill(pid, SIGKILL); });
+        kill_who_seems_to_hold(point);
+    }
     stop_owned_kernel_nfs();
     let_go_below(point);
     for_each_mount(device, [](char const* at, bool) { umount2(at, UMOUNT_NOFOLLOW); });
