@@ -32,7 +32,6 @@ def expect_no_hold(pair, nodes, orders):
         pair.await_online(server.name)
     for unit in ("redis-server", "'clusterd-hold-redis*.service'"):
         wait_for(unit, lambda unit=unit: pair.alpha.sh(f"systemctl is-active {unit}"), 60, 1)
-    settle(pair.alpha)
 
 
 def replace_each_database(xml):
@@ -54,6 +53,7 @@ def test_own_stops(pair):
     announce("A new configuration replaces the drivers")
     apply(pair, replace_each_database)
     expect_no_hold(pair, pair.both, len(SERVERS))
+    settle(alpha)
 
     announce("The cluster stops a unit that the database's unit is part of")
     apply(pair, lambda xml: xml.replace("</cluster>", HELPER + "</cluster>"))
