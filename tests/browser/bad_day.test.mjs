@@ -219,7 +219,9 @@ await step("root accepts the loss of a database's newer copy, and later discards
   await sh("beta", "REDISCLI_AUTH=lab-password redis-cli set order 43; systemctl stop clusterd");
   await lab("expect", "takeover");
   await sh("alpha", "systemctl start clusterd");
-  await confirm(/^Accept/, "cache");
+  // The page has no button for a step that needs the other node to be off.
+  await see(root, "clusterctl online --alone");
+  await sh("alpha", "echo beta | clusterctl online --alone");
   await sh("beta", "systemctl start clusterd");
   await confirm(/^Discard/, "cache");
   await lab("expect");
