@@ -130,7 +130,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(duties clusterd/duties loop api)
   room(worker clusterd/programs/worker duties link quorum store gate hosts metrics)
   feature_part(worker duty)
-  target_link_libraries(worker PUBLIC operations connections accounts)
+  target_link_libraries(worker PUBLIC operations connections accounts machine)
   target_link_libraries(agenthost PUBLIC files copies)
   target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
 

@@ -57,7 +57,8 @@ ONE_OF = {
     "reads a unit's commands and files": (r'"(EnvironmentFiles|DropInPaths)"|argv\[\]="',
                                           ("service/description.cpp", "os/systemd_manager.cpp")),
     "lists a cgroup": (r'"[^"\n]*cgroup\.procs"', (
-        "service/processes.cpp", "guard/cgroup.cpp", "guard/spawn.cpp", "sandbox_cgroup.cpp", "service_activity.cpp")),
+        "service/processes.cpp", "guard/cgroup.cpp", "guard/cgroup_walk.hpp", "guard/spawn.cpp", "sandbox_cgroup.cpp",
+        "service_activity.cpp")),
     "lists sockets": (r'NETLINK_SOCK_DIAG|"[^"\n]*/net/(tcp|udp)6?"', ("net/sockets.cpp", "socket_table.cpp", "bound_sockets.hpp")),
     "carries actions": (r'jobs_?\.run\("(procedure|data|adoption|unit|mirror)"|\baction_routes\b', (
         "procedure_duty.cpp", "mirror_duty.cpp", "hand_back_duty.cpp")),

@@ -164,10 +164,10 @@ void try_to_start_worker(std::int64_t now) {
 }
 
 void do_what_is_due(std::int64_t now) {
-    watch_frozen(now);
     end_late_units(now);
     kill_banned_guests(now);
     look_at_stop(now);
+    watch_frozen(now);
     tend_watchdog(now);
     pay_owed(now);
     if (g.worker.pid == 0 && !g.finishing && now >= g.worker.start_at) try_to_start_worker(now);

@@ -6,6 +6,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/platform/guard/frozen_list.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/frozen_unit_files.hpp"
 #include "clusterd/platform/os/server_unit.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
@@ -48,15 +49,16 @@ std::vector<ListedCgroup> cgroups_frozen_for(std::vector<std::string> const& res
     return cgroups;
 }
 
+// The processes of a unit are parked in a cgroup below its own.
 std::vector<pid_t> processes_below(std::string const& cgroup) {
-    std::vector<pid_t> processes;
+    std::vector<std::string> directories{cgroup};
     std::error_code gone;
-    for (std::filesystem::recursive_directory_iterator each(cgroup, gone), end; !gone && each != end; each.increment(gone)) {
-        if (each->path().filename() != "cgroup.procs") continue;
-        std::ifstream list(each->path());
-        for (pid_t process = 0; list >> process;)
-            if (process > 0) processes.push_back(process);
-    }
+    for (std::filesystem::recursive_directory_iterator each(cgroup, gone), end; !gone && each != end; each.increment(gone))
+        if (each->is_directory(gone)) directories.push_back(each->path());
+    std::vector<pid_t> processes;
+    for (std::string const& directory : directories)
+        for (std::string const& process : machine::processes_in_cgroup_directory(directory))
+            if (process != "0") processes.push_back(std::stoi(process));
     return processes;
 }
 

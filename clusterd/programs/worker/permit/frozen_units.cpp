@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/permit/frozen_units.hpp"
 
 #include "clusterd/platform/os/frozen_unit_files.hpp"
+#include "clusterd/platform/os/own_stops.hpp"
 
 #include <fmt/format.h>
 
@@ -29,7 +30,7 @@ std::vector<std::string> FrozenUnits::withdraw() const {
 std::vector<FrozenUnit> FrozenUnits::completed(SystemdManager& systemd, std::vector<FrozenUnit> units) {
     for (FrozenUnit& unit : units)
         if (unit.name.empty())
-            for (std::string const& stand_in : systemd.related("clusterd-hold-" + unit.resource + ".service", "PartOf"))
+            for (std::string const& stand_in : systemd.related(companion_of_database(unit.resource), "PartOf"))
                 unit.name = stand_in;
     std::erase_if(units, [](FrozenUnit const& unit) { return unit.name.empty(); });
     for (FrozenUnit const& unit : std::vector(units)) {

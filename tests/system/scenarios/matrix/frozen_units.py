@@ -106,12 +106,16 @@ def a_lock_on_a_network_filesystem_is_released(site, owner):
     """The kernel of the containers has no NFS client, so a FUSE filesystem takes the type of a network filesystem."""
     owner.write(f"/run/systemd/system/{SENDER}.d/lock.conf",
                 "[Service]\nExecStart=\nExecStart=flock /mnt/far/lock flock /root/near /opt/notes/work unit\n")
-    owner.write("/run/systemd/system/notes.service.d/lock.conf", "[Service]\nExecStart=\nExecStart=flock /tmp/own /opt/notes/server\n")
+    owner.write("/run/systemd/system/notes.service.d/lock.conf",
+                "[Service]\nExecStart=\nExecStart=flock /tmp/own /opt/notes/server\n")
     owner.sh("""[ -e /dev/fuse ] || mknod /dev/fuse c 10 229; mkdir -p /mnt/far /srv/far
                 systemd-run --service-type forking bindfs -o subtype=sshfs /srv/far /mnt/far
                 systemctl daemon-reload; systemctl restart notes notes-sender""")
     await_service(site, 30)
-    server, is_free = request("files/0"), lambda: owner.run(["flock", "--nonblock", "/mnt/far/lock", "true"], check=False).returncode == 0
+    server = request("files/0")
+
+    def is_free():
+        return owner.run(["flock", "--nonblock", "/mnt/far/lock", "true"], check=False).returncode == 0
     wait_for("the lock", lambda: not is_free())
     with frozen(site, owner):
         assert not is_free()

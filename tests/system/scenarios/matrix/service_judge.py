@@ -52,7 +52,8 @@ class ServicePlay(Play):
         self.figures["healed"] = time.time() - began
 
     def most_moves(self):
-        return 0 if self.cell.circumstance == "outdated" else 2 if self.cell.node == "both" else 1
+        """The third move is the first new try of the standby. The next one is due after the cell has ended."""
+        return 0 if self.cell.circumstance == "outdated" else 3 if self.cell.node == "both" else 1
 
     def play_fault(self):
         cell, fault = self.cell, SERVICE_FAULTS[self.cell.fault]

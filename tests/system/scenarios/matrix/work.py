@@ -10,7 +10,8 @@ from harness.network import CLIENT
 from scenarios.protect.contained_applications import PODMAN_SETTINGS
 from tools import LabError, wait_for
 
-PACKAGES = ("cron", "logrotate", "podman", "runc", "aardvark-dns", "iptables", "nftables", "catatonit", "docker.io", "busybox-static")
+PACKAGES = ("cron", "logrotate", "podman", "runc", "aardvark-dns", "iptables", "nftables", "catatonit",
+            "docker.io", "busybox-static")
 LASTING, JOBS = ("unit", "podman", "docker"), ("cron", "timer")
 LOG, LOCK_PORT, KEEP_ALIVE_S = "/run/work", 9099, 6
 WORKER = f"""#!/bin/busybox sh
@@ -48,7 +49,8 @@ def install_workers(pair):
         if pair.system.release != "bookworm":
             node.apt_install("docker-cli")
         node.sh("""systemd-tmpfiles --create work.conf; cp --parents /bin/busybox image; tar -C image -cf image.tar .
-                   podman import image.tar localhost/work:1; docker import image.tar localhost/work:1; podman network create work""")
+                   podman import image.tar localhost/work:1; docker import image.tar localhost/work:1
+                   podman network create work""")
     pair.alpha.write("/opt/notes/work", WORKER, 0o755)
     for path, text in FILES.items():
         pair.alpha.write(path, text)
