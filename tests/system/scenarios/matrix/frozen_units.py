@@ -137,7 +137,7 @@ def a_stopped_daemon_is_ended(site, owner):
 
 
 @pytest.mark.load(1)
-@pytest.mark.pair(stage="off", **Workers.options | {"installed": (*Workers.options["installed"], "bindfs")})
+@pytest.mark.pair(stage="off", **Workers.options)
 def test_administrator(pair):
     site = Workers(pair)
     owner = await_redundancy(site, 300)

@@ -11,7 +11,7 @@ from scenarios.protect.contained_applications import PODMAN_SETTINGS
 from tools import LabError, wait_for
 
 PACKAGES = ("cron", "logrotate", "podman", "runc", "aardvark-dns", "iptables", "nftables", "catatonit",
-            "docker.io", "busybox-static")
+            "docker.io", "busybox-static", "bindfs")
 LASTING, JOBS = ("unit", "podman", "docker"), ("cron", "timer")
 LOG, LOCK_PORT, KEEP_ALIVE_S = "/run/work", 9099, 6
 WORKER = f"""#!/bin/busybox sh
