@@ -104,10 +104,9 @@ def a_stop_outlasts_the_kill_of_its_group(site, owner):
 
 def a_lock_on_a_network_filesystem_is_released(site, owner):
     """The kernel of the containers has no NFS client, so a FUSE filesystem takes the type of a network filesystem."""
-    owner.write(f"/run/systemd/system/{SENDER}.d/lock.conf",
-                "[Service]\nExecStart=\nExecStart=flock /mnt/far/lock flock /root/near /opt/notes/work unit\n")
-    owner.write("/run/systemd/system/notes.service.d/lock.conf",
-                "[Service]\nExecStart=\nExecStart=flock /tmp/own /opt/notes/server\n")
+    for unit, command in ((SENDER, "/mnt/far/lock /opt/notes/work unit"), ("notes.service", "/tmp/near /opt/notes/server")):
+        owner.run(["sh", "-c", f"cat >/run/systemd/system/{unit}.d/lock.conf"],
+                  input=f"[Service]\nExecStart=\nExecStart=flock {command}\n")
     owner.sh("""[ -e /dev/fuse ] || mknod /dev/fuse c 10 229; mkdir -p /mnt/far /srv/far
                 systemd-run --service-type forking bindfs -o subtype=sshfs /srv/far /mnt/far
                 systemctl daemon-reload; systemctl restart notes notes-sender""")

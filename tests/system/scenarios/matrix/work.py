@@ -45,9 +45,11 @@ def install_workers(pair):
     for node in pair.both:
         node.write("/etc/tmpfiles.d/work.conf", f"d {LOG} 0777\n")
         node.write("/etc/containers/containers.conf", PODMAN_SETTINGS)
+        node.write("/etc/docker/daemon.json", '{"bridge": "none"}')  # Its bridge would have the same address on both nodes.
         node.write("/root/image/work", WORKER, 0o755)
         if pair.system.release != "bookworm":
             node.apt_install("docker-cli")
+        node.systemctl("restart", "docker")
         node.sh("""systemd-tmpfiles --create work.conf; cp --parents /bin/busybox image; tar -C image -cf image.tar .
                    podman import image.tar localhost/work:1; docker import image.tar localhost/work:1
                    podman network create work""")
