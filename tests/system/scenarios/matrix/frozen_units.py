@@ -104,12 +104,14 @@ def a_stop_outlasts_the_kill_of_its_group(site, owner):
 
 def a_lock_on_a_network_filesystem_is_released(site, owner):
     """The kernel of the containers has no NFS client, so a FUSE filesystem takes the type of a network filesystem."""
-    for unit, command in ((SENDER, "/mnt/far/lock /opt/notes/work unit"), ("notes.service", "/tmp/near /opt/notes/server")):
-        owner.run(["sh", "-c", f"cat >/run/systemd/system/{unit}.d/lock.conf"],
-                  input=f"[Service]\nExecStart=\nExecStart=flock {command}\n")
-    owner.sh("""[ -e /dev/fuse ] || mknod /dev/fuse c 10 229; mkdir -p /mnt/far /srv/far
+    for node in site.pair.both:
+        for unit, command in ((SENDER, "/mnt/far/lock /opt/notes/work unit"), ("notes.service", "/tmp/near /opt/notes/server")):
+            node.run(["sh", "-c", f"cat >/run/systemd/system/{unit}.d/lock.conf"],
+                     input=f"[Service]\nExecStart=\nExecStart=flock {command}\n")
+        node.sh("mkdir -p /mnt/far /srv/far; systemctl daemon-reload")
+    owner.sh("""[ -e /dev/fuse ] || mknod /dev/fuse c 10 229
                 systemd-run --service-type forking bindfs -o subtype=sshfs /srv/far /mnt/far
-                systemctl daemon-reload; systemctl restart notes notes-sender""")
+                systemctl restart notes notes-sender""")
     await_service(site, 30)
     server = request("files/0")
 
