@@ -20,8 +20,9 @@ class Run(unittest.TestCase):
         self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
         self.addCleanup(shutil.rmtree, self.tree)
         for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync", "tests/servers/with",
-                     "tests/system/run", "tests/system/update_apt"):
+                     "tests/system/run", "tests/system/update_apt", "tests/distributions/old-libraries"):
             self.script(name, "exit 0")
+        self.script("packaging/build-release", "mkdir -p build/packages; cd build/packages; touch clusterd_1.deb clusterd-1.rpm")
         self.script("tests/tools/build-older", 'echo "$PWD/bin/$1"')
         for name in ("tests/run", "tests/suites.txt", "tests/tools/summary.py"):
             shutil.copy(TOP / name, self.tree / name)
@@ -105,6 +106,11 @@ class Run(unittest.TestCase):
     def test_a_finding_of_the_fuzzer_fails_the_run(self):
         self.script("tests/fuzz/run", "exit 1")
         self.assert_fails(self.run_script("--ci"), "FAILED: fuzz")
+
+    @needs_root
+    def test_a_missing_package_fails_the_run(self):
+        self.script("packaging/build-release", "mkdir -p build/packages; touch build/packages/clusterd_1.deb")
+        self.assert_fails(self.run_script("--ci"), "FAILED: release-packages")
 
     @needs_root
     def test_a_lint_error_ends_the_run_before_the_build(self):
