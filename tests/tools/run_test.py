@@ -72,7 +72,7 @@ class Run(unittest.TestCase):
     def test_the_basic_suites_and_those_of_ci_run_each_test_once(self):
         self.assert_passes(self.run_script(ci="true"), "\n1 passed, 0 failed, 0 skipped\n")
         self.assertFalse((self.tree / "build/release/older").is_symlink())
-        self.assert_passes(self.run_script("--ci", ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
+        self.assert_passes(self.run_script("--ci", ci="true"), "\n5 passed, 0 failed, 0 skipped\n")
 
     def test_a_basic_suite_uses_the_quick_build_unless_the_release_is_wanted(self):
         for options, ci, tree in ((["unit"], "", "demo"), (["unit", "--release"], "", "release"), (["unit"], "true", "release"),
@@ -100,12 +100,12 @@ class Run(unittest.TestCase):
     @needs_root
     def test_a_sanitizer_report_seen_once_fails_the_run(self):
         self.tests["asan/once"] = FAILS_ONCE
-        self.assert_fails(self.run_script("--ci"), "FAILED: asan/once")
+        self.assert_fails(self.run_script("sanitizers"), "FAILED: asan/once")
 
     @needs_root
     def test_a_finding_of_the_fuzzer_fails_the_run(self):
         self.script("tests/fuzz/run", "exit 1")
-        self.assert_fails(self.run_script("--ci"), "FAILED: fuzz")
+        self.assert_fails(self.run_script("fuzz"), "FAILED: fuzz")
 
     @needs_root
     def test_a_missing_package_fails_the_run(self):
