@@ -40,6 +40,13 @@ void record_stay(Now now, Outage& outage, Stay stay, Instant until) {
         outage.stays_until_wall_ms = wall_ms;
 }
 
+Instant earliest_after(Instant now, std::initializer_list<Instant> times) {
+    Instant earliest = forever;
+    for (Instant const time : times)
+        if (time > now) earliest = std::min(earliest, time);
+    return earliest;
+}
+
 std::string const& cause_of_outage(std::string const& message, Outage const& outage) {
     return message.empty() ? outage.last_failure : message;
 }
@@ -188,10 +195,10 @@ void Reconciler::follow_outage(Now now, Local& local, Effects& out) const {
     if (!std::exchange(outage.asks_for_failover, asks) && asks) ask_for_failover(now, local, is_overdue, out);
 
     Instant const until = excuse == Stay::shared_change ? outage.broken_since + time_to_correct_a_change : due;
-    outage.next_look = outage.clock.next_expiry();
-    for (Instant const change : {until, outage.crash_asks_until, asks ? outage.failed_at + time_for_the_decision : forever,
-                                 is_down && local.fault.lasts() ? now.mono + local.spec->restart.period / 2 : forever})
-        if (change > now.mono) outage.next_look = std::min(outage.next_look, change);
+    Instant const next_change =
+        earliest_after(now.mono, {until, outage.crash_asks_until, asks ? outage.failed_at + time_for_the_decision : forever,
+                                  is_down && local.fault.lasts() ? now.mono + local.spec->restart.period / 2 : forever});
+    outage.next_look = std::min(outage.clock.next_expiry(), next_change);
     Stay stay = local.fault.lasts() ? Stay::none : excuse;
     if (due != forever)
         stay = is_overdue || (local.restarts.gave_up() && !local.fault.lasts()) ? Stay::no_standby : Stay::short_outage;
