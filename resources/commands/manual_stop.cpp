@@ -1,5 +1,6 @@
 #include "resources/commands/manual_stop.hpp"
 
+#include "clusterd/platform/os/own_stops.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
@@ -80,16 +81,12 @@ void ManualStop::show_in_wrapper(SystemdManager& bus, std::string const& unit, b
         bus.order_alone(wrapper, runs);
 }
 
-std::filesystem::path ManualStop::note_about(std::string const& companion) const {
-    return condition_.markers().parent_path() / "@stopped-by-cluster" / companion;
-}
-
 // The unit may run again before the other unit's driver looks, so its state is no evidence then.
 Result<Done> ManualStop::stop(SystemdManager& bus, std::string const& unit, int signal) const {
     for (std::string const& companion : companions_that_stop_with(bus, unit)) {
         if (companion == companion_) continue;
         if (auto const state = bus.state(companion); state && state->runs())
-            unit_files::replace_text(note_about(companion), std::to_string(state->started));
+            OwnStops(condition_.markers().parent_path(), companion).note(bus);
     }
     return bus.stop(unit, signal);
 }
@@ -103,8 +100,7 @@ bool ManualStop::was_ordered(SystemdManager& bus, UnitState const& state) const 
 }
 
 bool ManualStop::is_deliberate(SystemdManager& bus, UnitState const& state) const {
-    std::string const note = unit_files::read_text(note_about(companion_));
-    if (!note.empty() && note == std::to_string(bus.last_start(companion_))) return false;
+    if (OwnStops(condition_.markers().parent_path(), companion_).has_ended_last_run(bus)) return false;
     return !bus.machine_is_stopping() && !has_spread(bus, state.id, longest_chain_of_stops);
 }
 

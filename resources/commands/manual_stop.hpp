@@ -42,8 +42,6 @@ public:
 
 private:
     bool would_end_hold(SystemdManager& bus, std::string const& unit) const;
-    // It has the time of the companion's start, if the cluster's own stop has ended that run.
-    std::filesystem::path note_about(std::string const& companion) const;
     bool has_spread(SystemdManager& bus, std::string const& unit, int depth) const;
 
     std::string companion_;

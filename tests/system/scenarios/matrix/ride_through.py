@@ -16,7 +16,9 @@ WATCHDOG_S = 8
 
 
 class WithWatchdog(Containers):
-    settings = f"WatchdogSec={WATCHDOG_S}"
+    """Its server forks, and nothing in its environment says that it is the process which systemd watches."""
+    settings = (f"WatchdogSec={WATCHDOG_S}\nType=forking\nExecStart=\n"
+                "ExecStart=/bin/sh -c 'env -u WATCHDOG_PID /opt/notes/server &'")
 
 
 def the_switch_reboots(site, owner):
