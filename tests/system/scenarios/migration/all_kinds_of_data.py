@@ -28,7 +28,7 @@ class ReleasedPair(Site):
         alpha.clusterctl("protect drafts --address 10.0.0.101 --storage copy --no-test --yes")
         alpha.clusterctl("protect", "letters", *self.pair.storage_for("letters"), "--address", "10.0.0.102", "--no-test", "--yes")
         xml = alpha.clusterctl("show config")
-        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "scsi-shared0", "<postgres ", SERVICE, 'defaults="0.6"'))
+        assert all(part in xml for part in ("<mirror ", 'storage="copy"', "scsi-shared0", "<postgres ", SERVICE, 'defaults="0.7"'))
         return [Client("files"), Client("rows")]
 
     def audit(self, owner):
@@ -69,14 +69,8 @@ def test_upgrade_and_power_cut(older, pair):
         assert standby.sh("clusterd --version") != version
         standby.systemctl("restart", "clusterd", timeout=300)
         site.move_all_to(standby)
-    announce("The new defaults")
-    servers = "systemctl show --property=MainPID " + " ".join(GROUPS)
-    before = alpha.sh(servers)
-    assert "0.6 -> 0.7" in alpha.clusterctl("apply --new-defaults")
-    assert 'defaults="0.7"' in beta.clusterctl("show config")
     await_redundancy(site, 300)
     settle(alpha)
-    assert alpha.sh(servers) == before
     announce("A power cut")
     alpha.power_cut()
     site.audit(beta)

@@ -8,6 +8,7 @@ from harness.output import announce
 from harness.packages import package_of
 from harness.probe import expect
 from harness.protect_steps import audit, await_all_well, move, settle, store
+from tools import wait_for
 
 from . import trial
 from .messaging import Mosquitto
@@ -35,13 +36,6 @@ def install_package(node, package):
     node.install_clusterd()
 
 
-def adopt_defaults(node):
-    processes = node.pids("mosquitto")
-    assert "0.6 -> 0.7" in node.clusterctl("apply --new-defaults")
-    assert 'defaults="0.7"' in node.clusterctl("show config")
-    assert node.pids("mosquitto") == processes
-
-
 def upgraded(pair, older, *kinds):
     """The standby comes first. The installation replaces a node's worker, and the restart its drivers."""
     alpha, beta = pair.both
@@ -56,12 +50,12 @@ def upgraded(pair, older, *kinds):
         version = node.sh("clusterd --version")
         install_package(node, pair.package)
         expect(node.sh("clusterd --version") != version, "a newer version", version)
+        wait_for("the reload to start the guard's watch", lambda node=node: node.systemctl("is-active", "clusterd-watch"))
         move_both_ways(apps, f"{node.name}-installed")
         settle(node)
         node.systemctl("restart", "clusterd", timeout=300)
         settle(node)
         move_both_ways(apps, f"{node.name}-restarted")
-    adopt_defaults(alpha)
     after = [identities(node) for node in (alpha, beta)]
     expect(after == before, f"the same files as before, {before}", after)
     await_all_well(pair)
