@@ -1,6 +1,7 @@
 #include "agents/patience.hpp"
 
 #include "agents/frozen_filesystem.hpp"
+#include "agents/local_filter.hpp"
 #include "agents/moved_port.hpp"
 #include "agents/service_activity.hpp"
 #include "agents/start_activity.hpp"
@@ -55,6 +56,8 @@ public:
         only_knocks_ = check.type == "tcp" && given.text("expect").empty();
         auto const url = check.type == "http" ? parse_url(given.text("url")) : Result<Url>(Error{""});
         if (url) port_ = url->port;
+        address_ = url ? given.text("connect", url->host) : given.text("address");
+        has_own_sockets_ = resource.type != "container";
         if (url && url->scheme == "http") web_server_ = endpoint(given.text("connect", url->host), port_);
         auto const sent = unescape(given.text("send"));
         bool const asks_own_question = sent && *sent == own_question;
@@ -67,6 +70,11 @@ public:
     CheckOutcome check(Instant /*deadline*/) override {
         patience_ = boot_now() < suspect_until_ ? full_patience_ / share_after_hang : full_patience_;
         CheckOutcome outcome = check_patiently();
+        if (outcome.result == Health::failed && has_own_sockets_ && is_behind_local_filter(address_, port_, resource_, guard_))
+            return {Health::degraded,
+                    fmt::format("it listens on port {}, but this node's firewall blocks the check. Allow connections on the "
+                                "interface lo",
+                                port_)};
         if (tells_activity_ && outcome.result != Health::ok) outcome.activity = activity_;
         if (outcome.activity == Activity::hangs) outcome.silent_for = boot_now() - silent_since_;
         return transit_.review(moved_.review(port_, std::move(outcome)));
@@ -172,7 +180,9 @@ private:
     bool const tells_activity_;
     Duration patience_{};
     Activity activity_ = Activity::unknown;  // From the last silence that was judged.
+    std::string address_;
     int port_ = 0;
+    bool has_own_sockets_ = false;  // A container's are in another network namespace.
     std::optional<Endpoint> web_server_;
     bool takes_any_answer_ = false;  // A refusal of that web server then shows as much as a page.
     Instant silent_since_ = forever;

@@ -18,6 +18,5 @@ EQUIVALENT = {
     "report-of-another-incarnation-counts": "A report is valid only for the decision that it names, and only the new incarnation can report under a decision of the new term.",
     "emergency-results-believed": "After an emergency stop, the state of every resource becomes unknown and is probed again, regardless of earlier results.",
     "way-free-by-an-older-report": "The leader checks the reports only after the list `making_way` is committed. The follower reports any earlier start on the same channel before it acknowledges that decision.",
-    "unnamed-area-kept": "Nothing is written to the area until the next slot has named the decision in that area, and a leader that finds this decision builds on it.",
     "newest-of-follower-not-learned": "The node that makes the offer either was alone and has read the newest decision from the disk, or has the newer decision of the two nodes.",
 }

@@ -46,6 +46,11 @@ REFUSALS = r"""sed -i '/^\[global\]/a hosts allow = 10.0.0.0/24\nhosts deny = AL
     echo 'server { listen 80 default_server; return 444; }' >/etc/nginx/sites-available/default
     echo 'RemoteIPProxyProtocol On' >>/etc/apache.conf
     systemctl reload smbd nginx apache2"""
+FIREWALL = """table inet office { chain input { type filter hook input priority 0
+    tcp dport 445 ip saddr != 10.0.0.0/24 drop
+    tcp dport 80 ip saddr != 10.0.0.0/24 reject with tcp reset
+}; }
+"""
 
 
 def processes(node):
@@ -95,6 +100,16 @@ def test_only_a_hang_is_restarted(pair):
     for name in SERVERS:
         await_check(alpha, name, "ok")
     run(["smbclient", f"//{alpha.address}/docs", "--configfile=/dev/null", "-N", "-c", "ls"])
+    assert processes(alpha) == before
+
+    announce("The firewall admits only the clients' network")
+    alpha.sh(f"nft -f - <<'END'\n{FIREWALL}END")
+    for name in ("smbd", "nginx"):
+        await_check(alpha, name, "degraded", "firewall")
+    run(["smbclient", f"//{alpha.address}/docs", "--configfile=/dev/null", "-N", "-c", "ls"])
+    alpha.sh("nft delete table inet office")
+    for name in SERVERS:
+        await_check(alpha, name, "ok")
     assert processes(alpha) == before
 
     announce("The same servers hang")
