@@ -72,7 +72,13 @@ public:
         bool const was_online = change_watch(&UnitWatch::probe_begins).is_online();
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
-        auto const state = control_.take(**bus);
+        // A timer or socket has no process, so it outlasts a kill. Adopting it would let it start its service on a former owner.
+        bool const is_left_over = is_trigger_unit(unit_) && !warm_ && !condition_.installed_text(unit_).empty() && !condition_.start_allowed() && !condition_.in_maintenance();
+        auto state = control_.take(**bus);
+        if (state && state->runs() && is_left_over) {
+            auto const stopped = stop_units(**bus);
+            state = stopped ? (*bus)->state(unit_) : stopped.failure();
+        }
         if (!state) return unknown_with(state.error());
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.

@@ -168,7 +168,7 @@ def flapping_switch(site, machine):
 
 @contextlib.contextmanager
 def reboot_while_frozen(site, machine):
-    with cable(site, machine):
+    with cut_off(site, machine):
         wait_for("the freeze", lambda: findings(machine, "groups-frozen"), 60, 0.5)
         time.sleep(site.permit_s)  # DRBD calls its handler when it has lost the peer.
         began = time.time()
@@ -218,7 +218,7 @@ one_cable, direct_cable = variant(cable, which=slice(1)), variant(cable, which=s
 FAULTS = {
     "power-cut": Fault(power_cut, permits=2),
     "reboot": Fault(reboot, permits=1),
-    "reboot-frozen": Fault(reboot_while_frozen, ("owner",), permits=1, pairs=WITH_WITNESS),
+    "reboot-frozen": Fault(reboot_while_frozen, ("owner",), permits=1, pairs=("one-link", "containers")),
     "short-freeze": Fault(freeze, permits=SHORT),
     "freeze": Fault(freeze),
     "short-cable": Fault(cable, permits=SHORT),

@@ -44,6 +44,7 @@ class Play:
     def __init__(self, site, cell, owner):
         self.site, self.pair, self.cell, self.owner = site, site.pair, cell, owner
         self.failures, self.figures, self.began = [], {}, time.time()
+        self.taken_over = None  # Only the sixth check notes when the new owner has begun to work.
         self.moved = None  # Only the second axis counts the moves.
 
     def run(self):
@@ -67,6 +68,9 @@ class Play:
             if self.figures["healed"] > HEALING_S * tools.slowness:  # The last look may have begun in time.
                 raise LabError(f"the pair has needed {self.figures['healed']:.0f} s to heal")
             await_service(self.site, 30)
+        if self.taken_over:
+            with self.check(6):
+                self.expect_quiet_return()
         headlines.stop()
         with self.check(5):
             headlines.expect_agreement()
@@ -142,7 +146,14 @@ class Play:
         time.sleep(max(0, served + WATCH_OF_WORK_S - time.time()))
         work.await_work(successor)
         starts = (second for kind in work.LASTING + work.JOBS for second, _ in work.seconds_of_work(successor, kind))
-        work.expect_no_work(self.owner, min(second for second in starts if second > self.began))
+        self.taken_over = min(second for second in starts if second > self.began)
+        work.expect_no_work(self.owner, self.taken_over)
+
+    def expect_quiet_return(self):
+        """The former owner must not take what is left of the group for running."""
+        work.expect_no_work(self.owner, self.taken_over)
+        if alarms := self.incidents("taken-over-while-running"):
+            raise LabError(alarms[0])
 
     def expect_ridden_through(self, ended):
         self.expect_same_servers()
