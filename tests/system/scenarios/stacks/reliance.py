@@ -172,7 +172,7 @@ def test_second_site(pair):
 
     announce("clusterd is removed from the standby")
     alpha.sh("apt-get -qy purge clusterd; apt-get -qy --reinstall install apache2")
-    alpha.sh("! ls /var/www/html")
+    alpha.sh("grep -q ' /var/lib/dokuwiki proc ' /proc/mounts; ! ls /var/lib/dokuwiki")
     alpha.sh("! systemctl start apache2")
 
 
