@@ -70,6 +70,7 @@ public:
 
     DriverOutcome probe(Instant deadline) override {
         bool const was_online = change_watch(&UnitWatch::probe_begins).is_online();
+        condition_.await_thaw(deadline);
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
         // A timer or socket has no process, so it outlasts a kill. Adopting it would let it start its service on a former owner.

@@ -1,6 +1,8 @@
 // See unit_condition.hpp.
 #include "resources/commands/unit_condition.hpp"
 
+#include "clusterd/platform/guard/frozen_list.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/frozen_unit_files.hpp"
 #include "clusterd/platform/os/kept_units.hpp"
@@ -13,6 +15,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <thread>
 #include <utility>
 
 namespace clusterd {
@@ -203,6 +206,13 @@ bool UnitCondition::start_allowed() const {
 
 bool UnitCondition::take_stop_while_frozen() const {
     return unlink((unit_files::stops_while_frozen_directory(run_dir_) / resource_).c_str()) == 0;
+}
+
+void UnitCondition::await_thaw(Instant deadline) const {
+    constexpr Duration longest_thaw = std::chrono::seconds(3), pace = std::chrono::milliseconds(2);
+    std::string const list = run_dir_ + "/" + guard::frozen_list_name;
+    for (Instant const end = std::min(deadline, boot_now() + longest_thaw); access(list.c_str(), F_OK) == 0 && boot_now() < end;)
+        std::this_thread::sleep_for(pace);
 }
 
 bool UnitCondition::in_maintenance() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/time.hpp"
 
 #include <filesystem>
 #include <string>
@@ -46,6 +47,8 @@ public:
     void forbid_start() const;
     bool start_allowed() const;  // by allow_start(), which may have been called in an earlier agent host
     bool in_maintenance() const;
+    // A probe may overtake the guard's thaw, which puts the marker back. This waits for that thaw, if there is one.
+    void await_thaw(Instant deadline) const;
     bool take_stop_while_frozen()
         const;  // True once, if an administrator has stopped the unit during a freeze that ended in a kill.
     std::filesystem::path const& markers() const { return markers_; }

@@ -242,9 +242,9 @@ await step("root confirms that a node is off after its fence device has failed",
   await see(region(root, "On beta"), "vault");
   await sh("beta", "clusterctl online vault");
   await lab("power_cut", "beta");
-  await root.getByRole("button", { name: "Confirm that beta is off" }).first().waitFor();
+  await see(root, "clusterctl fence confirm beta");
   await inspect(root, "fencing-failed");
-  await confirm("Confirm that beta is off", "beta");
+  await sh("alpha", "echo beta | clusterctl fence confirm beta");
   await see(region(root, "On alpha"), "vault");
 });
 

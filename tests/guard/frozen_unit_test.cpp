@@ -112,10 +112,14 @@ TEST_F(FrozenUnit, ItsOwnCgroupIsNotFrozenButItsProcessesAre) {
 
 TEST_F(FrozenUnit, TheThawPutsProcessesAndMarkerBack) {
     freeze();
+    std::string const list = world.dir + "/run/frozen";
     EXPECT_FALSE(std::filesystem::exists(marker()));
+    EXPECT_THAT(text_of(list), testing::HasSubstr(unit));
     grant(*worker, 100s);
     worker->guard->thaw();
-    EXPECT_TRUE(until([this] { return text_of(marker()) == "held\n" && !is_frozen(main) && !is_frozen(delegated); }));
+    EXPECT_TRUE(until([&] { return !std::filesystem::exists(list); }));
+    EXPECT_EQ(text_of(marker()), "held\n");
+    EXPECT_TRUE(until([this] { return !is_frozen(main) && !is_frozen(delegated); }));
     EXPECT_EQ(cgroup_of(main), unit);
     EXPECT_EQ(cgroup_of(delegated), unit + "/own");
 }

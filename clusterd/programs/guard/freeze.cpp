@@ -49,8 +49,15 @@ std::span<Freezable> listed_freezables() {
     return {freezables.data(), freezables_used};
 }
 
+Path frozen_list() {
+    Path file;
+    file.add("%s/%s", g.options.run_dir.s, frozen_list_name);
+    return file;
+}
+
 void set_frozen_since(std::int64_t since) {
     frozen_since = since;
+    if (since == 0) forget_frozen_list();
     if (since != 0)
         g.shared->granted.fetch_or(holds_frozen);
     else
@@ -225,9 +232,7 @@ bool freeze_listed(std::int64_t now) {
 }
 
 void silence_frozen() {
-    Path file;
-    file.add("%s/%s", g.options.run_dir.s, frozen_list_name);
-    int const list = open(file.s, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    int const list = open(frozen_list().s, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     for (Freezable& entry : listed_freezables())
         for (FrozenCgroup& cgroup : entry.held()) {
             Path const path = path_of(cgroup);
@@ -236,6 +241,10 @@ void silence_frozen() {
             dprintf(list, "%s %d %s\n", entry.resource.s, cgroup.silence >= 0 ? 1 : 0, path.s);
         }
     close(list);
+}
+
+void forget_frozen_list() {
+    unlink(frozen_list().s);
 }
 
 void watch_frozen(std::int64_t now) {

@@ -27,6 +27,7 @@ bool is_frozen_cgroup(char const* path);  // The guard has frozen this very cgro
 bool is_in_frozen_cgroup(pid_t pid);      // Among the guard's own cgroups.
 // For the search of a container's cgroup while freeze_listed() runs.
 void freeze_cgroup_of(char const* resource, char const* path);
+void forget_frozen_list();  // A guard that was killed has left it.
 void release_free_freezables();
 
 }  // namespace clusterd::guard

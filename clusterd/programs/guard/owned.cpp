@@ -5,6 +5,7 @@
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/cron_jobs.hpp"
+#include "clusterd/programs/guard/freeze.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/nfs_stop.hpp"
@@ -215,6 +216,7 @@ bool write_owned(char const* run_dir, char const* resource, Belongings const& al
 }
 
 bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
+    forget_frozen_list();
     Path directory;
     directory.add("%s/owned", run_dir);
     if (mkdir(directory.s, 0700) != 0 && errno != EEXIST) {

@@ -10,6 +10,7 @@ import tools
 from harness.network import THIRD, ip, switch_drops
 from harness.output import say
 from harness.protect_steps import findings
+from scenarios.matrix.clients import PORT
 from scenarios.matrix.sites import GROUP, MIRROR_FILE, SITES, VOLUME
 from tools import LabError, wait_for
 
@@ -168,9 +169,12 @@ def flapping_switch(site, machine):
 
 @contextlib.contextmanager
 def reboot_while_frozen(site, machine):
-    with cut_off(site, machine):
+    """The mirror is idle, because DRBD's handler outlasts the daemon only then."""
+    with closed("tcp", PORT)(site, machine), contextlib.ExitStack() as isolation:
+        machine.sh("sleep 2; sync")
+        isolation.enter_context(cut_off(site, machine))
         wait_for("the freeze", lambda: findings(machine, "groups-frozen"), 60, 0.5)
-        time.sleep(site.permit_s)  # DRBD calls its handler when it has lost the peer.
+        time.sleep(3 * site.permit_s)  # DRBD calls its handler when it has lost the peer.
         began = time.time()
         machine.power_off()
         say(f"The shutdown has taken {time.time() - began:.0f} s.")
