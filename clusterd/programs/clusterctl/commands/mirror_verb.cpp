@@ -68,7 +68,7 @@ int fence_peer(Options options) {
             std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
             if (!has_access && stop.code == exit_refused) return no_word;  // As under SELinux. The daemon does without the handler.
             // The daemon will not come back, and the shutdown waits for every process.
-            if (interrupted || machine_is_stopping()) return no_word;
+            if (machine_is_stopping()) return no_word;
         }
     }
     return no_word;
