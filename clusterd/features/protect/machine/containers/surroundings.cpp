@@ -16,6 +16,7 @@
 
 #include <sys/stat.h>
 #include <algorithm>
+#include <climits>
 #include <filesystem>
 
 namespace clusterd::applications {
