@@ -251,13 +251,10 @@ await step("root confirms that a node is off after its fence device has failed",
 await step("root forces quorum after the quorum disk is lost too", async () => {
   const disk = "/dev/disk/by-id/scsi-36001405a";
   await sh("alpha", `systemctl stop clusterd; umount ${disk}; rm ${disk}; systemctl start clusterd`);
-  await root.getByRole("button", { name: "Force quorum" }).first().waitFor();
+  await see(root, "clusterctl online --alone");
   await inspect(root, "no-quorum");
   await sh("alpha", "! systemctl is-active nginx");
-  await root.getByRole("button", { name: "Force quorum" }).first().click();
-  assert.match(await dialog.getByText("Newest decision").innerText(), /^If you force quorum/m);
-  await press(dialog, "Cancel");
-  await confirm("Force quorum", "alpha");
+  await sh("alpha", "echo beta | clusterctl online --alone");
   await until("the web server", async () => (await sh("alpha", "systemctl is-active nginx || true")) === "active\n");
 });
 
