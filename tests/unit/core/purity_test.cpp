@@ -56,7 +56,7 @@ bool pure(std::string const& symbol) {
                  "__(memcpy|memmove|memset|strcpy|strcat|snprintf|vsnprintf)_chk(@.*)?", "v?snprintf(@.*)?",
                  "inet_pton(@.*)?",  // only converts text
                  // C++: allocation, exceptions, type information, one-time initialisation of constants
-                 "operator (new|delete)(\\[\\])?\\(.*", "__cxa_(?!thread_atexit).*", "__gxx_personality_v0", "_Unwind_Resume", "__gnu_cxx::.*",
+                 "operator (new|delete)(\\[\\])?\\(.*", "__cxa_(?!thread_atexit).*", "__g(xx|cc)_personality_v0", "_Unwind_Resume", "__gnu_cxx::.*",
                  "(vtable|typeinfo|VTT)( name)? for (std|__cxxabiv1)::.*", "std::terminate\\(\\)", "std::__throw_.*", "std::__glibcxx_assert_fail.*",
                  "std::exception::.*", "std::bad_(alloc|function_call|variant_access|optional_access)::.*", "std::(logic_error|runtime_error|out_of_range|length_error|invalid_argument)::.*",
                  "std::__exception_ptr::.*", "std::(rethrow|current)_exception.*",
