@@ -1,6 +1,7 @@
 // A machine: power, the worker that may crash or freeze, and the state store. Its guard: guard.cpp.
 #include "clusterd/simulation/cluster.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/simulation/replicated_service.hpp"
 
@@ -354,6 +355,7 @@ struct Perform {
     void operator()(effect::CommandUpdate const& e) const { c.command_update(m, e); }
     void operator()(effect::RecordEvent const& e) const {
         if (e.kind == EventKind::restarted || e.kind == EventKind::restarts_used_up) c.probe("a failure was counted");
+        if (e.code == ReasonCode::outages_reached_limit) c.probe("outages added up to their limit");
         if (e.kind == EventKind::repaired) c.probe("a resource was repaired in place");
         if (c.logging) c.note(std::string(name_of(m.self)) + " says: " + e.message + (e.resource.empty() ? "" : " [" + e.resource + "]"));
     }

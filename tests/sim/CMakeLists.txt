@@ -1,5 +1,5 @@
 # Scripts and random scenarios for the simulated pair (clusterd/simulation), shared with traces and pairs; and the simulator that runs them from seeds.
-unity_sources(sources sim_cluster configurations.cpp draw.cpp finishing.cpp live_changes.cpp liveness.cpp ordinary_days.cpp replicated.cpp ride_through.cpp run.cpp script.cpp service_faults.cpp tiebreakers.cpp trace.cpp)
+unity_sources(sources sim_cluster configurations.cpp draw.cpp finishing.cpp live_changes.cpp liveness.cpp ordinary_days.cpp replicated.cpp ride_through.cpp run.cpp script.cpp service_faults.cpp tiebreakers.cpp trace.cpp unit_faults.cpp)
 add_library(sim_cluster STATIC ${sources})
 target_include_directories(sim_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(sim_cluster PUBLIC simulation)

@@ -3,6 +3,8 @@
 #include "tests/sim/live_changes.hpp"
 #include "tests/sim/ordinary_days.hpp"
 #include "tests/sim/ride_through.hpp"
+#include "tests/sim/tiebreakers.hpp"
+#include "tests/sim/unit_faults.hpp"
 #include "tests/hand_built_types.hpp"
 
 namespace clusterd::sim {
@@ -412,10 +414,17 @@ static bool is_resting_seed(std::uint64_t seed) { return seed % 100'000'000'000 
 
 static bool is_ultra_seed(std::uint64_t seed) { return seed >= 600'000'000'000 && seed < 700'000'000'000; }
 
-Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days) {
+void change_configurations(Scenario& scenario, std::function<ConfigPtr(Config const&)> const& change) {
+    scenario.setup.config = change(*scenario.setup.config);
+    for (Fault& fault : scenario.faults)
+        if (fault.command.config) fault.command.config = change(*fault.command.config);
+}
+
+Scenario draw_scenario(std::uint64_t seed, double minutes, Draws draws, TiebreakerSpec::Kind vote) {
     Random r(seed * 2 + 1);
     Scenario s;
     s.seed = seed;
+    s.draws = draws;
     auto const die = r.below(10);
     bool const crowded = seed >= first_crowded_seed;
     s.mode = die < 7 || crowded ? Mode::storm : die == 7 ? Mode::disk_only : die == 8 ? Mode::link_only : Mode::calm;
@@ -459,10 +468,12 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     s.rest = draw_rest(r, s);
     draw_firewall(s);
     draw_mute(s);
-    if (with_ordinary_days) add_ordinary_days(s);
+    if (draws != Draws::plain) add_ordinary_days(s);
     add_finishing(s);
     add_ride_through(s);
-    return s;
+    if (draws == Draws::all) add_unit_faults(s);
+    if (draws == Draws::all && vote == TiebreakerSpec::Kind::none) vote = draw_tiebreaker(s);
+    return vote == TiebreakerSpec::Kind::none ? s : with_tiebreaker(std::move(s), vote);
 }
 
 }  // namespace clusterd::sim

@@ -222,7 +222,7 @@ void check_liveness(Cluster& c, Scenario const& s) {
         if (why = missing(c, s); why.empty() && c.now > from + bound / 2) break;
     }
     // The last node may have begun to give the votes back just as it lost both the peer and the disk.
-    if (!why.empty() && c.spec().defaults >= Defaults::v0_7 && !serviceable(c, s)) return c.probe("liveness not asked: too little is left");
+    if (!why.empty() && !serviceable(c, s)) return c.probe("liveness not asked: too little is left");
     if (!why.empty()) {
         for (auto n : {NodeIndex::a, NodeIndex::b}) c.note(c.describe(n));
         c.note(c.describe_disk());

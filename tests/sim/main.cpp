@@ -5,7 +5,7 @@
 //   sim_run --replay FILE-OR-FOLDER
 //
 // Prints what was covered. A seed that breaks an invariant is shrunk and told; exit 1. Exit 2: usage, or a probe never hit.
-#include "tests/sim/tiebreakers.hpp"
+#include "tests/sim/ride_through.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -29,7 +29,7 @@ struct Options {
     double seconds = 0;  // stop drawing new seeds after this; 0 = no limit
     bool verbose = false, shrink = true, probes = true, go_on = false;  // go on: past the first that fails, of which only the others' first lines are told
     std::string write_trace, replay;
-    bool ordinary_days = true;
+    Draws draws = Draws::all;
     Tiebreak tiebreak = Tiebreak::none;
     std::size_t log = 60;  // the last lines that are told of a run that fails
 };
@@ -52,12 +52,15 @@ char const* const must_happen[] = {"takeover by time", "takeover by stop mark", 
                                    "a paused machine woke with a permit", "a machine that had just woken heard that its clock had stood still", "a lost node was switched off", "a fence device failed",
                                    "another configuration was committed", "something made way for another configuration", "a resource was changed in place", "worker died between two effects",
                                    "begun before it was decided whose it is", "a node left and gave its vote back", "guard stops before a worker whose timer is late",
-                                   "a start waited for its precondition", "a resource was repaired in place", "waiting was checked for its cost", "a failover was delayed by back-off"};
+                                   "a start waited for its precondition", "a resource was repaired in place", "waiting was checked for its cost", "a failover was delayed by back-off",
+                                   "a resource was thawed", "a frozen resource was killed", "the last node had the only vote", "outages added up to their limit",
+                                   "a node decided alone after fencing", "a node decided alone on the gateway vote"};
 
 std::vector<char const*> required_probes(Tiebreak tiebreak) {
     if (tiebreak == Tiebreak::none) return {std::begin(must_happen), std::end(must_happen)};
-    std::vector<char const*> all{"a node kept its permit without its peer", "liveness reached", "a mirror went on alone", "a node left and gave its vote back"};
-    if (tiebreak == Tiebreak::fence) all.insert(all.end(), {"a node decided alone after fencing", "a fence device failed"});
+    std::vector<char const*> all{"a node kept its permit without its peer", "liveness reached", "a mirror went on alone", "a node left and gave its vote back",
+                                 "the last node had the only vote", "outages added up to their limit"};
+    if (tiebreak == Tiebreak::fence) all.insert(all.end(), {"a node decided alone after fencing", "a fence device failed", "a resource was thawed"});
     else all.insert(all.end(), {"a node decided alone on the gateway vote", "a group ran on both nodes in a partition"});
     return all;
 }
@@ -80,7 +83,7 @@ Options parse(int count, char** words) {
         if (word == "--verbose") o.verbose = true;
         else if (word == "--no-shrink") o.shrink = false;
         else if (word == "--no-probes") o.probes = false;
-        else if (word == "--no-ordinary-days") o.ordinary_days = false;
+        else if (word == "--no-ordinary-days") o.draws = Draws::plain;
         else if (word == "--go-on") o.go_on = true;
         else if (i + 1 >= count) usage();
         else if (word == "--seeds") o.seeds = std::strtoull(words[++i], nullptr, 10);
@@ -115,7 +118,7 @@ void tell_failure(Scenario const& scenario, Result const& failure, Options const
     std::printf("written to %s: once it holds, keep it in tests/traces/seeds\n", o.write_trace.c_str());
 }
 
-// Recorded runs: each has to hold. Exit 2: one can't be played.
+// Recorded runs: each has to hold as it was recorded, and also with groups that can be frozen. Exit 2: one can't be played.
 int replay(std::string const& where, std::size_t log_lines) {
     namespace fs = std::filesystem;
     std::vector<std::string> files;
@@ -128,9 +131,14 @@ int replay(std::string const& where, std::size_t log_lines) {
     if (files.empty()) std::printf("no trace (*.txt) in %s\n", where.c_str());
     for (auto const& file : files) {
         try {
-            Scenario const scenario = read_trace(file);
-            Result const result = run(scenario, log_lines);
+            Scenario scenario = read_trace(file);
+            Result result = run(scenario, log_lines);
             std::printf("%s: %llu steps, %s\n", file.c_str(), static_cast<unsigned long long>(result.steps), result.failed ? "FAILED" : "holds");
+            if (!result.failed && scenario.draws != Draws::all) {
+                change_configurations(scenario, [](clusterd::Config const& plain) { return with_ride_through(plain, false); });
+                result = run(scenario, log_lines);
+                if (result.failed) std::printf("%s: FAILED with groups that can be frozen\n", file.c_str());
+            }
             if (!result.failed) continue;
             for (auto const& line : result.log) std::printf("  %s\n", line.c_str());
             std::printf("  => %s\n", result.what.c_str());
@@ -162,8 +170,7 @@ int main(int count, char** words) {
         while ((!failed || o.go_on) && (o.seconds <= 0 || elapsed() < o.seconds)) {
             std::uint64_t const seed = next++;
             if (seed >= o.from + o.seeds) return;
-            Scenario scenario = draw_scenario(seed, o.minutes, o.ordinary_days);
-            if (o.tiebreak != Tiebreak::none) scenario = with_tiebreaker(std::move(scenario), o.tiebreak);
+            Scenario const scenario = draw_scenario(seed, o.minutes, o.draws, o.tiebreak);
             Result const result = run(scenario);
             std::lock_guard const lock(mutex);
             ++done;

@@ -33,9 +33,7 @@ void add_ordinary_days(Scenario& s) {
     if ((s.mode != Mode::storm && s.mode != Mode::calm) || !r.chance(s.mode == Mode::calm ? 0.6 : 0.3)) return;
     s.ordinary_days = true;
     Random const settings(r.next());
-    s.setup.config = with_recovery(*s.setup.config, settings);
-    for (Fault& f : s.faults)
-        if (f.command.config != nullptr) f.command.config = with_recovery(*f.command.config, settings);
+    change_configurations(s, [&settings](Config const& plain) { return with_recovery(plain, settings); });
     if (s.mode == Mode::calm) std::erase_if(s.faults, [](Fault const& f) { return f.command.verb == Verb::fail; });
     std::vector<Kind> const kinds = {Kind::blocked, Kind::blocked, Kind::network_down, Kind::address_removed};
     Ns at = 3000 * ms;

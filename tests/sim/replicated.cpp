@@ -24,14 +24,14 @@ ResourceSpec replicated_address(std::string const& name) {
     return address;
 }
 
-ConfigPtr with_defaults_of(std::uint64_t seed, ConfigPtr const& config) {
-    return seed >= first_ride_seed ? with_ride_through(*config, false) : config;
+ConfigPtr with_freezing_of(std::uint64_t seed, ConfigPtr const& config) {
+    return seed >= first_ride_seed || seed % 3 != 0 ? with_ride_through(*config, false) : without_freezing(*config);
 }
 
 class RandomReplicatedRun {
 public:
     RandomReplicatedRun(std::uint64_t seed, BrokenPromise broken, OtherData data)
-        : random_(seed ^ 0x5eed), data_(data), pair_(with_defaults_of(seed, with_other_data(draw_config(), data)), seed) {
+        : random_(seed ^ 0x5eed), data_(data), pair_(with_freezing_of(seed, with_other_data(draw_config(), data)), seed) {
         ServerBehaviour& servers = pair_.service.behaviour;
         servers.broken = broken;
         servers.id_survives_crash = random_.chance(0.7);

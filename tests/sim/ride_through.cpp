@@ -43,7 +43,6 @@ void add_common_fault(Scenario& scenario, Random& random, Ns at, Ns lasts) {
 
 ConfigPtr with_ride_through(Config const& plain, bool mirrors) {
     auto config = std::make_shared<Config>(plain);
-    config->spec.defaults = Defaults::v0_7;
     for (GroupSpec& group : config->spec.groups) {
         for (ResourceSpec& resource : group.resources) {
             resource.repairable = resource.traits.floating_address;
@@ -60,14 +59,23 @@ ConfigPtr with_ride_through(Config const& plain, bool mirrors) {
     return config;
 }
 
+ConfigPtr without_freezing(Config const& plain) {
+    auto config = std::make_shared<Config>(plain);
+    for (GroupSpec& group : config->spec.groups)
+        for (ResourceSpec& resource : group.resources) resource.traits.may_freeze = false;
+    return config;
+}
+
 void add_ride_through(Scenario& scenario) {
-    if (scenario.seed < first_ride_seed || scenario.seed >= first_ride_seed + ride_seeds) return;
+    bool const is_ride_seed = scenario.seed >= first_ride_seed && scenario.seed < first_ride_seed + ride_seeds;
     Random random((scenario.seed * 2) + 24'000'000'007ULL);
-    bool const mirrors = random.chance(0.6);
-    scenario.setup.config = with_ride_through(*scenario.setup.config, mirrors);
-    for (Fault& fault : scenario.faults)
-        if (fault.command.config) fault.command.config = with_ride_through(*fault.command.config, mirrors);
-    if (scenario.mode != Mode::storm) return;
+    if (!is_ride_seed && (scenario.draws != Draws::all || random.chance(0.25)))
+        return change_configurations(scenario, without_freezing);
+    bool const has_faults = is_ride_seed || random.chance(0.45);
+    auto const takes_no_data = [](GroupSpec const& group) { return group.finish_connections > Duration{0}; };
+    bool const mirrors = has_faults && random.chance(0.6) && std::ranges::none_of(scenario.setup.config->spec.groups, takes_no_data);
+    change_configurations(scenario, [mirrors](Config const& plain) { return with_ride_through(plain, mirrors); });
+    if (!has_faults || scenario.mode != Mode::storm) return;
     Ns const permit = scenario.setup.config->spec.timing.permit.count();
     for (Ns at = (12 * permit) + (3000 * ms); at < scenario.safety_ends;) {
         Ns const lasts = random.between(permit, 8 * permit);

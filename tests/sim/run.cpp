@@ -2,6 +2,7 @@
 // happens and everything wanted must come online in time. Also shrinks a failing one.
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/ordinary_days.hpp"
+#include "tests/sim/unit_faults.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -17,7 +18,7 @@ char const* kind_name(Kind k) {
                                         "state store lost", "a resource dies", "a resource can't be killed", "unhealthy", "network down", "clock rate", "dies between effects",
                                         "command", "heartbeats reordered", "disk loses a write", "disk tears a slot", "wall clock set", "health agents lie",
                                         "starts hang", "stops hang", "a resource dies unseen", "upgrade", "another configuration", "the machine is paused", "another quorum disk", "quorum lost, and forced",
-                                        "own disk full", "own disk stalls", "only heartbeats pass", "a precondition is missing", "an address is removed",
+                                        "own disk full", "own disk stalls", "only heartbeats pass", "a precondition is missing", "an address is removed", "a unit has a fault",
                                         "cable to the gateway cut", "all cables cut", "links and network split", "gateway down"};
     return names[static_cast<int>(k)];
 }
@@ -197,6 +198,7 @@ private:
                 c_.after(back + 40 * f.lasts + 5000 * ms, [this, n] { c_.go_to_new_disk(n); });
             }
             break;
+        case Kind::unit_fault: later(f, strike_unit(c_, f, n)); break;
         case Kind::force: lose_quorum(f, n); break;
         case Kind::lost_write: disk.loses_next = true; break;
         case Kind::torn_write: disk.tears_next = true; break;

@@ -4,13 +4,15 @@
 
 #include "clusterd/simulation/cluster.hpp"
 
+#include <functional>
+
 namespace clusterd::sim {
 
 enum class Kind : std::uint8_t {
     cut_both, cut_one_way, cut_one_link, loss, disk_fails, disk_hangs, disk_slow, store_slow, kill_worker, freeze_worker, freeze_all, kill_service,
     power_cut, leave, lose_store, resource_dies, resource_sticks, unhealthy, network_down, clock_rate, die_in_effects, command, reordered, lost_write,
     torn_write, wall_clock, agents_lie, starts_hang, stops_hang, resource_dies_unseen, upgrade, apply, pause_machine, new_disk, force,
-    store_fails, store_stalls, only_heartbeats, blocked, address_removed,
+    store_fails, store_stalls, only_heartbeats, blocked, address_removed, unit_fault,
     cable_cut, isolated, partition, gateway_down  // These occur only in tiebreakers.hpp.
 };
 
@@ -30,6 +32,13 @@ std::string describe(Fault const& f);
 
 enum class Mode : std::uint8_t { storm, disk_only, link_only, calm };
 
+// Each value adds faults to the one before it. Recorded seeds name theirs, and so keep their meaning.
+enum class Draws : std::uint8_t {
+    plain,          // No resource can be frozen, as in a group with a script.
+    ordinary_days,  // See ordinary_days.hpp.
+    all,            // See ride_through.hpp, unit_faults.hpp and tiebreakers.hpp.
+};
+
 // What stays broken in the liveness phase.
 struct Rest {
     std::array<bool, 2> up{true, true}, link{true, true}, disk{true, true};
@@ -42,6 +51,7 @@ struct Rest {
 
 struct Scenario {
     std::uint64_t seed = 0;
+    Draws draws = Draws::all;
     Mode mode = Mode::storm;
     Setup setup;
     Conditions conditions;
@@ -65,7 +75,10 @@ struct Result {
     std::deque<std::string> log;
 };
 
-Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days = true);
+// Without `vote`, the seed decides which kind of third vote the pair has.
+Scenario draw_scenario(std::uint64_t seed, double minutes, Draws draws = Draws::all, TiebreakerSpec::Kind vote = TiebreakerSpec::Kind::none);
+// Changes the first configuration, and each one that is applied later.
+void change_configurations(Scenario& scenario, std::function<ConfigPtr(Config const&)> const& change);
 Result run(Scenario const& scenario, std::size_t log_lines = 0);  // 0: no log
 Scenario shrink(Scenario scenario, Result const& failure, int runs);
 

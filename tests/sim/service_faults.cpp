@@ -14,7 +14,6 @@ constexpr std::array<Ns, 3> shortest_tries{119 * service_second, 299 * service_s
 
 std::shared_ptr<Config> FaultyService::configuration() {
     auto made = std::make_shared<Config>(*sample_config(timing_of("wan"), nullptr));
-    made->spec.defaults = Defaults::v0_6;
     made->spec.groups.resize(1);
     GroupSpec& group = made->spec.groups[0];
     group.failover_backoff = true;

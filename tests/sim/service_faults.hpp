@@ -27,7 +27,7 @@ class FaultyService {
 public:
     static constexpr char const* server = "web-server";
 
-    // The defaults of 0.6, with the limits that a file without any has.
+    // The server has the limits that a file without any has.
     static std::shared_ptr<Config> configuration();
     // The same, but the server is the group's only service.
     static std::shared_ptr<Config> lone_configuration();

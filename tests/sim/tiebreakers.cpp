@@ -24,9 +24,15 @@ ConfigPtr with_tiebreaker(Config const& config, TiebreakerSpec::Kind kind) {
     return changed;
 }
 
+TiebreakerSpec::Kind draw_tiebreaker(Scenario const& scenario) {
+    Random random((scenario.seed * 2) + 28'000'000'007ULL);
+    if (scenario.seed >= first_special_seed || scenario.mode != Mode::storm || !random.chance(0.2)) return TiebreakerSpec::Kind::none;
+    return random.chance(0.5) ? TiebreakerSpec::Kind::fence : TiebreakerSpec::Kind::gateway;
+}
+
 Scenario with_tiebreaker(Scenario scenario, TiebreakerSpec::Kind kind) {
     scenario.mode = Mode::storm;
-    scenario.setup.config = with_tiebreaker(*scenario.setup.config, kind);
+    change_configurations(scenario, [kind](Config const& config) { return with_tiebreaker(config, kind); });
     scenario.setup.initial_disk = false;
     scenario.rest = {.name = "all well"};
     // Some devices take longer than their timeout promises, so that the nodes also fence each other.
@@ -36,7 +42,6 @@ Scenario with_tiebreaker(Scenario scenario, TiebreakerSpec::Kind kind) {
     });
     constexpr std::array network_faults{Kind::cable_cut, Kind::isolated, Kind::partition, Kind::gateway_down, Kind::cut_both};
     for (Fault& fault : scenario.faults) {
-        if (fault.command.config) fault.command.config = with_tiebreaker(*fault.command.config, kind);
         bool const of_disk = fault.kind == Kind::disk_fails || fault.kind == Kind::disk_hangs || fault.kind == Kind::disk_slow ||
                              fault.kind == Kind::lost_write || fault.kind == Kind::torn_write;
         if (of_disk) fault.kind = network_faults.at(fault.detail % network_faults.size());

@@ -322,7 +322,7 @@ struct Spec {
     std::vector<FenceSpec> fences;  // those of one node are tried in this order
     std::vector<GroupSpec> groups;
     std::size_t most_on_probation = 1000;  // The list must fit into a report and onto the quorum disk. Only the simulator changes it.
-    Defaults defaults = Defaults::v0_5;
+    Defaults defaults = Defaults::v0_7;
     bool operator==(Spec const&) const = default;
 };
 
